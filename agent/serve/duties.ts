@@ -9,13 +9,16 @@ import type { CheckAction } from '../../protocol/duties/types/image-check.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
-import { askWhatIf } from '../data/standby/whatif.ts';
+import type { BackingUp } from '../data/backups/request.ts';
+import type { Cloning } from '../data/clone/steps.ts';
+import { askWhatIf, type Supposing } from '../data/standby/whatif.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
-import type { Member } from '../member.ts';
+
+type Parts = BackingUp & Cloning & Supposing;
 
 /** `action` has the type that the duty declares. `signal` tells that its time is up. */
-type Act = (member: Member, action: never, signal: AbortSignal) => Promise<Outcome>;
+type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<Outcome>;
 
 /** Libraries are imported on demand, so that an agent without the duty does not load them. */
 const ACTS: Record<string, Act> = {
@@ -35,7 +38,7 @@ const ACTS: Record<string, Act> = {
 
 /** Makes the loop's driver. Each action is answered once: by its outcome, by its error, or when its time is up. */
 export const actFor =
-  (memberNow: () => Member | undefined): Drivers['duty'] =>
+  (memberNow: () => Parts | undefined): Drivers['duty'] =>
   ({ type, action, timeoutMs }, done) => {
     const [act, member] = [ACTS[type], memberNow()];
     if (!act || !member) return done({ ok: false, error: 'this agent cannot do it now' });

@@ -15,8 +15,7 @@ import { withTransfers } from '../features/images/transfers.ts';
 import { withMesh } from '../features/images/with-mesh.ts';
 import type { Loop } from '../loop/loop.ts';
 import { retirable } from '../loop/retire.ts';
-import type { Member } from '../member.ts';
-import type { Parts } from './parts.ts';
+import type { Member, Parts } from './parts.ts';
 
 const SUBNETS_EVERY_S = 10;
 /** Null if the engine is no Docker on this machine. */

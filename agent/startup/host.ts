@@ -25,11 +25,11 @@ import { resetAddress } from '../features/joining/advertised.ts';
 import { beginEncrypted } from '../features/joining/encryption.ts';
 import { getIn, withdraw } from '../features/joining/get-in.ts';
 import { forgetAdmissions } from '../features/joining/let-in.ts';
-import type { EntryOptions, Host } from '../host.ts';
 import { forgetEvents } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
-import type { Member } from '../member.ts';
+import type { EntryOptions, Host } from '../serve/requests/host.ts';
 import { startMember } from './member.ts';
+import type { Member } from './parts.ts';
 
 const OTHERS_IN_INVITE = 3;
 /** An invite with more than 32 addresses is refused. */
@@ -44,7 +44,7 @@ const FAREWELL_MS = 500;
  */
 const GOODBYE_MS = 1_000;
 
-export async function createHost(settings: Settings, log: Log): Promise<Host> {
+export async function createHost(settings: Settings, log: Log): Promise<Host<Member>> {
   let member: Member | null = null;
   /** true while the host joins or leaves: no other change of membership may begin then */
   let changing = true;

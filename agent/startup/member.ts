@@ -40,14 +40,13 @@ import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers } from '../loop/loop.ts';
 import { type Held, openStore } from '../loop/store.ts';
 import { traced } from '../loop/trace.ts';
-import type { Member } from '../member.ts';
 import { type CallContext, serveCall } from '../serve/api/calls.ts';
 import { actFor } from '../serve/duties.ts';
 import { configOf, restoredOf } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
 import { connectOwnDocker, openEngineAndImages, runEngine } from './engine.ts';
 import { measureLoad } from './measure-load.ts';
-import type { Parts } from './parts.ts';
+import type { Member, Parts } from './parts.ts';
 
 /**
  * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back when the

@@ -1,9 +1,9 @@
 /** A session that one host serves to another. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { serveSession } from '../../agent/between/calls/exec.ts';
+import type { Reaching } from '../../agent/between/calls/reach.ts';
 import type { ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
-import type { Member } from '../../agent/member.ts';
 import { beginThere } from '../../agent/serve/api/session.ts';
 import { createTable } from '../../protocol/records/table.ts';
 
@@ -33,7 +33,7 @@ it.each([
   const member = {
     loop: { read: (query: (state: unknown) => unknown) => query(state) },
     mesh: { call: () => new Promise((opened) => setTimeout(opened, 5_000, {})) },
-  } as unknown as Member;
+  } as unknown as Reaching;
   const place = { hostId: 'h2', host: 'h2', subject: 'web.1', where: 'where web.1 runs' };
   const begun = beginThere(member, place, async () => 'begun').catch((error: Error) => error.message);
   await vi.runAllTimersAsync();

@@ -19,17 +19,22 @@ import { refuse } from '../../between/calls/opening.ts';
 import { serveRestart } from '../../between/calls/restart.ts';
 import { serveUsage } from '../../between/calls/usage.ts';
 import { serveOperation } from '../../between/operations/call.ts';
+import type { BackingUp } from '../../data/backups/request.ts';
+import type { Cloning } from '../../data/clone/steps.ts';
 import { serveMirrorCall } from '../../data/mirror/serve.ts';
 import { AS_COUNTS, AS_JSON, serveMove } from '../../data/move/call-move.ts';
 import { servePartialMoves } from '../../data/move/call-partial.ts';
 import { moveVolume } from '../../data/move/move.ts';
 import { serveTakeVolumes } from '../../data/move/target.ts';
+import type { Mover } from '../../data/move/way.ts';
 import { serveComposeProject } from '../../data/replace-compose/call.ts';
 import { presenceOf } from '../../data/replace-compose/containers.ts';
+import type { Replacing } from '../../data/replace-compose/journal.ts';
 import { replaceCompose } from '../../data/replace-compose/replace.ts';
 import { writeFromBackup } from '../../data/restore/write.ts';
 import { serveRemoveStandby, serveStandby, serveStandbys } from '../../data/standby/calls.ts';
 import { serveStandbyFolder } from '../../data/standby/folders.ts';
+import type { Keeping } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { Arrivals } from '../../data/volumes/arrivals.ts';
 import { serveRemoveVolume, serveVolumes } from '../../data/volumes/call-volumes.ts';
@@ -40,13 +45,16 @@ import { serveCopy } from '../../features/copy/call.ts';
 import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
 import type { Domains } from '../../features/domains/open.ts';
 import { serveHistory } from '../../features/history/call.ts';
+import type { History } from '../../features/history/open.ts';
 import { serveImage } from '../../features/images/call-image.ts';
 import { serveImages } from '../../features/images/call-images.ts';
 import { servePlatforms } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
 import type { EventRing } from '../../loop/events.ts';
-import type { Member } from '../../member.ts';
+
+/** The parts that the calls need of a member that has started. */
+type Parts = BackingUp & Cloning & Keeping & Mover & Replacing & { history: History };
 
 /** The context that call handlers work with. */
 export interface CallContext extends CheckupContext {
@@ -55,7 +63,7 @@ export interface CallContext extends CheckupContext {
   events: EventRing;
   domains(): Domains;
   /** undefined while the agent starts */
-  member(): Member | undefined;
+  member(): Parts | undefined;
   /** ended containers of a service that this host still has */
   endedOf(service: string, signal: AbortSignal): Promise<EndedContainer[]>;
   /** true if that host has the operator role */
@@ -83,7 +91,7 @@ const forAdmins = (action: string, serve: Serve): Call => ({ needs: 'admin', act
 
 class StillStarting extends Error {}
 
-function started({ member }: CallContext): Member {
+function started({ member }: CallContext): Parts {
   const found = member();
   if (!found) throw new StillStarting('its agent is still starting: try again in a few seconds');
   return found;

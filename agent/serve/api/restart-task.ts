@@ -8,12 +8,12 @@ import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf, textOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';
 import { remoteRestart, restartHere } from '../../between/calls/restart.ts';
 import { findTarget } from '../../features/gather/containers.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import type { Member } from '../../member.ts';
 import { memberOf, orFail, type Request, read } from '../requests/handler.ts';
 
 /** Time for an agent that has just started to adopt its containers. The command line gives up after 45 s. */
@@ -27,7 +27,7 @@ interface Place {
   host: string;
 }
 
-export async function restartTask(request: Request): Promise<{ restarting: string }> {
+export async function restartTask(request: Request<Asking>): Promise<{ restarting: string }> {
   const member = memberOf(request);
   refuseWorker(member);
   const place = read(request, (state) => findPlace(state, request.params['task'] ?? ''));
@@ -51,7 +51,7 @@ function findPlace(state: State, name: string): Place {
   return { task: task.name, slot: slotOf(service.id, task.slot), hostId: task.hostId, host: task.host };
 }
 
-async function restartThere(member: Member, { slot, hostId }: Place): Promise<Failure | null> {
+async function restartThere(member: Asking, { slot, hostId }: Place): Promise<Failure | null> {
   const over = new AbortController();
   try {
     const stream = await reach(member, hostId, over.signal);

@@ -22,16 +22,17 @@ import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { addressOf, socketPaths } from '../../drivers/engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../../drivers/engine/engine.ts';
-import type { Host } from '../../host.ts';
 import type { Answer } from '../../loop/core.ts';
 import { keepGuests } from '../docker-api/attachable/keep.ts';
+import type { DockerParts } from '../docker-api/handler.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
 import { callerIn, jsonFor, needsAdmin } from '../requests/caller.ts';
 import { envelopeOf, memberOf, type Request } from '../requests/handler.ts';
+import type { Host } from '../requests/host.ts';
 import { parseJson, readBody } from '../requests/read-body.ts';
 import { type Match, matchRoute } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
-import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
+import { type ApiParts, HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
 import { streamOperation } from './endpoints/operations.ts';
 import { joinSession } from './session.ts';
 import { shareSocket } from './socket-group.ts';
@@ -53,15 +54,21 @@ const isKind = <Kind extends RouteKind>(
   kind: Kind,
 ): route is RouteWith<{ kind: Kind }> => ROUTE_TABLE[route].kind === kind;
 
+type Context = ServerContext & { host: Host<ApiParts> };
+
 /** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
-const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boolean =>
+const isOwn = ({ isMounted }: Context, { url = '' }: IncomingMessage): boolean =>
   !isMounted && url.startsWith('/shoal/');
 
 /**
  * Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with one line on
  * failure.
  */
-export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
+export async function startApi(
+  { socket, engine }: Settings,
+  host: Host<ApiParts & DockerParts>,
+  log: Log,
+): Promise<Server[]> {
   const parts = { host, log, engine: dialOf(engine) };
   const server = await listen(socket, { ...parts, isMounted: false, caller: { name: null, right: 'admin' } });
   const dockerSocket = localDocker(engine)?.socketPath;
@@ -76,7 +83,7 @@ export async function startApi({ socket, engine }: Settings, host: Host, log: Lo
 }
 
 /** Each socket has its own limits, so that containers cannot lock operators out. */
-async function listen(socket: string, parts: Omit<ServerContext, 'room' | 'countStream'>): Promise<Server> {
+async function listen(socket: string, parts: Omit<Context, 'room' | 'countStream'>): Promise<Server> {
   const { log } = parts;
   await clearSocket(socket);
   const server = createServer(
@@ -84,7 +91,7 @@ async function listen(socket: string, parts: Omit<ServerContext, 'room' | 'count
     (request, response) => void serve(context, request, response),
   );
   const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
-  const context: ServerContext = { ...parts, room, countStream: streamCounter() };
+  const context: Context = { ...parts, room, countStream: streamCounter() };
   server.on('upgrade', (request, socket, head) => void upgrade(context, request, socket, head));
   // Uploading an image to the engine may take any time. Bodies that the agent reads have their own timeout.
   server.requestTimeout = 0;
@@ -118,18 +125,14 @@ async function clearSocket(socket: string): Promise<void> {
   unlinkSync(socket);
 }
 
-async function serve(
-  context: ServerContext,
-  message: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
+async function serve(context: Context, message: IncomingMessage, response: ServerResponse): Promise<void> {
   const { host, log } = context;
   if (!isOwn(context, message)) return serveDocker(context, message, response);
   try {
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
     const found = admit(context, message, url.pathname);
-    const request: Request = {
+    const request: Request<ApiParts> = {
       params: found.params,
       caller: found.caller,
       query: url.searchParams,
@@ -161,7 +164,7 @@ async function serve(
 /** Begins an operation, which goes on when this client is gone, and lets the client follow it. */
 function operate(
   { run, ...about }: Planned<Answer<unknown>, object>,
-  request: Request,
+  request: Request<ApiParts>,
   response: ServerResponse,
 ): Promise<void> {
   const id = memberOf(request).operations.begin(
@@ -174,7 +177,7 @@ function operate(
   return streamOperation(request, response, id);
 }
 
-function streamCounter(): ServerContext['countStream'] {
+function streamCounter(): Context['countStream'] {
   let open = 0;
   return () => {
     if (open >= STREAMS_MAX)
@@ -190,7 +193,7 @@ function streamCounter(): ServerContext['countStream'] {
 }
 
 /** Runs a streaming answer, which may never end. Throws when too many streams are open. */
-async function streaming(context: ServerContext, run: () => Promise<void>): Promise<void> {
+async function streaming(context: Context, run: () => Promise<void>): Promise<void> {
   const done = context.countStream();
   try {
     await run();
@@ -200,7 +203,7 @@ async function streaming(context: ServerContext, run: () => Promise<void>): Prom
 }
 
 async function upgrade(
-  context: ServerContext,
+  context: Context,
   message: IncomingMessage,
   socket: Duplex,
   head: Buffer,
@@ -216,7 +219,7 @@ async function upgrade(
     if (message.headers.upgrade !== EXEC_PROTOCOL)
       throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
-    const request: Request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
+    const request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
     const { begin, lost } = UPGRADED[route];
     await streaming(context, async () => joinSession(message.socket, await begin(request), rest, lost));
@@ -233,7 +236,7 @@ function failureOf(error: unknown, message: IncomingMessage, log: Log): Failure 
 
 /** Finds the route of a request, and refuses a caller without the route's right (rule A5). */
 function admit(
-  context: ServerContext,
+  context: Context,
   message: IncomingMessage,
   path: string,
 ): Match<keyof Routes> & { caller: Caller } {

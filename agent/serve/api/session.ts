@@ -14,14 +14,16 @@ import {
 } from '../../../protocol/shared/exec-frames.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { CallRefused, type Peer } from '../../between/calls/opening.ts';
-import { isAnswering, peerOf, reach } from '../../between/calls/reach.ts';
+import { isAnswering, peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { findRunning } from '../../features/gather/containers.ts';
-import type { Member } from '../../member.ts';
 import { memberOf, orFail, type Request, read } from '../requests/handler.ts';
+
+export type InSession = Asking & { engine: Engine };
 
 /** Starts the session, by this host's engine or by another agent. */
 export interface Beginning {
@@ -30,7 +32,11 @@ export interface Beginning {
 }
 
 /** Starts a session in the container that `target` names (see `findRunning`). Throws ApiError. */
-export async function beginIn(request: Request, target: string, beginning: Beginning): Promise<ExecSession> {
+export async function beginIn(
+  request: Request<InSession>,
+  target: string,
+  beginning: Beginning,
+): Promise<ExecSession> {
   const member = memberOf(request);
   const found = orFail(read(request, (state) => findRunning(state, target)));
   const { hostId, host, task, container } = found;
@@ -57,7 +63,7 @@ const BUSY_HOST_MS = 10_000;
 
 /** Starts a session on another host. Throws ApiError. */
 export async function beginThere<Session = ExecSession>(
-  member: Member,
+  member: Reaching,
   { hostId, host, subject, where }: Place,
   begin: (stream: CallStream, peer: Peer) => Promise<Session>,
 ): Promise<Session> {

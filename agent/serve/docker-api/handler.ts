@@ -2,10 +2,17 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Right } from '../../../protocol/contract/rights.ts';
+import type { Looking } from '../../data/volumes/call-volumes.ts';
 import type { Dial } from '../../drivers/engine/docker/dial.ts';
+import type { Recording } from '../../features/gather/events.ts';
+import type { Logging } from '../../features/gather/log-reader.ts';
+import type { Inspecting } from '../../features/gather/platforms.ts';
 import type { Request } from '../requests/handler.ts';
 
-export interface DockerRequest extends Omit<Request, 'body'> {
+/** The parts of a member that Docker's API needs. */
+export type DockerParts = Inspecting & Logging & Looking & Recording;
+
+export interface DockerRequest extends Omit<Request<DockerParts>, 'body'> {
   /** without version and query, and still escaped */
   path: string;
   /** minor version of the API that the client speaks: 41 for /v1.41 */

@@ -11,10 +11,11 @@ import type { Room } from '../../base/system/room.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import { CallFailed } from '../../drivers/engine/docker/connection.ts';
 import { type Dial, NoDocker } from '../../drivers/engine/docker/dial.ts';
-import type { Host } from '../../host.ts';
 import { callerIn, needsAdmin } from '../requests/caller.ts';
+import type { Host } from '../requests/host.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
 import { atHost } from './fleet/engines.ts';
+import type { DockerParts } from './handler.ts';
 import { DockerError, type DockerHandler, type DockerRequest, type Reply } from './handler.ts';
 import { readingOnly } from './read-only.ts';
 import { routerOf } from './router.ts';
@@ -23,7 +24,7 @@ import { NEWEST, splitVersion } from './version.ts';
 
 /** The context that request handlers work with. */
 export interface ServerContext {
-  host: Host;
+  host: Host<DockerParts>;
   log: Log;
   room: Room;
   engine: Dial;

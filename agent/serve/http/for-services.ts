@@ -4,7 +4,9 @@ import { addressIn } from '../../../protocol/addresses/range.ts';
 import { METRICS_PORT } from '../../../protocol/contract/names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import type { Host } from '../../host.ts';
+import type { Network } from '../../drivers/network/network.ts';
+import type { Host } from '../requests/host.ts';
+import type { HttpParts } from './metrics.ts';
 import { startHttp } from './server.ts';
 
 const LOOK_EVERY_S = 2;
@@ -12,7 +14,7 @@ const LOOK_EVERY_S = 2;
 const RETRY_EVERY = 15;
 
 /** Returns the function that ends it. */
-export function serveServices(host: Host, log: Log): () => void {
+export function serveServices(host: Host<HttpParts & { network: Network | null }>, log: Log): () => void {
   let open: { address: string; server: Server } | null = null;
   let looks = 0;
   const planNow = () => host.member?.network?.status().plan;

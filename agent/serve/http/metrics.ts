@@ -12,9 +12,12 @@ import { listJobs } from '../../../protocol/queries/jobs.ts';
 import { serviceInfo, updateWaitMs } from '../../../protocol/queries/services.ts';
 import { isFailed, lastEnded } from '../../../protocol/shared/job-words.ts';
 import type { State } from '../../../protocol/state.ts';
+import type { Identity } from '../../base/keys/keys.ts';
 import { VERSION } from '../../base/system/version.ts';
 import type { DnsNumbers } from '../../drivers/dns/counters.ts';
-import type { Host } from '../../host.ts';
+import type { Dns } from '../../drivers/dns/server.ts';
+import type { EventRing } from '../../loop/events.ts';
+import type { Host } from '../requests/host.ts';
 import { restartsOf } from './restarts.ts';
 
 /** The help texts are also those of docs/reference/metrics.md: run `npm run docs` after a change. */
@@ -106,8 +109,10 @@ const stale = gauge(
   'longest time since the last scrape that DNS answered without news from the agent',
 );
 
+export type HttpParts = { identity: Pick<Identity, 'mesh'>; events: EventRing; dns: Pick<Dns, 'numbers'> };
+
 /** `type` is the content type of the format. */
-export async function metrics(host: Host): Promise<{ type: string; text: string }> {
+export async function metrics(host: Host<HttpParts>): Promise<{ type: string; text: string }> {
   // Hosts and services that are gone must disappear from the metrics.
   registry.resetMetrics();
   const { member } = host;

@@ -5,7 +5,8 @@ import { ownTroubles } from '../../../protocol/queries/hosts.ts';
 import type { Log } from '../../base/system/log.ts';
 import { holderText } from '../../base/system/port-holder.ts';
 import { keepRoom } from '../../base/system/room.ts';
-import type { Host } from '../../host.ts';
+import type { Host } from '../requests/host.ts';
+import type { HttpParts } from './metrics.ts';
 
 interface Page {
   status: number;
@@ -18,7 +19,7 @@ const PLAIN = 'text/plain; charset=utf-8';
 const REQUEST_MS = 10_000;
 const LIMITS = { most: 200, mostOfOne: 100 };
 
-const PAGES: Readonly<Record<string, (host: Host) => Page | Promise<Page>>> = {
+const PAGES: Readonly<Record<string, (host: Host<HttpParts>) => Page | Promise<Page>>> = {
   '/healthz': health,
   // Load the metrics library at the first request.
   '/metrics': async (host) => {
@@ -32,7 +33,7 @@ const FORBIDDEN = { status: 403, type: PLAIN, text: 'only for services with x-sh
 /** `isAllowed`: decides by the address of the client. */
 export function startHttp(
   listen: Address,
-  host: Host,
+  host: Host<HttpParts>,
   log: Log,
   isAllowed = (_client: string) => true,
 ): Server {
@@ -56,7 +57,11 @@ export function startHttp(
   return server;
 }
 
-async function answer(host: Host, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function answer(
+  host: Host<HttpParts>,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const path = request.url?.split('?', 1)[0] ?? '';
   const page = Object.hasOwn(PAGES, path) ? PAGES[path] : undefined;
   const known = Object.keys(PAGES).join(', ');

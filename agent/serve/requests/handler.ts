@@ -1,4 +1,4 @@
-/** Types of the endpoint groups: each exports one handler for each of its routes in protocol/contract/api.ts. */
+/** What endpoint groups are made of. A group has a handler for each of its routes, and declares the `Parts` of a member that they need. */
 
 import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
 import type { Failure } from '../../../protocol/contract/errors.ts';
@@ -9,19 +9,20 @@ import { isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Host } from '../../host.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
+import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
+import { type Answer, type Core, commandAt } from '../../loop/core.ts';
+import type { Host } from './host.ts';
 
-export interface Request extends RouteRequest {
-  host: Host;
+export interface Request<Parts = unknown> extends RouteRequest {
+  host: Host<Parts>;
 }
 
-export type Handler<R extends Route> = (request: Request) => Promise<Answer<Routes[R]['out']>>;
-export type Handlers = { [R in Route]: Handler<R> };
+export type Handlers<Parts = unknown> = {
+  [R in Route]: (request: Request<Parts>) => Promise<Answer<Routes[R]['out']>>;
+};
 
 /** Returns the member behind a request, or throws one line that says how to become a member. */
-export function memberOf(request: Pick<Request, 'host'>): Member {
+export function memberOf<Parts>(request: { host: Host<Parts> }): Core & Parts {
   const { member, notice } = request.host;
   if (member) return member;
   if (notice !== null) throw new ApiError('NOT_A_MEMBER', notice);
@@ -31,9 +32,13 @@ export function memberOf(request: Pick<Request, 'host'>): Member {
   );
 }
 
+export interface Answering {
+  firewall: Pick<FirewallCheck, 'known'>;
+}
+
 /** Adds to an answer how fresh it is. */
 export function envelopeOf<T>(
-  { host }: Pick<Request, 'host'>,
+  { host }: { host: Host<Answering> },
   { warnings: own = [], ...answer }: Answer<T>,
 ): Envelope<T> {
   const { name, member } = host;
@@ -55,7 +60,7 @@ export function orFail<T>(result: T | Failure): T {
 export const command = <T>(request: Pick<Request, 'host' | 'caller'>, wanted: Command): Promise<Answer<T>> =>
   commandAt(memberOf(request), { ...wanted, caller: request.caller.name });
 
-export const ownRoutes = (handlers: Handlers, request: Request): OwnRoutes => ({
+export const ownRoutes = <Parts>(handlers: Handlers<Parts>, request: Request<Parts>): OwnRoutes => ({
   call: async (route, { params = {}, query, body } = {}) =>
     handlers[route]({ ...request, params, query: new URLSearchParams(query), body }),
 });

@@ -17,7 +17,9 @@ import { listFiles } from '../../../../protocol/queries/files.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { decode, encode } from '../../../../protocol/wire/codec.ts';
 import { ApiError } from '../../../base/api-error.ts';
+import type { Identity } from '../../../base/keys/keys.ts';
 import { VERSION } from '../../../base/system/version.ts';
+import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { locateVolume } from '../../../data/volumes/locate.ts';
 import { labelsField, readBody } from '../../../features/inputs/body.ts';
 import { backupFileOf } from '../../../features/inputs/file-input.ts';
@@ -57,7 +59,7 @@ export const backup = {
     const { type, name, content } = readBody(objectBody, request.body);
     return command(request, { command: 'putObject', type, name, value: decoded(content) });
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Looking & { identity: Pick<Identity, 'mesh'> }>>;
 
 function decoded(content: string): unknown {
   try {

@@ -6,6 +6,7 @@ import { isDrillStack } from '../../../../protocol/shared/clones.ts';
 import { stackFault } from '../../../../protocol/shared/stack-name.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
+import type { Cloning } from '../../../data/clone/steps.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
@@ -24,7 +25,7 @@ export const clones = {
   'GET /drills': async (request) => ({ data: read(request, listDrills) }),
 } satisfies Partial<Handlers>;
 
-export function beginClone(request: Request): Planned<Answer<Clone>> {
+export function beginClone(request: Request<Cloning>): Planned<Answer<Clone>> {
   const { as, ...wanted } = readBody(cloneBody, request.body);
   const { stack = '' } = request.params;
   const fault = isDrillStack(as) ? `the name ${as} is reserved for drills; choose another` : stackFault(as);
@@ -42,7 +43,7 @@ export function beginClone(request: Request): Planned<Answer<Clone>> {
   };
 }
 
-export function beginDrill(request: Request): Planned<Answer<Drill>> {
+export function beginDrill(request: Request<Cloning>): Planned<Answer<Drill>> {
   const wanted = readBody(drillBody, request.body ?? {});
   const { stack = '' } = request.params;
   const member = memberOf(request);

@@ -4,7 +4,7 @@ import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { remoteCopy } from '../../../features/copy/call.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Request } from '../../requests/handler.ts';
-import { beginIn } from '../session.ts';
+import { beginIn, type InSession } from '../session.ts';
 
 const copyBody = z.strictObject({
   target: z.string().min(1),
@@ -12,7 +12,7 @@ const copyBody = z.strictObject({
   path: z.string().max(4_096).startsWith('/', 'a path in a container begins with a slash'),
 });
 
-export function beginCopy(request: Request): Promise<ExecSession> {
+export function beginCopy(request: Request<InSession>): Promise<ExecSession> {
   const { target, ...options } = readBody(copyBody, request.body);
   return beginIn(request, target, {
     here: (engine, container) => engine.copy(container, options),

@@ -11,6 +11,7 @@ import { ApiError } from '../../../base/api-error.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { askedOrder } from '../../../features/domains/acme/retry.ts';
 import { certificatesIn, readCertificate } from '../../../features/domains/certificate.ts';
+import type { Domains } from '../../../features/domains/open.ts';
 import { rangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -96,4 +97,4 @@ export const domains = {
     const answer = await command(request, change);
     return { ...answer, data: read(request, settingsOf) };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<{ domains: Domains }>>;

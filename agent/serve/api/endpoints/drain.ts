@@ -24,8 +24,8 @@ import type { Report } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, envelopeOf, orFail, type Request, read } from '../../requests/handler.ts';
-import { bandwidthLimit, carryVolume } from './move-volume.ts';
+import { type Answering, command, envelopeOf, orFail, type Request, read } from '../../requests/handler.ts';
+import { bandwidthLimit, carryVolume, type MoveParts } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
 const LOOK_MS = 250;
@@ -36,7 +36,7 @@ const drainBody = z.strictObject({
   bytesPerSecond: bandwidthLimit,
 });
 
-export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Drained> {
+export function planDrain(request: Request<MoveParts & Answering>): Planned<Answer<Drain>, Copied | Drained> {
   const {
     withData = false,
     timeoutMs = DEFAULT_TIMEOUT_MS,
@@ -88,7 +88,7 @@ const prefixed = <T>(outcome: string, part: Promise<T>): Promise<T> =>
   });
 
 async function moveData(
-  request: Request,
+  request: Request<MoveParts>,
   { host, bytesPerSecond }: { host: HostId; bytesPerSecond: number | undefined },
   report: Report<Copied>,
   cancelled: AbortSignal,

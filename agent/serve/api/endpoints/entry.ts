@@ -5,8 +5,9 @@ import { hostName, liveHosts } from '../../../../protocol/membership/view.ts';
 import { countAddresses } from '../../../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../../../protocol/queries/entry.ts';
 import { faultLines } from '../../../../protocol/shared/domains.ts';
-import { askHosts } from '../../../between/calls/ask-hosts.ts';
+import { type Asking, askHosts } from '../../../between/calls/ask-hosts.ts';
 import { remoteEntry } from '../../../features/domains/calls.ts';
+import type { Domains } from '../../../features/domains/open.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
 
@@ -31,4 +32,4 @@ export const entry = {
     const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
     return { data: { names: names.length, ports: ports.length, addresses, hosts: hosts.length, faults } };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Asking & { domains: Domains }>>;

@@ -6,15 +6,14 @@ import { hostName } from '../../../../protocol/membership/view.ts';
 import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
-import { gatherEvents } from '../../../features/gather/events.ts';
-import type { Member } from '../../../member.ts';
+import { gatherEvents, type Recording } from '../../../features/gather/events.ts';
 import { memberOf, type Request, read } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 type Test = (event: MeshEvent) => boolean;
 
-export async function streamEvents(request: Request, response: ServerResponse): Promise<void> {
+export async function streamEvents(request: Request<Recording>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
   const { query } = request;
   const isFollowing = query.get('follow') === 'true';
@@ -36,7 +35,7 @@ export async function streamEvents(request: Request, response: ServerResponse): 
   lines.end();
 }
 
-function serviceTest(request: Request, member: Member): Test {
+function serviceTest(request: Request, member: Recording): Test {
   const name = request.query.get('service');
   if (name === null) return () => true;
   const found = read(request, (state) => findService(state, name));
@@ -44,7 +43,7 @@ function serviceTest(request: Request, member: Member): Test {
   return pastOr(member, found, ({ service, serviceId }) => service === name || serviceId === name);
 }
 
-function hostTest(request: Request, member: Member): Test {
+function hostTest(request: Request, member: Recording): Test {
   const name = request.query.get('host');
   if (name === null) return () => true;
   const found = read(request, (state) => findHost(state, name));
@@ -54,7 +53,7 @@ function hostTest(request: Request, member: Member): Test {
 }
 
 /** Accepts the name of a removed service or host as a filter, as long as this host still has its events. */
-function pastOr(member: Member, miss: Failure, test: Test): Test {
+function pastOr(member: Recording, miss: Failure, test: Test): Test {
   if (member.events.since(0).some(test)) return test;
   throw new ApiError(miss.code, miss.message);
 }

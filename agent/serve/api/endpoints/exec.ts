@@ -4,7 +4,7 @@ import { remoteExec } from '../../../between/calls/exec.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Request } from '../../requests/handler.ts';
-import { beginIn } from '../session.ts';
+import { beginIn, type InSession } from '../session.ts';
 
 const size = z.strictObject({
   columns: z.number().int().min(0).max(65_535),
@@ -21,7 +21,7 @@ const execBody = z.strictObject({
   size: size.optional(),
 });
 
-export function beginExec(request: Request): Promise<ExecSession> {
+export function beginExec(request: Request<InSession>): Promise<ExecSession> {
   const { target, ...options } = readBody(execBody, request.body);
   return beginIn(request, target, {
     here: (engine, container) => engine.exec(container, options),

@@ -8,10 +8,13 @@ import { swarmFiles } from '../../../../protocol/swarm/files.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';
+import type { Engine } from '../../../drivers/engine/engine.ts';
 import { labelsField, readBody } from '../../../features/inputs/body.ts';
 import { contentOf, fileBody } from '../../../features/inputs/file-input.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
+
+type Parts = { engine: Pick<Engine, 'checkLogin'> };
 
 const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
 
@@ -23,7 +26,7 @@ const loginBody = z.strictObject({
   password: z.string().min(1),
 });
 
-async function checked(request: Request, login: RegistryLogin): Promise<LoginCheck> {
+async function checked(request: Request<Parts>, login: RegistryLogin): Promise<LoginCheck> {
   try {
     return await memberOf(request).engine.checkLogin(login);
   } catch (error) {
@@ -84,4 +87,4 @@ export const files = {
   },
   'DELETE /files/:kind/:name': (request) =>
     command(request, { command: 'removeFile', kind: kindIn(request), name: request.params['name'] ?? '' }),
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Parts>>;

@@ -1,7 +1,7 @@
 /** Answers with the past usage of hosts and services. */
 import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { gatherHistory } from '../../../features/gather/history.ts';
+import { gatherHistory, type Remembering } from '../../../features/gather/history.ts';
 import { MOST_POINTS, rangeOf } from '../../../features/history/range.ts';
 import { type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { wholeNumber } from '../../requests/query.ts';
@@ -25,7 +25,7 @@ export const history = {
     if (data.services.length === 0) orFail(found);
     return { data };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Remembering>>;
 
 function rangeIn({ query }: Request, { usual, most }: typeof POINTS_OF_ALL) {
   const now = Date.now();

@@ -11,13 +11,15 @@ import { platformOf } from '../../../../protocol/shared/platform.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
-import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { findEmulated } from '../../../features/gather/platforms.ts';
+import type { Engine, ExecSession } from '../../../drivers/engine/engine.ts';
+import { findEmulated, type Inspecting } from '../../../features/gather/platforms.ts';
 import { remoteImages } from '../../../features/images/call-images.ts';
+import type { Images } from '../../../features/images/open.ts';
 import { takeImage } from '../../../features/images/take.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import type { Member } from '../../../member.ts';
 import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+type Parts = Inspecting & { engine: Engine; images: Images };
 
 /** Timeouts for a host's answer. The result names the hosts that are left out. */
 const LIST_MS = 12_000;
@@ -29,7 +31,7 @@ function engineDown(error: unknown): never {
   throw new ApiError('NOT_RUNNING', firstLineOf(error));
 }
 
-async function onAllHosts(member: Member, isPruned: boolean): Promise<ImageList> {
+async function onAllHosts(member: Parts, isPruned: boolean): Promise<ImageList> {
   const asked = await askHosts(member, presentHosts(member), isPruned ? PRUNE_MS : LIST_MS, {
     here: isPruned ? member.images.prune : member.images.list,
     there: (stream, peer) => remoteImages(stream, peer, isPruned),
@@ -48,7 +50,7 @@ async function onAllHosts(member: Member, isPruned: boolean): Promise<ImageList>
 const fitBody = z.strictObject({ services: z.array(z.unknown()), platform: z.string().max(100).optional() });
 
 /** Skips wrong specifications: the deploy names their faults. */
-async function fitOf(member: Member, { services, platform }: z.infer<typeof fitBody>): Promise<ImageFit> {
+async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBody>): Promise<ImageFit> {
   const specs = services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
   const emulated = await findEmulated(member, specs);
   return member.loop.read((state) => {
@@ -87,11 +89,11 @@ export const images = {
     const isHere = await engine.hasImage(image).catch(engineDown);
     return { data: { isHere, chains: isHere ? [] : await engine.layerChains() } };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Parts>>;
 
 const wanted = z.strictObject({ image: z.string().min(1) });
 
-export async function beginImageData(request: Request): Promise<ExecSession> {
+export async function beginImageData(request: Request<Parts>): Promise<ExecSession> {
   const { image } = readBody(wanted, request.body);
   return takeImage(memberOf(request).engine, image, false);
 }

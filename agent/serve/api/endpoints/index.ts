@@ -2,15 +2,16 @@
 
 import type { RouteWith } from '../../../../protocol/contract/routes.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
+import type { Cloning } from '../../../data/clone/steps.ts';
 import { beginRestore } from '../../../data/mesh-backup/restore.ts';
 import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
+import type { Replacing } from '../../../data/replace-compose/journal.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
 import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { beginRun, resumeRun } from '../../../features/run/run.ts';
 import type { Answer } from '../../../loop/core.ts';
-import type { Handlers, Request } from '../../requests/handler.ts';
-import { memberOf, ownRoutes } from '../../requests/handler.ts';
+import { type Answering, type Handlers, memberOf, ownRoutes, type Request } from '../../requests/handler.ts';
 import { backup } from './backup.ts';
 import { backups, planBackupRun } from './backups.ts';
 import { beginClone, beginDrill, clones } from './clones.ts';
@@ -30,7 +31,7 @@ import { jobs } from './jobs.ts';
 import { localFiles } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
-import { beginVolumeMove, lostMove, planVolumeMove } from './move-volume.ts';
+import { beginVolumeMove, lostMove, type MoveParts, planVolumeMove } from './move-volume.ts';
 import { names } from './names.ts';
 import { network } from './network.ts';
 import { notify } from './notify.ts';
@@ -67,7 +68,12 @@ export const HANDLERS = {
   ...whatif,
   ...notify,
   ...operations,
-} satisfies Handlers;
+} satisfies Handlers<never>;
+
+type ValueOf<Table> = Table[keyof Table];
+/** The sum of the parts that these handlers declare. */
+type PartsOf<Handler> = [Handler] extends [(request: Request<infer P>, more: never) => unknown] ? P : never;
+type OwnParts = PartsOf<ValueOf<typeof HANDLERS>>;
 
 /** Endpoints that write their answer line by line. */
 export const STREAMED = {
@@ -76,6 +82,9 @@ export const STREAMED = {
   'GET /state': streamState,
   'GET /operations/:operation': streamOperation,
 } satisfies Record<RouteWith<{ kind: 'stream' }>, unknown>;
+
+type OperationParts = OwnParts & Answering & Cloning & MoveParts & Replacing;
+type Operated = (request: Request<OperationParts>) => Planned<Answer<unknown>, object>;
 
 /** Endpoints that check a request and return its operation. */
 export const OPERATED = {
@@ -92,10 +101,10 @@ export const OPERATED = {
   'POST /stacks/:stack/drill': beginDrill,
   'POST /hosts/:host/drain': planDrain,
   'POST /volumes/:volume/move': planVolumeMove,
-} satisfies Record<RouteWith<{ kind: 'operation' }>, (request: Request) => Planned<Answer<unknown>, object>>;
+} satisfies Record<RouteWith<{ kind: 'operation' }>, Operated>;
 
 interface Upgraded {
-  begin(request: Request): Promise<ExecSession>;
+  begin(request: Request<never>): Promise<ExecSession>;
   /** the message when the session breaks, instead of an exit code */
   lost(why: string): string;
 }
@@ -111,3 +120,5 @@ export const UPGRADED = {
   'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
   'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
 } satisfies Record<RouteWith<{ kind: 'upgrade' }>, Upgraded>;
+
+export type ApiParts = OperationParts & PartsOf<ValueOf<typeof STREAMED> | ValueOf<typeof UPGRADED>['begin']>;

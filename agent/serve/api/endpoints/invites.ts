@@ -6,9 +6,12 @@ import type { InviteNote } from '../../../../protocol/objects/types/invite.ts';
 import { MOST_USES } from '../../../../protocol/trust/certificate.ts';
 import { parseInvite } from '../../../../protocol/trust/invite.ts';
 import { ApiError } from '../../../base/api-error.ts';
+import type { Identity } from '../../../base/keys/keys.ts';
 import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+type Parts = { identity: Pick<Identity, 'mesh'> };
 
 /** A thousand years: longer times would not fit into a certificate. */
 const MOST_MS = 1_000 * 365 * 86_400_000;
@@ -23,7 +26,7 @@ const inviteBody = z.strictObject({
 const removeBody = z.strictObject({ invites: z.array(z.string().min(1)).min(1).max(500) });
 
 /** Returns an id unchanged, and reads the text of an invite. */
-function named(request: Request, given: string): string | InviteNote {
+function named(request: Request<Parts>, given: string): string | InviteNote {
   if (given.length <= MOST_ID_CHARACTERS) return given;
   const parsed = parseInvite(given, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new ApiError('BAD_REQUEST', `nothing was removed: ${parsed.why}`);
@@ -45,4 +48,4 @@ export const invites = {
     const given = readBody(removeBody, request.body).invites;
     return command(request, { command: 'removeInvites', invites: given.map((one) => named(request, one)) });
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Parts>>;

@@ -5,12 +5,11 @@ import { type Compared, checkLocalFiles } from '../../../../protocol/commands/lo
 import type { LocalFile } from '../../../../protocol/contract/local-files.ts';
 import { inodeOf } from '../../../../protocol/shared/local-files.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
-import { askVolumes } from '../../../data/volumes/call-volumes.ts';
+import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
-import type { Member } from '../../../member.ts';
 import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
@@ -33,9 +32,9 @@ export const localFiles = {
     const notes = orFail(read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
     return { data: { notes } };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Looking>>;
 
-async function compare(member: Member, local: readonly LocalFile[]): Promise<Compared[]> {
+async function compare(member: Looking, local: readonly LocalFile[]): Promise<Compared[]> {
   const paths = local.map(({ path }) => path);
   const asked = await askVolumes(member, presentHosts(member), LOOK_MS, paths);
   const hostsWith = (path: string, isEmpty: boolean) =>

@@ -4,12 +4,13 @@ import type { Failure } from '../../../../protocol/contract/errors.ts';
 import { findHost, isFailure } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { readSeveral } from '../../../features/gather/follow-several.ts';
+import type { Logging } from '../../../features/gather/log-reader.ts';
 import { type Chosen, findTargets } from '../../../features/gather/targets.ts';
 import { memberOf, orFail, type Request } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
-export async function streamLogs(request: Request, response: ServerResponse): Promise<void> {
+export async function streamLogs(request: Request<Logging>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
   const { query, params } = request;
   const find = () => member.loop.read((state) => chosenOn(state, params['service'] ?? '', query.get('host')));

@@ -17,11 +17,12 @@ import { ApiError, Unsure } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { until } from '../../../base/waiting.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
-import type { Report } from '../../../between/operations/operation.ts';
-import { failureOf } from '../../../between/operations/operation.ts';
+import { failureOf, type Report } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { AS_COUNTS, asExecSession, remoteMove } from '../../../data/move/call-move.ts';
 import { type MoveRequest, type MoveSession, moveVolume } from '../../../data/move/move.ts';
+import type { Mover } from '../../../data/move/way.ts';
+import type { Keeping } from '../../../data/standby/open.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer } from '../../../loop/core.ts';
@@ -29,6 +30,8 @@ import { memberOf, type Request, read } from '../../requests/handler.ts';
 import { beginThere } from '../session.ts';
 import { hostOf } from './volume-data.ts';
 import { asFound } from './volumes.ts';
+
+export type MoveParts = Mover & Keeping;
 
 const LOOK_MS = 50;
 /** Timeout for the record of a finished move to arrive from the volume's former host. */
@@ -44,10 +47,10 @@ const moveBody = targetBody.extend({
 export const lostMove = (why: string): string =>
   `the data stays where it is, unless all its files had arrived: ${why}`;
 
-export const beginVolumeMove = async (request: Request): Promise<ExecSession> =>
+export const beginVolumeMove = async (request: Request<MoveParts>): Promise<ExecSession> =>
   asExecSession(await beginMove(request, readBody(moveBody, request.body)), AS_COUNTS);
 
-export function planVolumeMove(request: Request): Planned<Answer<VolumeInfo>, Copied> {
+export function planVolumeMove(request: Request<MoveParts>): Planned<Answer<VolumeInfo>, Copied> {
   const volume = request.params['volume'] ?? '';
   const { to, bytesPerSecond } = readBody(targetBody, request.body ?? {});
   read(request, (state) => hostOf(state, volume, 'read'));
@@ -63,7 +66,7 @@ export function planVolumeMove(request: Request): Planned<Answer<VolumeInfo>, Co
 }
 
 /** The host that has the data runs the move, since only that host can tell that no task writes to the volume any more. */
-async function beginMove(request: Request, options: MoveRequest): Promise<MoveSession> {
+async function beginMove(request: Request<MoveParts>, options: MoveRequest): Promise<MoveSession> {
   const member = memberOf(request);
   const { hostId, name } = read(request, (state) => {
     const found = hostOf(state, options.volume, 'read');
@@ -82,7 +85,7 @@ async function beginMove(request: Request, options: MoveRequest): Promise<MoveSe
 
 /** Moves a volume, and returns it once this host knows its new place. Throws ApiError. */
 export async function carryVolume(
-  request: Request,
+  request: Request<MoveParts>,
   options: MoveRequest,
   report: Report<Copied>,
   cancelled: AbortSignal,

@@ -1,5 +1,6 @@
 /** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
 import { explain } from '../../../../protocol/naming/explain.ts';
+import type { Dns } from '../../../drivers/dns/server.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
 
 export const names = {
@@ -12,4 +13,4 @@ export const names = {
     const type = (request.query.get('type') ?? 'ANY').toUpperCase();
     return { data: explain(dns.zone, request.params['name'] ?? '', type, '127.0.0.1') };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<{ dns: Dns }>>;

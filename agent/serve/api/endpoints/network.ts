@@ -21,7 +21,8 @@ import type { State } from '../../../../protocol/state.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
 import { within } from '../../../base/waiting.ts';
-import { remoteCheckup } from '../../../between/calls/checkup.ts';
+import type { Asking } from '../../../between/calls/ask-hosts.ts';
+import { type CheckupContext, remoteCheckup } from '../../../between/calls/checkup.ts';
 import { peerOf, reach } from '../../../between/calls/reach.ts';
 import {
   type Checkup,
@@ -30,15 +31,16 @@ import {
   type Target,
   targetOf,
 } from '../../../drivers/network/checkup.ts';
-import type { Member } from '../../../member.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
+
+type Parts = Asking & Pick<CheckupContext, 'engine' | 'network' | 'firewall'>;
 
 /** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
 const PART_MS = 5_000;
 
 export const network = {
   'GET /network': async (request) => ({ data: await examine(memberOf(request)) }),
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Parts>>;
 
 interface Part {
   host: HostId;
@@ -47,7 +49,7 @@ interface Part {
   faults: string[];
 }
 
-async function examine(member: Member): Promise<NetworkInfo> {
+async function examine(member: Parts): Promise<NetworkInfo> {
   const over = new AbortController();
   const hosts = member.loop.read((state) =>
     knownHosts(state).filter((host) => !['left', 'failed'].includes(hostState(state, host))),
@@ -66,7 +68,7 @@ async function examine(member: Member): Promise<NetworkInfo> {
   }
 }
 
-async function open(member: Member, host: HostId, signal: AbortSignal): Promise<Part> {
+async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<Part> {
   const part: Part = { host, checkup: null, reached: [], faults: [] };
   try {
     const opening =

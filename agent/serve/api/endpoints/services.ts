@@ -15,9 +15,10 @@ import { detailedHistory } from '../../../../protocol/queries/versions.ts';
 import { findStack } from '../../../../protocol/services/find.ts';
 import { historyOf } from '../../../../protocol/services/history.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { besideCompose } from '../../../data/replace-compose/find.ts';
+import { besideCompose, type Finding } from '../../../data/replace-compose/find.ts';
+import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
-import { findPlatforms } from '../../../features/gather/platforms.ts';
+import { findPlatforms, type Inspecting } from '../../../features/gather/platforms.ts';
 import { findTags } from '../../../features/gather/tags.ts';
 import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -27,6 +28,8 @@ import { namedService } from '../../../features/inputs/named-service.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
+
+type Parts = Finding & Inspecting & Looking;
 
 const version = z.number().int().optional();
 const updateBody = z.strictObject({
@@ -107,13 +110,13 @@ export const services = {
     command(request, { command: 'removeServices', services: [request.params['service'] ?? ''] }),
   'DELETE /stacks/:stack': (request) =>
     command(request, { command: 'removeStack', stack: request.params['stack'] ?? '' }),
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Parts>>;
 
 type Informed = Extract<Command, { command: 'deploy' | 'scale' | 'update' }>;
 
 /** Asks registries and other hosts about the images and volumes of a command. */
 async function lookUp(
-  request: Request,
+  request: Request<Parts>,
   wanted: Informed,
 ): Promise<{ tags: TagFindings; platforms: PlatformFindings; volumes: VolumeFindings }> {
   const member = memberOf(request);
@@ -121,7 +124,7 @@ async function lookUp(
   return { tags, platforms: await findPlatforms(member, wanted, tags), volumes };
 }
 
-async function informed<T>(request: Request, wanted: Informed): Promise<Answer<T>> {
+async function informed<T>(request: Request<Parts>, wanted: Informed): Promise<Answer<T>> {
   const { volumes, ...ofImages } = await lookUp(request, wanted);
   return command(
     request,

@@ -8,7 +8,7 @@ import { tasksOf } from '../../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../../protocol/queries/why.ts';
 import { findHost, findService, isFailure, notFound } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { withActivity } from '../../../features/gather/activity.ts';
+import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
 import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';
 import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
@@ -31,7 +31,7 @@ export const tasks = {
   'GET /why/:target': async (request) => ({
     data: read(request, (state) => why(state, request.params['target'] ?? '')),
   }),
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Watching>>;
 
 export function listTasks(
   state: State,

@@ -7,9 +7,9 @@ import { taskName } from '../../../../protocol/placement/task-name.ts';
 import { hostInfo } from '../../../../protocol/queries/hosts.ts';
 import { slotService } from '../../../../protocol/slot.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { type Asked, askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { type Asked, type Asking, askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { remoteUsage } from '../../../between/calls/usage.ts';
-import type { ContainerUsage } from '../../../drivers/engine/engine.ts';
+import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */
@@ -25,7 +25,7 @@ export const usage = {
     });
     return { data: member.loop.read((state) => usageOf(state, hosts, asked)) };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Asking & { engine: Pick<Engine, 'containerUsage'> }>>;
 
 function usageOf(state: State, hosts: HostId[], asked: Asked<ContainerUsage[]>[]): UsageInfo {
   const infos = hosts.map((host) => hostInfo(state, host));

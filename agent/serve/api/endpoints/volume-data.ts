@@ -18,13 +18,18 @@ import type { State } from '../../../../protocol/state.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { remoteClientSession } from '../../../between/bulk/client.ts';
+import type { Asking } from '../../../between/calls/ask-hosts.ts';
+import type { Snapshotting } from '../../../data/mirror/snapshot.ts';
 import { type VolumeRequest, volumeSession } from '../../../data/tar/call-data.ts';
+import type { Arrivals } from '../../../data/volumes/arrivals.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import { command, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { beginThere } from '../session.ts';
+
+type Parts = Asking & Snapshotting & { engine: Arrivals };
 
 const dataBody = z.strictObject({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
@@ -34,7 +39,7 @@ const dataBody = z.strictObject({
   after: z.string().min(1).optional(),
 });
 
-export async function beginVolumeData(request: Request): Promise<ExecSession> {
+export async function beginVolumeData(request: Request<Parts>): Promise<ExecSession> {
   const { volume, action, host, before, after } = readBody(dataBody, request.body);
   const found = read(request, (state) => {
     const hostId = orFail(host === undefined ? hostOf(state, volume, action) : findHost(state, host));
@@ -114,7 +119,7 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
 }
 
 function beginAt(
-  request: Request,
+  request: Request<Parts>,
   { hostId, name }: { hostId: HostId; name: string },
   options: VolumeRequest,
 ): Promise<ExecSession> {

@@ -16,9 +16,10 @@ import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
 import { peerOf, reach } from '../../../between/calls/reach.ts';
-import { withPartialMoves } from '../../../data/move/call-partial.ts';
+import { type Listing, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
 import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
+import type { Keeping } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
 import { askVolumes, remoteRemoveVolume, removeVolumeHere } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
@@ -26,8 +27,9 @@ import type { StoredVolume } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
-import type { Member } from '../../../member.ts';
 import { command, type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
+
+type Parts = Keeping & Listing;
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
@@ -99,7 +101,7 @@ export const volumes = {
       volume: knownVolume(request).name,
       ...readBody(hostBody.partial(), request.body),
     }),
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Parts>>;
 
 const keeperText = (request: Request, volume: string): string =>
   read(request, (state) => {
@@ -107,7 +109,7 @@ const keeperText = (request: Request, volume: string): string =>
     return best ? `: its standby is on ${hostName(state, best.host)}` : '';
   });
 
-async function takeOver(request: Request, volume: string, host: HostId): ReturnType<typeof decide> {
+async function takeOver(request: Request<Parts>, volume: string, host: HostId): ReturnType<typeof decide> {
   // The records may still list a standby that was deleted from its disk a moment ago.
   const member = memberOf(request);
   if ((await askStandbys(member)).get(host)?.has(volume) === false)
@@ -148,7 +150,7 @@ function knownVolume(request: Request): VolumeInfo {
 }
 
 const look = (
-  member: Member,
+  member: Parts,
   hosts: HostId[],
   names: string[],
   isMeasured = false,
@@ -156,7 +158,7 @@ const look = (
   askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
 /** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
-export async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
+export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
   const names = listed.map(({ name }) => name);
   const [member, isMeasured] = [memberOf(request), request.query.get('sizes') === 'true'];
@@ -198,7 +200,7 @@ function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies 
   throw new ApiError('NOT_FOUND', `${name} has no copy on ${host}: run \`shoal volume inspect ${name}\``);
 }
 
-async function removeFrom(member: Member, volume: string, host: HostId): Promise<void> {
+async function removeFrom(member: Parts, volume: string, host: HostId): Promise<void> {
   if (host === member.identity.host) {
     const refused = await removeVolumeHere(member.engine, member.loop.command, volume);
     if (refused) throw new ApiError(refused.code, refused.message);

@@ -1,7 +1,7 @@
 /** The endpoint that tells what the loss or the drain of hosts would do. */
 import { z } from 'zod';
 import { questionsOf } from '../../../../protocol/whatif/answer.ts';
-import { askWhatIf } from '../../../data/standby/whatif.ts';
+import { askWhatIf, type Supposing } from '../../../data/standby/whatif.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
 
@@ -14,4 +14,4 @@ export const whatif = {
     const questions = orFail(read(request, (state) => questionsOf(state, lose, drain)));
     return { data: await askWhatIf(memberOf(request), questions) };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<Handlers<Supposing>>;

@@ -8,10 +8,9 @@ import { noAnswer } from '../../../base/waiting.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { remoteDockerLine } from '../../../between/calls/docker.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
-import { peerOf, reach } from '../../../between/calls/reach.ts';
+import { peerOf, type Reaching, reach } from '../../../between/calls/reach.ts';
 import { type Dial, NoDocker } from '../../../drivers/engine/docker/dial.ts';
 import type { CallStream } from '../../../drivers/mesh/mesh.ts';
-import type { Member } from '../../../member.ts';
 import { memberOf, orFail } from '../../requests/handler.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 
@@ -70,14 +69,14 @@ export function atHost(request: DockerRequest, wanted: string): DockerRequest {
   return { ...request, onlyHost: name, engine: id === member.identity.host ? request.engine : dial };
 }
 
-const whyAway = ({ loop }: Member, id: HostId): string | undefined =>
+const whyAway = ({ loop }: Reaching, id: HostId): string | undefined =>
   AWAY[loop.read((state) => hostState(state, id))];
 
 /**
  * Aborts the stream when its host is away. The connection to a stalled agent stays open, so a client would wait for
  * ever.
  */
-function endWhenAway(member: Member, id: HostId, stream: CallStream): void {
+function endWhenAway(member: Reaching, id: HostId, stream: CallStream): void {
   let wasAway = false;
   const timer = setInterval(() => {
     const away = whyAway(member, id);
@@ -87,7 +86,7 @@ function endWhenAway(member: Member, id: HostId, stream: CallStream): void {
   }, WATCH_MS).unref();
 }
 
-function remoteEngine(member: Member, id: HostId): HostEngine {
+function remoteEngine(member: Reaching, id: HostId): HostEngine {
   const peer = peerOf(member, id);
   const unreachable = (why: string): Error =>
     new DockerError(502, `host ${peer.name} cannot be asked: ${why}`);

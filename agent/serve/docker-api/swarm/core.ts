@@ -5,14 +5,14 @@ import { isFailure } from '../../../../protocol/services/find.ts';
 import { httpStatus } from '../../../../protocol/shared/errors.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import type { Member } from '../../../member.ts';
+import type { Core } from '../../../loop/core.ts';
 import { command } from '../../requests/handler.ts';
-import { DockerError, type DockerRequest } from '../handler.ts';
+import { DockerError, type DockerParts, type DockerRequest } from '../handler.ts';
 
 const NO_MEMBER =
   'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
 
-export function swarmMember({ host }: DockerRequest): Member {
+export function swarmMember({ host }: DockerRequest): Core & DockerParts {
   if (host.member) return host.member;
   throw new DockerError(503, host.notice ?? NO_MEMBER);
 }

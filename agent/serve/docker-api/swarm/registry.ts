@@ -5,7 +5,7 @@ import { clientQuery } from '../../../../protocol/commands/tags.ts';
 import type { Content } from '../../../../protocol/objects/files/content.ts';
 import { familiarImage, imageFault, registryIn } from '../../../../protocol/shared/image-name.ts';
 import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
-import type { Member } from '../../../member.ts';
+import type { Core } from '../../../loop/core.ts';
 import { passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
 
@@ -38,9 +38,9 @@ export function loginsIn(request: DockerRequest, image: string): Content[] {
 /** A client sends its update right after its lookup. */
 const FAILURE_MS = 10_000;
 /** lookups of clients that have just failed, by image */
-const failures = new WeakMap<Member, Map<string, TagFinding>>();
+const failures = new WeakMap<Core, Map<string, TagFinding>>();
 
-function noteLookup(member: Member, image: string, found: TagFinding): void {
+function noteLookup(member: Core, image: string, found: TagFinding): void {
   const failed = failures.get(member) ?? new Map<string, TagFinding>();
   failures.set(member, failed);
   failed.delete(image);
@@ -53,7 +53,7 @@ function noteLookup(member: Member, image: string, found: TagFinding): void {
  * Returns a client's failed lookup of this image, once. Docker's clients only warn after it, and send the bare tag, which
  * looks like `--no-resolve-image`.
  */
-export function takeFailedLookup(member: Member, image: string): TagFindings | undefined {
+export function takeFailedLookup(member: Core, image: string): TagFindings | undefined {
   const found = failures.get(member)?.get(familiarImage(image));
   failures.get(member)?.delete(familiarImage(image));
   return found && { [image]: found };

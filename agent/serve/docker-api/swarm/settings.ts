@@ -13,8 +13,8 @@ import { type Labels, STALE } from '../../../../protocol/swarm/objects.ts';
 import type { Role } from '../../../../protocol/trust/certificate.ts';
 import { type Check, integer, object, optional, ShapeError, text } from '../../../../protocol/wire/shape.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
-import type { Host } from '../../../host.ts';
-import type { Member } from '../../../member.ts';
+import type { Core } from '../../../loop/core.ts';
+import type { Host } from '../../requests/host.ts';
 import {
   DockerError,
   type DockerRequest,
@@ -105,7 +105,7 @@ async function update(request: DockerRequest): Promise<Reply> {
  * hours.
  */
 const TOKEN_MS = 60 * 60_000;
-const tokens = new WeakMap<Member, Partial<Record<Role, { at: number } & ReturnType<Host['invite']>>>>();
+const tokens = new WeakMap<Core, Partial<Record<Role, { at: number } & ReturnType<Host['invite']>>>>();
 
 async function joinToken(request: DockerRequest, role: Role): Promise<string> {
   const member = swarmMember(request);

@@ -1,10 +1,10 @@
 /** This host's agent as the API sees it: a member of a mesh, or waiting to become one. */
 
-import type { Range } from '../protocol/addresses/range.ts';
-import type { Membership, Ping } from '../protocol/contract/api.ts';
-import type { InviteNote } from '../protocol/objects/types/invite.ts';
-import type { KeyFiles } from './base/keys/keys.ts';
-import type { Member } from './member.ts';
+import type { Range } from '../../../protocol/addresses/range.ts';
+import type { Membership, Ping } from '../../../protocol/contract/api.ts';
+import type { InviteNote } from '../../../protocol/objects/types/invite.ts';
+import type { KeyFiles } from '../../base/keys/keys.ts';
+import type { Core } from '../../loop/core.ts';
 
 export interface EntryOptions {
   /** the address of a NAT router that forwards to this host */
@@ -16,9 +16,10 @@ export interface EntryOptions {
   range?: Range | undefined;
 }
 
-export interface Host {
+/** `Parts`: the parts of a member that a user of the host needs beside the core. */
+export interface Host<Parts = unknown> {
   readonly name: string;
-  readonly member: Member | null;
+  readonly member: (Core & Parts) | null;
   /** one line for operators: why this host is no longer a member; null: it did not lose its membership */
   readonly notice: string | null;
   /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
