@@ -16,6 +16,7 @@ export const CLEAN: Record<string, string> = {
   }),
   'README.md': '# shoal\n',
   'agent/README.md': README,
+  'agent/loop/README.md': README,
   'agent/loop/loop.ts':
     "import { step } from '../../protocol/agent.ts';\nexport const turn = (): number => step();\n",
   'agent/main.ts': [

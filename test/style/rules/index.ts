@@ -14,11 +14,13 @@ import { registries } from './registries.ts';
 import { size } from './size.ts';
 import { storedKind } from './stored-kind.ts';
 import { syntax } from './syntax.ts';
+import { wings } from './wings.ts';
 import { words } from './words.ts';
 
 export const RULES: Rule[] = [
   boundaries,
   cycles,
+  wings,
   layers,
   contract,
   storedKind,

@@ -2,35 +2,47 @@ import type { Rule } from '../rule.ts';
 import { sourceOf } from '../source.ts';
 import { scripts, type Tree } from '../tree.ts';
 
-/** Finds folders of the core or the agent that need each other, by types too. Each may need only folders that do not need it. */
+/**
+ * A folder of the core, of its `data/`, or of a wing of the agent. A file beside the folders of a wing is a part too,
+ * since a circle may lead through it. All folders of the core may use the files beside them.
+ */
+const PART = /^protocol\/(?:data\/)?[^/]+\/|^agent\/[^/]+\/[^/]+\/?/;
+
+/** For each part the parts that it needs, each with one import as an example. */
+type Needs = Map<string, Map<string, string>>;
+
+/** Finds folders that need each other, by types too. Each may need only folders that do not need it. */
 export const layers: Rule = {
-  name: 'the folders of protocol/ and agent/ need each other in one direction',
+  name: 'the folders of protocol/, and those of each wing of agent/, need each other in one direction',
   check: (tree) => {
-    const faults = looseCode(tree);
-    let seen = 0;
-    for (const top of ['protocol', 'agent']) {
-      const needs = neededFolders(tree, top);
-      seen += needs.size;
-      for (const [folder, needed] of needs)
-        for (const [other, example] of needed)
-          if (reaches(needs, other, folder))
-            faults.push(`${example}: ${top}/${folder}/ needs ${other}/, which needs ${folder}/ in its turn`);
-    }
-    return { faults, seen };
+    const needs = neededParts(tree);
+    const faults = [...needs]
+      .filter(([part]) => part.endsWith('/'))
+      .flatMap(([folder, needed]) =>
+        [...needed].flatMap(([other, example]) => {
+          const way = wayBetween(needs, other, folder);
+          return way ? [`${example}: ${[folder, ...way].join(' needs ')}`] : [];
+        }),
+      );
+    return { faults, seen: needs.size };
   },
   plants: [
     {
-      what: 'two folders of the agent',
+      what: 'two folders of a wing',
       files: {
-        'agent/a/one.ts': "import { two } from '../b/two.ts';\nexport type One = typeof two;\n",
-        'agent/b/two.ts': "import type { One } from '../a/one.ts';\nexport const two: One = 2;\n",
+        'agent/data/a/one.ts': "import { two } from '../b/two.ts';\nexport type One = typeof two;\n",
+        'agent/data/b/two.ts': "import type { One } from '../a/one.ts';\nexport const two: One = 2;\n",
       },
-      fault: /agent\/a\/one\.ts: agent\/a\/ needs b\/, which needs a\/ in its turn/,
+      fault: /one\.ts:1: agent\/data\/a\/ needs agent\/data\/b\/ needs agent\/data\/a\//,
     },
     {
-      what: 'code beside the folders of the agent',
-      files: { 'agent/a.ts': 'export const a = 1;\n' },
-      fault: /agent\/a\.ts: .*move it into a folder/,
+      what: 'two folders of a wing, by a lazy import, a file beside them and a URL',
+      files: {
+        'agent/data/a/one.ts': "await import('../two.ts');\n",
+        'agent/data/two.ts': "import './b/three.ts';\n",
+        'agent/data/b/three.ts': "new URL('../a/deep/four.ts', import.meta.url);\n",
+      },
+      fault: /one\.ts:1: agent\/data\/a\/ needs agent\/data\/two\.ts needs agent\/data\/b\//,
     },
     {
       what: 'two folders, one by a type',
@@ -38,7 +50,7 @@ export const layers: Rule = {
         'protocol/a/one.ts': "import { two } from '../b/two.ts';\nexport type One = typeof two;\n",
         'protocol/b/two.ts': "import type { One } from '../a/one.ts';\nexport const two: One = 2;\n",
       },
-      fault: /protocol\/a\/one\.ts: protocol\/a\/ needs b\/, which needs a\/ in its turn/,
+      fault: /protocol\/a\/one\.ts:1: protocol\/a\/ needs protocol\/b\/ needs protocol\/a\//,
     },
     {
       what: 'two folders of protocol/data/',
@@ -46,7 +58,7 @@ export const layers: Rule = {
         'protocol/data/a/one.ts': "import '../b/two.ts';\n",
         'protocol/data/b/two.ts': "import type { One } from '../a/other.ts';\n",
       },
-      fault: /protocol\/data\/a\/ needs data\/b\//,
+      fault: /protocol\/data\/a\/ needs protocol\/data\/b\//,
     },
     {
       what: 'a folder of protocol/data/ and one outside',
@@ -54,7 +66,7 @@ export const layers: Rule = {
         'protocol/data/a/one.ts': "import '../../b/two.ts';\n",
         'protocol/b/two.ts': "type One = import('../data/a/other.ts').One;\n",
       },
-      fault: /protocol\/data\/a\/ needs b\//,
+      fault: /protocol\/data\/a\/ needs protocol\/b\//,
     },
     {
       what: 'three folders',
@@ -63,40 +75,30 @@ export const layers: Rule = {
         'protocol/b/two.ts': "import type { Three } from '../c/three.ts';\nexport type Two = Three;\n",
         'protocol/c/three.ts': "import type { One } from '../a/one.ts';\nexport type Three = One;\n",
       },
-      fault: /protocol\/b\/ needs c\//,
+      fault: /protocol\/b\/ needs protocol\/c\//,
     },
   ],
 };
 
-/** Folder of a file within `top`; undefined for files beside the folders, which all may use. */
-const folderOf = (path: string, top: string): string | undefined =>
-  new RegExp(`^${top}/((?:(?<=^protocol/)data/)?[^/]+)/`).exec(path)?.[1];
-
-/** Code beside the agent's folders would be a way round their order, so only types and the entry point lie there. */
-const looseCode = (tree: Tree): string[] =>
-  scripts(tree, 'agent')
-    .filter(([path]) => folderOf(path, 'agent') === undefined && path !== 'agent/main.ts')
-    .filter(([, text]) => /^export (?!interface|type)/m.test(text))
-    .map(([path]) => `${path}: exports more than types: move it into a folder`);
-
-/** For each folder the folders that it needs, each with one file as an example. */
-function neededFolders(tree: Tree, top: string): Map<string, Map<string, string>> {
-  const needs = new Map<string, Map<string, string>>();
-  for (const [path, text] of scripts(tree, top)) {
-    const folder = folderOf(path, top);
-    if (folder === undefined) continue;
-    const needed = needs.get(folder) ?? new Map<string, string>();
-    needs.set(folder, needed);
-    for (const { target } of sourceOf(path, text).imports) {
-      const other = target && folderOf(target, top);
-      if (other && other !== folder) needed.set(other, path);
+function neededParts(tree: Tree): Needs {
+  const needs: Needs = new Map();
+  for (const [path, text] of scripts(tree, 'protocol', 'agent')) {
+    const part = PART.exec(path)?.[0];
+    if (part === undefined) continue;
+    const needed = needs.get(part) ?? new Map<string, string>();
+    needs.set(part, needed);
+    for (const { target = '', line } of sourceOf(path, text).imports) {
+      const other = PART.exec(target)?.[0];
+      if (other && other !== part) needed.set(other, `${path}:${line}`);
     }
   }
   return needs;
 }
 
-function reaches(needs: Map<string, Map<string, string>>, from: string, to: string): boolean {
-  const seen = new Set([from]);
-  for (const folder of seen) for (const next of needs.get(folder)?.keys() ?? []) seen.add(next);
-  return seen.has(to);
+/** The shortest chain of needs, with both ends. */
+function wayBetween(needs: Needs, from: string, to: string): string[] | undefined {
+  const ways = new Map([[from, [from]]]);
+  for (const [part, way] of ways)
+    for (const next of needs.get(part)?.keys() ?? []) if (!ways.has(next)) ways.set(next, [...way, next]);
+  return ways.get(to);
 }
