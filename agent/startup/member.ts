@@ -12,10 +12,8 @@ import { checkListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
 import { keepMemorySmall } from '../base/system/memory.ts';
 import { ownEnded } from '../between/calls/ended.ts';
-import { restartHere } from '../between/calls/restart.ts';
 import { openOperations } from '../between/operations/registry.ts';
 import { openData, resumeData } from '../data/open.ts';
-import { removeVolumeHere } from '../data/volumes/call-volumes.ts';
 import { keepNamesOpen, openDns, resolverOfContainers } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
@@ -243,8 +241,6 @@ function openMesh(
     endedOf: async (service, signal) =>
       parts.isWorking && inbox.read ? ownEnded(inbox.read, service, signal) : [],
     targetOf: (host, echoPort) => inbox.read?.((state) => targetOf(state, host, echoPort)) ?? null,
-    restart: (slot) => restartHere(inbox.command, slot),
-    removeVolume: (volume) => removeVolumeHere(sources.engine, inbox.command, volume),
     log,
   };
   const limits = defaultConfig().tunables;

@@ -1,7 +1,6 @@
 /** Collects all mistakes and notes about compose files, so that one run shows every mistake. */
 import { escapeBreaks } from '../../protocol/shared/line-breaks.ts';
-import type { Position } from './read/position.ts';
-import { placeOf } from './read/position.ts';
+import { type Position, placeOf } from './read/position.ts';
 
 export interface Remark {
   at: Position;

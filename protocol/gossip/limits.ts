@@ -5,8 +5,7 @@
  */
 import { type Allowance, affords, spend } from '../budget.ts';
 import type { HostId } from '../identity.ts';
-import type { Row } from '../records/row.ts';
-import { rowKey } from '../records/row.ts';
+import { type Row, rowKey } from '../records/row.ts';
 import { log, type State } from '../state.ts';
 import { rowBytes } from './spread.ts';
 

@@ -3,8 +3,7 @@
  * file works with checked data.
  */
 
-import type { Fingerprint, Message } from '../message.ts';
-import { WIRE_VERSION } from '../message.ts';
+import { type Fingerprint, type Message, WIRE_VERSION } from '../message.ts';
 import { MAX_NAME, type Row } from '../records/row.ts';
 import { decode, encode } from '../wire/codec.ts';
 import {

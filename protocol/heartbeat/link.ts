@@ -4,8 +4,7 @@ import type { Load } from '../load.ts';
 import { hash32 } from '../random.ts';
 import type { Millis } from '../time.ts';
 import { idPrefix, idShort } from './packet.ts';
-import type { HeartbeatTunables } from './timing.ts';
-import { type Arrivals, createArrivals, feelerEveryMs } from './timing.ts';
+import { type Arrivals, createArrivals, feelerEveryMs, type HeartbeatTunables } from './timing.ts';
 import type { Digest, HeartbeatPeer } from './types.ts';
 
 /**

@@ -1,6 +1,5 @@
 /** The names and limits of configs, secrets and logins. */
-import type { DomainKind, FileKind, StoredFile } from '../contract/files.ts';
-import { DOMAIN_KINDS } from '../contract/files.ts';
+import { DOMAIN_KINDS, type DomainKind, type FileKind, type StoredFile } from '../contract/files.ts';
 
 export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.some((one) => one === kind);
 

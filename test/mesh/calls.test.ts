@@ -4,9 +4,9 @@ import { remoteCheckup } from '../../agent/between/calls/checkup.ts';
 import { remoteEnded } from '../../agent/between/calls/ended.ts';
 import { remoteExec } from '../../agent/between/calls/exec.ts';
 import { begin, CallRefused } from '../../agent/between/calls/opening.ts';
-import { remoteRestart } from '../../agent/between/calls/restart.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
+import type { Loop } from '../../agent/loop/loop.ts';
 import { type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './nodes.ts';
@@ -71,8 +71,6 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
     close: async () => undefined,
   },
   isOperator: () => isOperator,
-  restart: async () => null,
-  removeVolume: async () => null,
   targetOf: (host) => (host === 'known' ? { host, address: '127.0.0.1', port: 1, echo: null } : null),
   log: () => undefined,
 });
@@ -178,11 +176,15 @@ describe('a command on another host', () => {
 });
 
 test.each([
-  ['a task has restarted', (call: CallStream) => remoteRestart(call, 'web.1', PEER)],
+  [
+    'a task has restarted',
+    (call: CallStream) => begin(call, 'restart', { slot: 'web.1' }, PEER).then(() => call.end()),
+  ],
   ['it has listed the ended containers', (call: CallStream) => remoteEnded(call, 'web', PEER)],
 ])('a call ends for both hosts once %s', async (_, ask) => {
   const { call, served } = await pairOfCalls();
-  void serveCall(context(), 'caller', served);
+  const command: Loop['command'] = (_, done) => done({ ok: true, data: null, kept: {} as never });
+  void serveCall({ ...context(), member: () => ({ loop: { command } }) as never }, 'caller', served);
   await ask(call);
   await until('the end of the call', () => call.closed.aborted && served.closed.aborted);
 });

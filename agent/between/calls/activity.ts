@@ -2,13 +2,11 @@
 import type { Activity } from '../../../protocol/contract/services.ts';
 import { ownSteps, type Step } from '../../../protocol/queries/steps.ts';
 import { shorten } from '../../../protocol/shared/shorten.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { LAST_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
-import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { accept, begin, type Peer, receive } from './opening.ts';
+import { NOTHING, question } from './question.ts';
 
 export interface Working {
   loop: Pick<Loop, 'read'>;
@@ -26,20 +24,15 @@ const MOST_LOGS = 8;
 const LOG_MS = 1_000;
 
 const line = optional(text(2_000));
-const answer = object({
-  tasks: list(
-    object({
-      slot: text(200),
-      step: line,
-      detail: line,
-      isPulling: optional(flag),
-      moves: optional(integer()),
-    }),
-    MOST,
-  ),
+const task = object({
+  slot: text(200),
+  step: line,
+  detail: line,
+  isPulling: optional(flag),
+  moves: optional(integer()),
 });
 
-export function ownActivity({ loop, engine, images }: Working): Promise<SlotActivity[]> {
+function ownActivity({ loop, engine, images }: Working): Promise<SlotActivity[]> {
   let logs = 0;
   const activityOf = async ({ slot, text: said, image, container }: Step): Promise<SlotActivity> => {
     const about = { slot, step: said === null ? undefined : shorten(said, MOST_CHARACTERS) };
@@ -55,14 +48,10 @@ export function ownActivity({ loop, engine, images }: Working): Promise<SlotActi
   return Promise.all(loop.read(ownSteps).slice(0, MOST).map(activityOf));
 }
 
-export async function serveActivity(source: Working, stream: CallStream): Promise<void> {
-  await accept(stream);
-  await stream.write(encode({ tasks: await ownActivity(source) }));
-  await stream.end();
-}
-
-/** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */
-export async function remoteActivity(stream: CallStream, peer: Peer): Promise<SlotActivity[]> {
-  await begin(stream, 'activity', {}, peer);
-  return answer(await receive(stream).finally(() => stream.end()), 'activity').tasks;
-}
+export const activityCall = question<Working, object, SlotActivity[]>({
+  call: 'activity',
+  wanted: NOTHING,
+  key: 'tasks',
+  answer: list(task, MOST),
+  here: ownActivity,
+});

@@ -5,8 +5,7 @@ import { textOf } from '../../base/system/error-text.ts';
 import { noAnswer, within } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Peer } from './opening.ts';
-import type { Reaching } from './reach.ts';
-import { peerOf, reach } from './reach.ts';
+import { peerOf, type Reaching, reach } from './reach.ts';
 
 /** The answer of a host, or the reason why there is none. */
 export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
@@ -16,10 +15,13 @@ export interface Asking extends Reaching {
   identity: { host: HostId };
 }
 
-export interface Question<T> {
+interface Ways<T> {
   here(): Promise<T>;
   there(stream: CallStream, peer: Peer): Promise<T>;
 }
+
+/** Leaves out the hosts that have not answered. */
+export const answersOf = <T>(asked: readonly Asked<T>[]) => asked.filter((one) => 'answer' in one);
 
 /** All hosts that have not left. */
 export const presentHosts = (member: Pick<Asking, 'loop'>): HostId[] =>
@@ -30,15 +32,10 @@ export const askHosts = <T>(
   member: Asking,
   hosts: HostId[],
   ms: number,
-  question: Question<T>,
-): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, question)));
+  ways: Ways<T>,
+): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, ways)));
 
-async function ask<T>(
-  member: Asking,
-  host: HostId,
-  ms: number,
-  { here, there }: Question<T>,
-): Promise<Asked<T>> {
+async function ask<T>(member: Asking, host: HostId, ms: number, { here, there }: Ways<T>): Promise<Asked<T>> {
   if (member.loop.read((state) => hostState(state, host)) === 'failed')
     return { host, reason: 'it has failed' };
   const late = AbortSignal.timeout(ms);

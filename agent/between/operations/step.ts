@@ -6,8 +6,7 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Asking } from '../calls/ask-hosts.ts';
 import { peerOf, reach } from '../calls/reach.ts';
 import { remoteOperation } from './call.ts';
-import type { Report } from './operation.ts';
-import { failureOf } from './operation.ts';
+import { failureOf, type Report } from './operation.ts';
 
 export interface Step {
   /** the call that other hosts serve with `serveOperation`, and its request */

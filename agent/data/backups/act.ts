@@ -69,12 +69,12 @@ async function awaitTurn({ member, common, signal }: Try, host: HostId): Promise
 }
 
 /** If the standby's host fails, as when it cannot reach the repository, the host of the data makes the backup. */
-async function save(job: Try, { host, volumes, commands, standby }: Part): Promise<SavedPart> {
-  const { member, common, signal } = job;
+async function save(work: Try, { host, volumes, commands, standby }: Part): Promise<SavedPart> {
+  const { member, common, signal } = work;
   if (standby)
     try {
-      await open(job, standby.host);
-      const wanted = { volumes, from: host, since: await open(job, host), waitMs: standby.waitMs };
+      await open(work, standby.host);
+      const wanted = { volumes, from: host, since: await open(work, host), waitMs: standby.waitMs };
       return await askStep(member, standby.host, { ...common, ...wanted, step: 'standbys' }, signal);
     } catch (error) {
       signal.throwIfAborted();
@@ -96,17 +96,17 @@ async function backUp(
   const repository = orThrow(read((state) => repositoryOf(state, plan)));
   const parts = orThrow(read((state) => partsOf(state, plan)));
   const common = { repository, run: { name, kind: plan.kind, at, mesh: member.identity.mesh } };
-  const job: Try = { member, common, signal, opened: new Map() };
+  const work: Try = { member, common, signal, opened: new Map() };
   // A folder as the repository lies on the host of the data, whichever host has the duty.
   const first = parts[0]?.host ?? member.identity.host;
-  if (mayInit) await awaitTurn(job, first);
-  await open(job, first, mayInit);
+  if (mayInit) await awaitTurn(work, first);
+  await open(work, first, mayInit);
   await Promise.all([
-    ...parts.map(({ host }) => open(job, host)),
-    Promise.allSettled(parts.map(({ standby }) => standby && open(job, standby.host))),
+    ...parts.map(({ host }) => open(work, host)),
+    Promise.allSettled(parts.map(({ standby }) => standby && open(work, standby.host))),
   ]);
   const definition = plan.kind === 'stack' ? await describeStack(member, name) : { stack: null, images: [] };
-  const saved = await Promise.all(parts.map((part) => save(job, part)));
+  const saved = await Promise.all(parts.map((part) => save(work, part)));
   const volumes = saved.flatMap((part) => part.volumes);
   const { keep } = plan.settings;
   const result = await askStep(

@@ -17,9 +17,9 @@ import { digestOf } from '../../../protocol/shared/image-name.ts';
 import type { State } from '../../../protocol/state.ts';
 import { meshNetworksOf } from '../../../protocol/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
-import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { loginNameOf } from '../../drivers/engine/docker/registry-login.ts';
-import { remotePlatforms } from '../../features/images/call-platforms.ts';
+import { platformsCall } from '../../features/images/call-platforms.ts';
 import { backupFileOf } from '../../features/inputs/file-input.ts';
 import type { BackingUp } from './request.ts';
 
@@ -89,10 +89,7 @@ async function imagesToSave(member: BackingUp, { services }: Definition): Promis
   const built = imagesOf(specs.filter(isBuilt));
   const unpinned = imagesOf(specs).filter((image) => digestOf(image) === null && !built.includes(image));
   if (unpinned.length === 0) return built;
-  const asked = await askHosts(member, presentHosts(member), ASK_MS, {
-    here: () => member.images.platforms(unpinned),
-    there: (stream, peer) => remotePlatforms(stream, peer, unpinned),
-  });
+  const asked = await platformsCall.ask(member, presentHosts(member), ASK_MS, { images: unpinned });
   const copies = asked.flatMap((one) => ('answer' in one ? one.answer.copies : []));
   const isLocal = (image: string): boolean => {
     const own = copies.filter((copy) => copy.image === image);

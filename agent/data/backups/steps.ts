@@ -2,8 +2,7 @@
 import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { finishBackup, type Opened, openRepository } from './repository.ts';
-import type { BackingUp } from './request.ts';
-import { type Step, type StepOptions, stepBody } from './request.ts';
+import { type BackingUp, type Step, type StepOptions, stepBody } from './request.ts';
 import type { SavedPart } from './snapshot.ts';
 import { saveStandbys } from './standbys.ts';
 import { saveVolumes } from './volumes.ts';

@@ -23,10 +23,9 @@ import { within } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { commandAt } from '../../loop/core.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
-import { type Job, makeClone, planOrThrow, strayVolumes } from './make.ts';
+import { makeClone, planOrThrow, strayVolumes, type Work } from './make.ts';
 import { removeDrill } from './remove.ts';
-import type { Cloning } from './steps.ts';
-import { askStep } from './steps.ts';
+import { askStep, type Cloning } from './steps.ts';
 
 /** The data is thrown away, so no task needs time to stop. */
 const STOP_NANOS = 1_000_000_000;
@@ -72,11 +71,11 @@ function checksOf(
 
 /** Returns the number of tasks that have passed. */
 async function runCheck(
-  job: Job,
+  work: Work,
   check: ReturnType<typeof checksOf>[number],
   timeoutMs: number,
 ): Promise<number> {
-  const { member, report, signal } = job;
+  const { member, report, signal } = work;
   const { name, command } = check;
   const claims = member.loop.read((state) => {
     const service = [...state.services.values()].find((one) => one.name === check.service);
@@ -105,8 +104,8 @@ const quickToStop = ({ TaskTemplate, ...spec }: ServiceSpec): ServiceSpec => ({
   },
 });
 
-async function prove(job: Job, stack: string, as: string, choice: DrillChoice): Promise<Drill> {
-  const { member, report, signal } = job;
+async function prove(work: Work, stack: string, as: string, choice: DrillChoice): Promise<Drill> {
+  const { member, report, signal } = work;
   const { timeoutMs = DRILL_TIMEOUT_MS } = choice;
   const plan = planOrThrow(member, stack, as, choice);
   const checks = checksOf(member, stack, as, plan, choice);
@@ -114,7 +113,7 @@ async function prove(job: Job, stack: string, as: string, choice: DrillChoice): 
   for (const { name, host } of await strayVolumes(member, plan.volumes))
     await askStep(member, host, { step: 'remove', volume: name });
   const [startedAt, began] = [Date.now(), performance.now()];
-  const { data: clone } = await makeClone(job, stack, as, { ...plan, specs: plan.specs.map(quickToStop) });
+  const { data: clone } = await makeClone(work, stack, as, { ...plan, specs: plan.specs.map(quickToStop) });
   report({ step: `starting the stack ${as}` });
   await untilRunning(member, clone.services, { timeoutMs, watchesAll: false }, report, signal).catch(
     (error) => {
@@ -123,15 +122,15 @@ async function prove(job: Job, stack: string, as: string, choice: DrillChoice): 
   );
   const recoveredMs = Math.round(performance.now() - began);
   let passed = 0;
-  for (const check of checks) passed += await runCheck(job, check, timeoutMs);
+  for (const check of checks) passed += await runCheck(work, check, timeoutMs);
   const { volumes, notes } = clone;
   const dataAgeMs = Math.max(0, ...volumes.map(({ takenAt }) => startedAt - Date.parse(takenAt)));
   if (passed === 0) notes.push('a healthy service may still have wrong data: give the drill a check');
   return { stack, volumes, notes, recoveredMs, dataAgeMs, checks: passed };
 }
 
-async function drillOnce(job: Job, stack: string, choice: DrillChoice): Promise<Drill> {
-  const { member, report } = job;
+async function drillOnce(work: Work, stack: string, choice: DrillChoice): Promise<Drill> {
+  const { member, report } = work;
   const as = drillStackOf(member.identity.mesh, stack);
   const { drilled } = member.locks;
   if (drilled.has(stack)) throw busy(stack, 'this host');
@@ -141,7 +140,7 @@ async function drillOnce(job: Job, stack: string, choice: DrillChoice): Promise<
     const [left] = await removeDrill(member, as);
     if (left) throw failed(`an earlier drill has left data: ${left}`);
     try {
-      return await prove(job, stack, as, choice);
+      return await prove(work, stack, as, choice);
     } finally {
       report({ progress: [`removing ${as}`] });
       for (const note of await removeDrill(member, as)) report({ note });
@@ -163,12 +162,12 @@ async function store(member: Cloning, name: string, value: object): Promise<void
 const isBusy = (error: unknown): boolean => error instanceof ApiError && error.failure.code === 'BUSY';
 
 /** `given` overrides the stack's settings. Such a drill proves something else than the scheduled ones, so it leaves their result (rule Q6). */
-export async function runDrill(job: Job, stack: string, given: DrillChoice): Promise<Drill> {
-  const { member, signal } = job;
+export async function runDrill(work: Work, stack: string, given: DrillChoice): Promise<Drill> {
+  const { member, signal } = work;
   const settings = member.loop.read(drillPlans).find(({ name }) => name === stack)?.settings;
   const counts = settings?.schedule === undefined || Object.keys(given).length === 0;
   const at = Math.ceil(member.loop.read(jobTime));
-  const drill = await drillOnce(job, stack, { ...settings, ...given }).catch(async (error) => {
+  const drill = await drillOnce(work, stack, { ...settings, ...given }).catch(async (error) => {
     const isCancelled = signal.reason instanceof ApiError;
     if (counts && !isCancelled && !isBusy(error))
       await store(member, stack, {
@@ -192,8 +191,8 @@ export async function actOnDrill(
   const resultId = () =>
     member.loop.read((state) => list(state, drillResult).find(({ name }) => name === stack)?.id);
   const before = resultId();
-  const job = { member, caller: null, report: () => undefined, signal };
-  const error = await runDrill(job, stack, {}).then(() => null, firstLineOf);
+  const work = { member, caller: null, report: () => undefined, signal };
+  const error = await runDrill(work, stack, {}).then(() => null, firstLineOf);
   return error === null || resultId() !== before
     ? { ok: true, result: null }
     : { ok: false, error, retryAfterMs: 60_000 };

@@ -7,25 +7,23 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { type ClonePlan, planClone, refuseTaken } from '../../../protocol/data/clone/plan.ts';
 import type { Copy } from '../../../protocol/data/clone/sources.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
 import { wantedOf } from '../../../protocol/shared/standing.ts';
 import { isoText } from '../../../protocol/time.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
-import { presentHosts } from '../../between/calls/ask-hosts.ts';
+import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
+import { type Report, withOutcome } from '../../between/operations/operation.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import { fillVolume } from '../restore/fill.ts';
 import { type FoundBackup, findVolumeBackup } from '../restore/find.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { removeVolumes } from './remove.ts';
-import type { Cloning } from './steps.ts';
-import { askStep, noFolder } from './steps.ts';
+import { askStep, type Cloning, noFolder } from './steps.ts';
 
-export interface Job {
+export interface Work {
   member: Cloning;
   /** name of the client, for events */
   caller: string | null;
@@ -38,9 +36,7 @@ const LOOK_MS = 10_000;
 const errorOf = ({ code, message }: Failure): ApiError => new ApiError(code, message);
 
 export function planOrThrow(member: Cloning, stack: string, as: string, choice: CloneChoice): ClonePlan {
-  const plan = member.loop.read((state) => planClone(state, stack, as, choice));
-  if (isFailure(plan)) throw errorOf(plan);
-  return plan;
+  return orFail(member.loop.read((state) => planClone(state, stack, as, choice)));
 }
 
 /** Finds volumes of these names that no record lists, such as those of Compose. A deploy would take them over. */
@@ -49,20 +45,18 @@ export async function strayVolumes(
   names: string[],
 ): Promise<{ name: string; host: HostId }[]> {
   const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
-  return asked.flatMap((one) =>
-    'answer' in one ? one.answer.map(({ name }) => ({ name, host: one.host })) : [],
-  );
+  return answersOf(asked).flatMap(({ host, answer }) => answer.map(({ name }) => ({ name, host })));
 }
 
-const cloned = ({ member }: Job, { volume, as, from, host }: Copy, takenAt: number): ClonedVolume => ({
+const cloned = ({ member }: Work, { volume, as, from, host }: Copy, takenAt: number): ClonedVolume => ({
   ...{ of: volume, name: as, from },
   host: peerOf(member, host).name,
   takenAt: isoText(takenAt),
 });
 
 /** Volumes that one backup holds all come from it, even if a newer one ends meanwhile. */
-async function fillFromBackups(job: Job, copies: readonly Copy[], made: ClonedVolume[]): Promise<void> {
-  const { member, report, signal } = job;
+async function fillFromBackups(work: Work, copies: readonly Copy[], made: ClonedVolume[]): Promise<void> {
+  const { member, report, signal } = work;
   const found: FoundBackup[] = [];
   for (const copy of copies) {
     const { volume, as, host, isShared } = copy;
@@ -83,13 +77,18 @@ async function fillFromBackups(job: Job, copies: readonly Copy[], made: ClonedVo
       report,
       signal,
     );
-    made.push(cloned(job, copy, saved.takenAt));
+    made.push(cloned(work, copy, saved.takenAt));
   }
 }
 
 /** Copies the volumes of one host, which are all of one moment. */
-async function copyOnHost(job: Job, from: 'live' | 'standby', copies: readonly Copy[], made: ClonedVolume[]) {
-  const { member, report, signal } = job;
+async function copyOnHost(
+  work: Work,
+  from: 'live' | 'standby',
+  copies: readonly Copy[],
+  made: ClonedVolume[],
+) {
+  const { member, report, signal } = work;
   const { host } = copies[0]!;
   const names = copies.map(({ volume }) => volume).join(', ');
   report({
@@ -97,12 +96,12 @@ async function copyOnHost(job: Job, from: 'live' | 'standby', copies: readonly C
   });
   const volumes = copies.map(({ volume, as }) => ({ volume, as }));
   const { takenAt } = await askStep(member, host, { step: 'copy', from, volumes }, report, signal);
-  made.push(...copies.map((copy, at) => cloned(job, copy, takenAt[at]!)));
+  made.push(...copies.map((copy, at) => cloned(work, copy, takenAt[at]!)));
   for (const { as: volume, isShared } of copies)
     await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
 }
 
-async function deploy({ member, caller, signal }: Job, stack: string, services: ServiceSpec[]) {
+async function deploy({ member, caller, signal }: Work, stack: string, services: ServiceSpec[]) {
   // `exact` keeps the digests of the original's images.
   const wanted = { command: 'deploy', stack, services, exact: true } as const;
   const [volumes, platforms] = await Promise.all([
@@ -117,12 +116,12 @@ async function deploy({ member, caller, signal }: Job, stack: string, services: 
 
 /** A failure removes the volumes that were made so far. */
 export async function makeClone(
-  job: Job,
+  work: Work,
   of: string,
   stack: string,
   plan: ClonePlan,
 ): Promise<Answer<Clone>> {
-  const { member, report } = job;
+  const { member, report } = work;
   const [stray] = await strayVolumes(member, plan.volumes);
   if (stray) {
     const { name } = peerOf(member, stray.host);
@@ -136,9 +135,9 @@ export async function makeClone(
     const { live = [], standby = [], backup = [] } = Object.groupBy(plan.copies, ({ from }) => from);
     for (const [from, copies] of [['live', live] as const, ['standby', standby] as const])
       for (const together of Map.groupBy(copies, ({ host }) => host).values())
-        await copyOnHost(job, from, together, volumes);
-    await fillFromBackups(job, backup, volumes);
-    const answer = await deploy(job, stack, plan.specs);
+        await copyOnHost(work, from, together, volumes);
+    await fillFromBackups(work, backup, volumes);
+    const answer = await deploy(work, stack, plan.specs);
     const isApart = new Set(live.map(({ host }) => host)).size > 1;
     const notes = [
       ...plan.notes,
@@ -149,7 +148,7 @@ export async function makeClone(
     const made = volumes.map(({ name }) => name);
     for (const note of await removeVolumes(member, made)) report({ note });
     if (!(error instanceof Unsure))
-      throw job.signal.aborted ? withOutcome(error, `${stack} was not made`) : error;
+      throw work.signal.aborted ? withOutcome(error, `${stack} was not made`) : error;
     const open = plan.copies.flatMap(({ as }) => (made.includes(as) ? [] : as));
     const advice = `if \`shoal volume ls\` shows ${open.join(' or ')}, remove that before the next try`;
     throw withOutcome(error, `${stack} was not made: ${advice}`);

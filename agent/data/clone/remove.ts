@@ -9,8 +9,7 @@ import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import { commandAt } from '../../loop/core.ts';
-import type { Cloning } from './steps.ts';
-import { askStep, BRIEFLY } from './steps.ts';
+import { askStep, BRIEFLY, type Cloning } from './steps.ts';
 
 /** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
 export async function removeVolumes(member: Cloning, names: readonly string[]): Promise<string[]> {

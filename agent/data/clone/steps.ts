@@ -16,8 +16,7 @@ import type { Report } from '../../between/operations/operation.ts';
 import { stepAt } from '../../between/operations/step.ts';
 import type { Inspecting } from '../../features/gather/platforms.ts';
 import { installMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
-import type { Snapshotting } from '../mirror/snapshot.ts';
-import { expectHome, openSnapshot } from '../mirror/snapshot.ts';
+import { expectHome, openSnapshot, type Snapshotting } from '../mirror/snapshot.ts';
 import type { Waiting } from '../replace-compose/watch.ts';
 import type { Restoring } from '../restore/write.ts';
 import { removeVolumeHere } from '../volumes/call-volumes.ts';
@@ -64,7 +63,7 @@ async function install(member: Cloning, pairs: Pair[], purpose: 'clone' | 'stand
     }
     return { takenAt };
   } catch (error) {
-    for (const name of made) await removeVolumeHere(member.engine, member.loop.command, name);
+    for (const name of made) await removeVolumeHere(member, name).catch(() => undefined);
     throw error;
   }
 }
@@ -135,8 +134,7 @@ async function check({ engine }: Cloning, container: string, command: string): P
 /** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
 async function remove({ engine, loop }: Cloning, volume: string): Promise<object> {
   await until(() => loop.read((state) => usersOf(state, volume).length === 0), BRIEFLY);
-  const refusal = await removeVolumeHere(engine, loop.command, volume);
-  if (refusal) throw new Error(refusal.message);
+  await removeVolumeHere({ engine, loop }, volume);
   return {};
 }
 

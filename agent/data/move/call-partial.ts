@@ -3,11 +3,8 @@ import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
-import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import { type Asked, askHosts } from '../../between/calls/ask-hosts.ts';
-import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
-import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { type Asked, type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
+import { question } from '../../between/calls/question.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import type { PartialMove, PartialMoves } from './partial-moves.ts';
 
@@ -16,38 +13,30 @@ const LOOK_MS = 2_000;
 const DROP_MS = 30_000;
 
 const move = { volume: volumeName, host: text(300) };
-const wanted = object({ drop: optional(object(move)) });
-const answer = object({ moves: list(object({ ...move, untilMs: integer() }), 10_000) });
-type Wanted = Partial<ReturnType<typeof wanted>>;
+const request = object({ drop: optional(object(move)) });
 
-async function answerHere(partials: PartialMoves, { drop }: Wanted): Promise<PartialMove[]> {
-  if (drop) await partials.drop(drop.volume, drop.host);
-  return partials.list();
-}
-
-export const servePartialMoves = (partials: PartialMoves, request: unknown, stream: CallStream) =>
-  answerHere(partials, wanted(request, 'request')).then(
-    (moves) => reply(stream, { moves }),
-    (error) => refuse(stream, 'BUSY', firstLineOf(error)),
-  );
+export const partialMovesCall = question({
+  call: 'partialMoves',
+  wanted: request,
+  key: 'moves',
+  answer: list(object({ ...move, untilMs: integer() }), 10_000),
+  async here({ partialMoves }: { partialMoves: PartialMoves }, { drop }) {
+    if (drop) await partialMoves.drop(drop.volume, drop.host);
+    return partialMoves.list();
+  },
+});
 
 export type Listing = Asking & { partialMoves: PartialMoves };
 
-const ask = (member: Listing, hosts: Iterable<HostId>, request: Wanted) =>
-  askHosts<PartialMove[]>(member, [...new Set(hosts)], request.drop ? DROP_MS : LOOK_MS, {
-    here: () => answerHere(member.partialMoves, request),
-    async there(stream, peer) {
-      await begin(stream, 'partialMoves', request, peer);
-      return answer(await receive(stream), 'answer').moves;
-    },
-  });
+const ask = (member: Listing, hosts: Iterable<HostId>, drop?: { volume: string; host: HostId }) =>
+  partialMovesCall.ask(member, [...new Set(hosts)], drop ? DROP_MS : LOOK_MS, { drop });
 
 const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
   volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
 
 /** A target that has answered knows best: it may have got the whole volume since, or from another source. */
 export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] {
-  const answers = asked.filter((one) => 'answer' in one);
+  const answers = answersOf(asked);
   return answers.flatMap(({ host: teller, answer: moves }) =>
     moves.filter(({ host }) => host === teller || !answers.some((one) => one.host === host)),
   );
@@ -55,7 +44,7 @@ export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] 
 
 /** Adds to each volume the broken moves that the hosts with its copies know of. */
 export async function withPartialMoves(member: Listing, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
-  const moves = believed(await ask(member, holdersOf(volumes), {}));
+  const moves = believed(await ask(member, holdersOf(volumes)));
   return volumes.map((volume) => {
     const byHost = new Map(moves.flatMap((one) => (one.volume === volume.name ? [[one.host, one]] : [])));
     const partialMoves = [...byHost.values()].map(({ host, untilMs }) => ({
@@ -73,8 +62,8 @@ export async function dropPartialMove(
   drop: { volume: string; host: HostId },
   sources: readonly HostId[],
 ): Promise<string | null> {
-  const [asked] = await ask(member, [drop.host], { drop });
+  const [asked] = await ask(member, [drop.host], drop);
   if (asked && 'reason' in asked) return asked.reason;
-  await ask(member, sources, { drop });
+  await ask(member, sources, drop);
   return null;
 }

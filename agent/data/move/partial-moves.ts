@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import type { HostId } from '../../../protocol/identity.ts';
 import { PARTIAL_HOURS } from '../../../protocol/shared/moves.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 
@@ -50,13 +51,7 @@ export function openPartialMoves(
   }
 
   /** A full disk must not hide the outcome of a move. The stored entry then expires by itself. */
-  function storeIfPossible(): void {
-    try {
-      store();
-    } catch {
-      // The list in memory is right.
-    }
-  }
+  const storeIfPossible = (): void => tryOr(undefined, store);
 
   const list = (): PartialMove[] =>
     [...entries.values()].filter((entry): entry is PartialMove => entry.untilMs !== null);
@@ -101,10 +96,4 @@ export function openPartialMoves(
   return { list, begin, drop, close };
 }
 
-function readEntries(file: string): Entry[] {
-  try {
-    return [...JSON.parse(readFileSync(file, 'utf8'))];
-  } catch {
-    return [];
-  }
-}
+const readEntries = (file: string): Entry[] => tryOr([], () => [...JSON.parse(readFileSync(file, 'utf8'))]);

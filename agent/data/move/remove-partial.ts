@@ -2,8 +2,7 @@
 import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Listing } from './call-partial.ts';
-import { dropPartialMove, withPartialMoves } from './call-partial.ts';
+import { dropPartialMove, type Listing, withPartialMoves } from './call-partial.ts';
 
 type PartialMove = NonNullable<VolumeInfo['partialMoves']>[number];
 

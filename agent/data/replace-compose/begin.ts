@@ -1,8 +1,7 @@
 /** The operation that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
 import type { Replacement } from '../../../protocol/contract/operations.ts';
 import { Unsure } from '../../base/api-error.ts';
-import type { Operation } from '../../between/operations/operation.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
+import { type Operation, withOutcome } from '../../between/operations/operation.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { asItIs, stepAt } from '../../between/operations/step.ts';

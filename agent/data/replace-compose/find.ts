@@ -2,11 +2,10 @@
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import { type Asked, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { type Asked, type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
-import { remoteComposeProject } from './call.ts';
-import { type Presence, presenceOf } from './containers.ts';
+import { projectCall } from './call.ts';
+import type { Presence } from './containers.ts';
 
 const ASK_MS = 5_000;
 /** An ordinary deploy waits only briefly for what is merely a note. */
@@ -19,11 +18,7 @@ export const askForProject = (
   stack: string,
   hosts = presentHosts(member),
   ms = ASK_MS,
-): Promise<Asked<Presence>[]> =>
-  askHosts(member, hosts, ms, {
-    here: () => presenceOf(member.docker, stack),
-    there: (stream, peer) => remoteComposeProject(stream, stack, peer),
-  });
+): Promise<Asked<Presence>[]> => projectCall.ask(member, hosts, ms, { stack });
 
 export const hostsWith = (asked: readonly Asked<Presence>[], count: keyof Presence): HostId[] =>
   asked.flatMap((one) => ('answer' in one && one.answer[count] > 0 ? one.host : []));

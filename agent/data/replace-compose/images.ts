@@ -12,8 +12,7 @@ import { ApiError } from '../../base/api-error.ts';
 import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Report } from '../../between/operations/operation.ts';
-import type { Image, Pull } from '../../features/images/prepare.ts';
-import { prepareAt } from '../../features/images/prepare.ts';
+import { type Image, type Pull, prepareAt } from '../../features/images/prepare.ts';
 import type { Replacing } from './journal.ts';
 
 /** Throws one line if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */

@@ -17,7 +17,6 @@ import {
 } from '../../../protocol/data/volumes/compose-project.ts';
 import { sourcesOf } from '../../../protocol/data/volumes/of-slot.ts';
 import { specsAfter } from '../../../protocol/data/volumes/search.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
 import { isFolder } from '../../../protocol/shared/folder.ts';
 import { wantedOf } from '../../../protocol/shared/standing.ts';
 import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
@@ -28,6 +27,7 @@ import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { isKeptPath } from '../../drivers/engine/docker/image-files.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { findTags } from '../../features/gather/tags.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { readProject, setPolicy, stopContainer } from './containers.ts';
@@ -107,11 +107,11 @@ async function plan(member: Replacing, docker: Connection, deploy: StackDeploy):
     await Promise.all(folders.map(async (path) => [path, await realpath(path).catch(() => path)])),
   );
   const scratch = await scratchOf(member, docker, containers);
-  const planned = member.loop.read((state) =>
-    planReplacement(state, { ...deploy, volumes }, { containers, realPaths, scratch }),
+  return orFail(
+    member.loop.read((state) =>
+      planReplacement(state, { ...deploy, volumes }, { containers, realPaths, scratch }),
+    ),
   );
-  if (isFailure(planned)) throw new ApiError(planned.code, planned.message);
-  return planned;
 }
 
 async function scratchOf(

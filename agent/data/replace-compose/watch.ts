@@ -16,8 +16,7 @@ import {
 import type { State } from '../../../protocol/state.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
-import type { Watching } from '../../features/gather/activity.ts';
-import { withActivity } from '../../features/gather/activity.ts';
+import { type Watching, withActivity } from '../../features/gather/activity.ts';
 import { followLogs } from '../../features/gather/follow-logs.ts';
 import type { Logging } from '../../features/gather/log-reader.ts';
 

@@ -9,11 +9,10 @@ import {
 import type { Repository } from '../../../protocol/contract/backups.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
 import { cleanPath, isFolder } from '../../../protocol/shared/folder.ts';
-import { ApiError } from '../../base/api-error.ts';
-import { presentHosts } from '../../between/calls/ask-hosts.ts';
+import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { repositoryBody } from '../backups/request.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import type { Restoring } from './write.ts';
@@ -26,7 +25,7 @@ async function findData(member: Restoring, { to }: Repository, volumes: string[]
   const folder = isFolder(to) ? cleanPath(to) : null;
   const names = [...new Set(volumes.concat(folder ?? []))];
   const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
-  const answers = asked.flatMap((one) => ('answer' in one ? one : []));
+  const answers = answersOf(asked);
   const holders = (name: string): HostId[] =>
     answers.flatMap(({ host, answer }) =>
       answer.some((one) => one.name === name && !one.isEmpty) ? host : [],
@@ -51,8 +50,7 @@ export async function planData(
     repository,
     volumes.map(({ name }) => name),
   );
-  const plan = member.loop.read((state) => planRefill(state, specs, volumes, findings));
-  if (isFailure(plan)) throw new ApiError(plan.code, plan.message);
+  const plan = orFail(member.loop.read((state) => planRefill(state, specs, volumes, findings)));
   return { plan, able: findings.able };
 }
 

@@ -3,14 +3,12 @@ import type { Repository } from '../../../protocol/contract/backups.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
+import { type Report, withOutcome } from '../../between/operations/operation.ts';
 import { stepAt } from '../../between/operations/step.ts';
 import { commandAt } from '../../loop/core.ts';
 import type { Manifest } from '../backups/layout.ts';
 import type { SavedVolume } from './find.ts';
-import type { Restoring } from './write.ts';
-import { type Wanted, writeFromBackup } from './write.ts';
+import { type Restoring, type Wanted, writeFromBackup } from './write.ts';
 
 export interface Fill {
   repository: Repository;

@@ -14,8 +14,7 @@ import { ENCRYPT_COMMAND } from '../../../protocol/shared/encryption.ts';
 import { failure } from '../../../protocol/shared/errors.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { peerOf } from '../../between/calls/reach.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
+import { type Report, withOutcome } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
@@ -39,7 +38,7 @@ const restoreBody = choiceBody.extend({
   dryRun: z.boolean().default(false),
 });
 
-interface Job extends z.infer<typeof restoreBody>, Awaited<ReturnType<typeof findStackBackup>> {
+interface Work extends z.infer<typeof restoreBody>, Awaited<ReturnType<typeof findStackBackup>> {
   member: Restoring;
   routes: OwnRoutes;
   definition: Definition;
@@ -74,17 +73,17 @@ export function beginStackRestore(
   };
 }
 
-async function restore(job: Job): Promise<RestoredStack> {
-  const { member, routes, definition, manifest, dryRun, report, cancelled } = job;
-  if (definition.isEncrypted) refusePlain(job);
-  const { steps, able } = await planSteps(job);
+async function restore(work: Work): Promise<RestoredStack> {
+  const { member, routes, definition, manifest, dryRun, report, cancelled } = work;
+  if (definition.isEncrypted) refusePlain(work);
+  const { steps, able } = await planSteps(work);
   const at = secondOf(manifest.at);
   const filled: string[] = [];
   try {
     if (!dryRun) {
       report({ message: `the backup is of ${at}` });
-      await restoreVolumes(job, steps, filled);
-      await restoreImages(job, able);
+      await restoreVolumes(work, steps, filled);
+      await restoreImages(work, able);
       cancelled.throwIfAborted();
     }
     const { items, services } = await restoreDefinition(routes, definition, dryRun);
@@ -92,7 +91,7 @@ async function restore(job: Job): Promise<RestoredStack> {
     const images = manifest.images.map(
       ({ image }): StackItem => ({ type: 'image', name: image, result: 'restored', detail: null }),
     );
-    const notes = [...notesOf(job, steps), ...services.flatMap(({ result }) => result.notes ?? [])];
+    const notes = [...notesOf(work, steps), ...services.flatMap(({ result }) => result.notes ?? [])];
     return { stack: definition.stack, at, items: [...volumes, ...images, ...items], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
@@ -102,7 +101,7 @@ async function restore(job: Job): Promise<RestoredStack> {
 }
 
 /** Encryption is a setting of the whole mesh, so the operator must have chosen it either way. */
-function refusePlain({ member, definition }: Job): void {
+function refusePlain({ member, definition }: Work): void {
   if (member.loop.read((state) => read(state, encryption, OVERLAY))) return;
   throw new ApiError(
     'NOT_ALLOWED',
@@ -111,8 +110,8 @@ function refusePlain({ member, definition }: Job): void {
 }
 
 /** Throws before anything is changed if a volume has no host, or has data that the operator may not know of. */
-async function planSteps(job: Job): Promise<{ steps: Step[]; able: HostId[] }> {
-  const { member, routes, definition, repository, manifest, keepData } = job;
+async function planSteps(work: Work): Promise<{ steps: Step[]; able: HostId[] }> {
+  const { member, routes, definition, repository, manifest, keepData } = work;
   const volumes = (definition.stored.volumes ?? []).slice(0, manifest.volumes.length);
   const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
   const { plan, able } = await planData(member, repository, specs, volumes);
@@ -131,8 +130,8 @@ async function planSteps(job: Job): Promise<{ steps: Step[]; able: HostId[] }> {
 }
 
 /** Adds each volume to `filled` once it is whole. */
-async function restoreVolumes(job: Job, steps: readonly Step[], filled: string[]): Promise<void> {
-  const { member, repository, report, cancelled } = job;
+async function restoreVolumes(work: Work, steps: readonly Step[], filled: string[]): Promise<void> {
+  const { member, repository, report, cancelled } = work;
   const hosts = new Map<string, HostId>();
   // A bind mount that lies in another one comes after it, and replaces the files that came with it.
   for (const { action, saved, host, isShared } of steps.toSorted((a, b) =>
@@ -151,8 +150,8 @@ async function restoreVolumes(job: Job, steps: readonly Step[], filled: string[]
 }
 
 /** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
-async function restoreImages(job: Job, able: readonly HostId[]): Promise<void> {
-  const { member, repository, manifest, definition, report, cancelled } = job;
+async function restoreImages(work: Work, able: readonly HostId[]): Promise<void> {
+  const { member, repository, manifest, definition, report, cancelled } = work;
   const built = definition.stored.services.flatMap(({ spec }) =>
     isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
   );
@@ -177,7 +176,7 @@ function volumeItem(member: Restoring, step: Step): StackItem {
     : { type: 'volume', name: step.saved.name, result: 'kept', detail: `the present files on ${name}` };
 }
 
-function notesOf({ member, definition, foreign }: Job, steps: readonly Step[]): string[] {
+function notesOf({ member, definition, foreign }: Work, steps: readonly Step[]): string[] {
   const { stack, stored } = definition;
   const notes = steps.flatMap((step) =>
     step.action === 'fill' && step.former ? formerNote(member, step.saved.name, step.former) : [],

@@ -5,12 +5,13 @@ import { refuseUnnamed } from '../../../protocol/commands/volumes.ts';
 import type { RestoredVolume } from '../../../protocol/contract/recover.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
-import { findHost, isFailure } from '../../../protocol/services/find.ts';
+import { findHost } from '../../../protocol/services/find.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
@@ -33,10 +34,11 @@ export function beginVolumeRestore(
   const original = request.params['volume'] ?? '';
   const volume = as ?? original;
   refuseWorker(member);
-  const given = member.loop.read(
-    (state) => refuseUnnamed(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
+  const given = orFail(
+    member.loop.read(
+      (state) => refuseUnnamed(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
+    ),
   );
-  if (isFailure(given)) throw new ApiError(given.code, given.message);
   return {
     title: `restore ${volume} from its backup`,
     isCancellable: true,

@@ -27,8 +27,7 @@ import type { Images } from '../../features/images/open.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
 import { repositoryBody } from '../backups/request.ts';
-import type { ResticHost } from '../backups/restic.ts';
-import { runRestic, stopRestic } from '../backups/restic.ts';
+import { type ResticHost, runRestic, stopRestic } from '../backups/restic.ts';
 import { syncDisk } from '../tar/tar.ts';
 import { beginArrival, makeFresh, swap } from '../tar/write.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
@@ -53,6 +52,8 @@ export type Restoring = Core &
   Looking &
   ResticHost & { engine: Arrivals; identity: { mesh: MeshId }; images: Pick<Images, 'hold'> };
 
+type Writing = { member: Restoring; wanted: Wanted; report: Report; signal: AbortSignal };
+
 const TARGET = '/target';
 const PROGRESS_MS = 500;
 
@@ -60,9 +61,9 @@ export const writeFromBackup =
   (member: Restoring, body: unknown, signal: AbortSignal): Operation<object> =>
   async (report) => {
     const wanted = readBody(wantedBody, body);
-    if ('image' in wanted.target) await writeImage(member, wanted, wanted.target.image, report, signal);
-    else
-      await (wanted.target.isFile ? writeFile : writeFolder)(member, wanted, wanted.target, report, signal);
+    const [writing, { target }] = [{ member, wanted, report, signal }, wanted];
+    if ('image' in target) await writeImage(writing, target.image);
+    else await (target.isFile ? writeFile : writeFolder)(writing, target);
     return {};
   };
 
@@ -80,12 +81,10 @@ const ownerOf = (volume: string): string => `restore ${volume}`;
 
 /** Restores and verifies the files in `source`, which restic sees as `target`. */
 async function restore(
-  member: Restoring,
-  { repository, snapshot, path }: Wanted,
+  { member, wanted, report, signal }: Writing,
   { volume, bytes, source, target }: VolumeTarget & { source: string; target: string },
-  report: Report,
-  signal: AbortSignal,
 ): Promise<void> {
+  const { repository, snapshot, path } = wanted;
   refuseFull(source, bytes);
   const show = pacedLine(report);
   const flags = ['--no-lock', '--verify', '--sparse', '--json'];
@@ -109,13 +108,8 @@ async function restore(
 }
 
 /** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
-async function writeFolder(
-  member: Restoring,
-  wanted: Wanted,
-  into: VolumeTarget,
-  report: Report,
-  signal: AbortSignal,
-): Promise<void> {
+async function writeFolder(writing: Writing, into: VolumeTarget): Promise<void> {
+  const { member, wanted } = writing;
   const { volume, mayReplace } = into;
   const arrival = await beginArrival(member.engine, volume, true);
   const { real } = arrival;
@@ -126,7 +120,7 @@ async function writeFolder(
     await makeFresh(real);
     // restic gives the top folder its owner and mode only if that folder lies below the target.
     const target = join(TARGET, basename(wanted.path));
-    await restore(member, wanted, { ...into, source: freshFolder(real), target }, report, signal);
+    await restore(writing, { ...into, source: freshFolder(real), target });
     await swap(member.engine, volume, arrival, true, () => {
       if (mayReplace) return;
       // A task may have written its first files while restic was running.
@@ -141,13 +135,8 @@ async function writeFolder(
 }
 
 /** Restores the bind mount of a single file. A task that came first has made an empty folder in its place. */
-async function writeFile(
-  member: Restoring,
-  wanted: Wanted,
-  into: VolumeTarget,
-  report: Report,
-  signal: AbortSignal,
-): Promise<void> {
+async function writeFile(writing: Writing, into: VolumeTarget): Promise<void> {
+  const { member, wanted } = writing;
   const { volume, mayReplace } = into;
   if (!isFolder(volume))
     throw new Error('it is a single file, which no named volume can take: give a path, or mount its folder');
@@ -158,7 +147,7 @@ async function writeFile(
   mkdirSync(dirname(real), { recursive: true });
   mkdirSync(source, { mode: 0o700 });
   try {
-    await restore(member, wanted, { ...into, source, target: TARGET }, report, signal);
+    await restore(writing, { ...into, source, target: TARGET });
     const freeze = await member.engine.freezeVolume(volume, 'stop');
     try {
       const found = statSync(real, { throwIfNoEntry: false });
@@ -199,13 +188,8 @@ function refuseFull(folder: string, bytes: number): void {
     );
 }
 
-async function writeImage(
-  member: Restoring,
-  { repository, snapshot, path }: Wanted,
-  image: string,
-  report: Report,
-  signal: AbortSignal,
-): Promise<void> {
+async function writeImage({ member, wanted, report, signal }: Writing, image: string): Promise<void> {
+  const { repository, snapshot, path } = wanted;
   const { engine, images } = member;
   images.hold(image);
   if (await engine.hasImage(image)) return;

@@ -5,16 +5,20 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { isoText, LAST_DATE_MS } from '../../../protocol/time.ts';
 import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
 import { integer, list, object } from '../../../protocol/wire/shape.ts';
-import { askHosts } from '../../between/calls/ask-hosts.ts';
-import { begin, receive } from '../../between/calls/opening.ts';
+import { answersOf } from '../../between/calls/ask-hosts.ts';
+import { NOTHING, question } from '../../between/calls/question.ts';
 import { MOST_VOLUMES, volumeName } from '../volumes/call-volumes.ts';
 import { reportHeld } from './held.ts';
 import type { Keeping } from './open.ts';
 
 const ASK_MS = 2_000;
 
-const answer = object({
-  copies: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS) }), MOST_VOLUMES),
+export const standbysCall = question({
+  call: 'standbys',
+  wanted: NOTHING,
+  key: 'copies',
+  answer: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS) }), MOST_VOLUMES),
+  here: (member: Keeping) => reportHeld(member),
 });
 
 /** Hosts that do not answer are left out. */
@@ -24,19 +28,9 @@ export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
       (volume) => standbyOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],
     ),
   );
-  const asked = await askHosts(member, [...new Set(hosts)], ASK_MS, {
-    here: () => reportHeld(member),
-    async there(stream, peer) {
-      await begin(stream, 'standbys', {}, peer);
-      return answer(await receive(stream), 'standbys').copies;
-    },
-  });
+  const answers = answersOf(await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, {}));
   return new Map(
-    asked.flatMap((one) =>
-      'answer' in one
-        ? [[one.host, new Map(one.answer.map(({ volume, takenAt }) => [volume, takenAt]))] as const]
-        : [],
-    ),
+    answers.map(({ host, answer }) => [host, new Map(answer.map((one) => [one.volume, one.takenAt]))]),
   );
 }
 

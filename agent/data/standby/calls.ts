@@ -1,14 +1,13 @@
-/** The calls `standby`, `standbys` and `removeStandby`: take the syncs of a volume's owner, tell their times, and delete a standby. */
+/** The calls `standby` and `removeStandby`: take the syncs of a volume's owner, and delete a standby. */
 
 import { whyNotAccepted } from '../../../protocol/data/standby/keeper.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { object } from '../../../protocol/wire/shape.ts';
-import { firstLineOf } from '../../base/system/error-text.ts';
-import { accept, refuse, reply } from '../../between/calls/opening.ts';
+import { refuse } from '../../between/calls/opening.ts';
+import { order } from '../../between/calls/order.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { removeMirror } from '../mirror/copies.ts';
 import { mirrorRequest, serveMirror } from '../mirror/serve.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
+import { oneVolume } from '../volumes/call-volumes.ts';
 import { guardFolders } from './folders.ts';
 import { reportHeld } from './held.ts';
 import type { Keeping } from './open.ts';
@@ -36,29 +35,7 @@ export async function serveStandby(
   await serveMirror(member, request, stream, report, whyNot).finally(() => sweepSoon(member));
 }
 
-export async function serveStandbys(member: Keeping, stream: CallStream): Promise<void> {
-  await reportHeld(member).then(
-    (copies) => reply(stream, { copies }),
-    (error) => refuse(stream, 'NOT_RUNNING', firstLineOf(error)),
-  );
-}
-
-export async function removeStandbyHere(member: Keeping, volume: string): Promise<void> {
+export const removeStandbyCall = order('removeStandby', oneVolume, async (member: Keeping, { volume }) => {
   await removeMirror(member, volume, 'standby');
   await reportHeld(member);
-}
-
-export async function serveRemoveStandby(
-  member: Keeping,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
-  const { volume } = object({ volume: volumeName })(request, 'removeStandby');
-  try {
-    await removeStandbyHere(member, volume);
-  } catch (error) {
-    return refuse(stream, 'BUSY', firstLineOf(error));
-  }
-  await accept(stream);
-  await stream.end();
-}
+});

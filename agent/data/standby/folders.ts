@@ -6,7 +6,7 @@ import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { foldersOf } from '../mirror/open.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
+import { oneVolume } from '../volumes/call-volumes.ts';
 import { listHeld, reportHeld } from './held.ts';
 import type { Keeping } from './open.ts';
 import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from './origin.ts';
@@ -45,7 +45,7 @@ export async function serveStandbyFolder(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const { volume } = object({ volume: volumeName })(request, 'standbyFolder');
+  const { volume } = oneVolume(request, 'standbyFolder');
   try {
     const sources = (await foldersOf(member.engine, [volume])).map((at) => [volume, sourceAt(at)] as const);
     await reply(stream, { note: noteOf({ from: member.identity.host, line: 0, sources: new Map(sources) }) });

@@ -2,16 +2,13 @@
 import type { StandbyCopy, VolumeInfo } from '../../../protocol/contract/volume-info.ts';
 import { planOf, takeoverAdvice } from '../../../protocol/data/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { firstLineOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { Asked } from '../../between/calls/ask-hosts.ts';
-import { begin } from '../../between/calls/opening.ts';
-import { isAnswering, peerOf, reach } from '../../between/calls/reach.ts';
+import { isAnswering } from '../../between/calls/reach.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';
-import { removeStandbyHere } from './calls.ts';
+import { removeStandbyCall } from './calls.ts';
 import type { Keeping } from './open.ts';
 
-const REMOVE_MS = 30_000;
 const LOOK_MS = 100;
 const SENT_MS = 5_000;
 
@@ -55,10 +52,8 @@ export async function removeStandbys(
       .some((host) => doomed.some(({ hostId }) => hostId === host));
   if (isAtHome) await until(() => !isSent(), { everyMs: LOOK_MS, forMs: SENT_MS });
   const here = doomed.filter(({ hostId }) => isAnswering(member, hostId));
-  for (const copy of here)
-    await removeFrom(member, name, copy).catch((error) => {
-      throw new ApiError('UNREACHABLE', `the standby of ${name} on ${copy.host}: ${firstLineOf(error)}`);
-    });
+  for (const { hostId } of here)
+    await removeStandbyCall.give(member, hostId, { volume: name }, `the standby of ${name}`);
   const notes = doomed
     .filter((copy) => !here.includes(copy))
     .map(
@@ -66,11 +61,4 @@ export async function removeStandbys(
         `${host} is ${state}, so its standby of ${name} stays: \`shoal volume ls\` lists it when that host is back`,
     );
   return { hosts: here.map(({ host }) => host), notes };
-}
-
-async function removeFrom(member: Keeping, volume: string, { hostId }: StandbyCopy): Promise<void> {
-  if (hostId === member.identity.host) return removeStandbyHere(member, volume);
-  const stream = await reach(member, hostId, AbortSignal.timeout(REMOVE_MS));
-  await begin(stream, 'removeStandby', { volume }, peerOf(member, hostId));
-  await stream.end();
 }

@@ -6,8 +6,7 @@ import { whatIf } from '../../../protocol/whatif/answer.ts';
 import { type ImageCopies, imagesToFind } from '../../../protocol/whatif/images.ts';
 import type { Steps } from '../../../protocol/whatif/place.ts';
 import type { Question } from '../../../protocol/whatif/trial.ts';
-import { askHosts } from '../../between/calls/ask-hosts.ts';
-import { MOST_IMAGES, remotePlatforms } from '../../features/images/call-platforms.ts';
+import { MOST_IMAGES, platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { askStandbys } from './ask.ts';
 import type { Keeping } from './open.ts';
@@ -49,9 +48,8 @@ async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; not
   const silent = new Set<string>();
   for (let at = 0; at < images.length; at += MOST_IMAGES) {
     const some = images.slice(at, at + MOST_IMAGES);
-    const asked = await askHosts(member, [...member.loop.read(liveHosts)], HOSTS_MS, {
-      here: () => member.images.platforms(some),
-      there: (stream, peer) => remotePlatforms(stream, peer, some),
+    const asked = await platformsCall.ask(member, [...member.loop.read(liveHosts)], HOSTS_MS, {
+      images: some,
     });
     for (const { host, ...one } of asked) {
       if ('reason' in one) silent.add(member.loop.read((state) => hostName(state, host)));

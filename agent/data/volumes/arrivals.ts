@@ -2,11 +2,12 @@
  * Keeps a list of the volumes whose files are being written on this host, and cleans up after each copy, also after a
  * loss of power. A volume that a copy has created is hidden from deploys and tasks until it has all its files (rule D21).
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEvent } from '../../../protocol/engine.ts';
 import { isFolder } from '../../../protocol/shared/folder.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
 import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';
@@ -65,7 +66,10 @@ export function withArrivals<E extends Engine>(engine: E, file: string, note: No
 }
 
 function arrivalList(engine: Engine, file: string, note: Note) {
-  const entries = new Map<string, Entry>(readEntries(file));
+  const entries = tryOr(
+    new Map<string, Entry>(),
+    () => new Map<string, Entry>(JSON.parse(readFileSync(file, 'utf8'))),
+  );
   /** volumes that are being written or cleaned up now */
   const busy = new Set<string>();
   /** copies under way; each resolves after its cleanup, with true if it is whole */
@@ -152,13 +156,5 @@ async function cleanUp(engine: Engine, volume: string, { stage, real }: Entry): 
   } catch (error) {
     if (error instanceof VolumeInUse) return true;
     throw error;
-  }
-}
-
-function readEntries(file: string): [string, Entry][] {
-  try {
-    return existsSync(file) ? [...new Map<string, Entry>(JSON.parse(readFileSync(file, 'utf8')))] : [];
-  } catch {
-    return [];
   }
 }

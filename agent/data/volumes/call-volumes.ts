@@ -1,8 +1,6 @@
 /** The calls `volumes` and `removeVolume`: look up or delete volumes on another host. */
-import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
-import { failure } from '../../../protocol/shared/errors.ts';
 import {
   type Check,
   flag,
@@ -14,13 +12,14 @@ import {
   ShapeError,
   text,
 } from '../../../protocol/wire/shape.ts';
+import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
-import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
-import { accept, begin, type Peer, receive, refuse, reply } from '../../between/calls/opening.ts';
+import type { Asked, Asking } from '../../between/calls/ask-hosts.ts';
+import { order } from '../../between/calls/order.ts';
+import { question } from '../../between/calls/question.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
-import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Loop } from '../../loop/loop.ts';
+import { type Core, commandAt } from '../../loop/core.ts';
 
 /** Most volumes in one request: a message has a size limit. */
 export const MOST_VOLUMES = 10_000;
@@ -30,33 +29,29 @@ export const volumeName: Check<string> = (value, path) => {
   if (isVolumeName(read)) return read;
   throw new ShapeError(`${path}: expected the name of a volume`);
 };
-const question = object({
-  names: list(volumeName, MOST_VOLUMES),
-  isMeasured: flag,
-  keys: optional(list(text(), MOST_VOLUMES)),
-});
 const stored = object({
   name: volumeName,
   bytes: nullable(integer()),
   isEmpty: optional(flag),
   device: optional(text(4096)),
 });
-const answer = object({ volumes: list(stored, MOST_VOLUMES) });
-
 /** Longer than Docker's default stop timeout. A service may set a longer stop timeout. */
 const ENDING_MS = 15_000;
 const RETRY_MS = 200;
+const request = object({
+  names: list(volumeName, MOST_VOLUMES),
+  isMeasured: flag,
+  keys: optional(list(text(), MOST_VOLUMES)),
+});
 
-export async function serveVolumes(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
-  const { names, isMeasured, keys } = question(request, 'volumes');
-  let volumes: StoredVolume[];
-  try {
-    volumes = await engine.volumes(names, isMeasured, keys);
-  } catch (error) {
-    return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
-  }
-  await reply(stream, { volumes });
-}
+export const volumesCall = question({
+  call: 'volumes',
+  wanted: request,
+  key: 'volumes',
+  answer: list<StoredVolume>(stored, MOST_VOLUMES),
+  here: ({ engine }: { engine: Engine }, { names, isMeasured, keys }) =>
+    engine.volumes(names, isMeasured, keys),
+});
 
 export type Looking = Asking & { engine: Engine };
 
@@ -66,57 +61,26 @@ export const askVolumes = (
   hosts: HostId[],
   ms: number,
   names: readonly string[],
-  { isMeasured = false, keys = [] }: { isMeasured?: boolean; keys?: readonly string[] } = {},
+  { isMeasured = false, keys = [] }: { isMeasured?: boolean; keys?: string[] } = {},
 ): Promise<Asked<StoredVolume[]>[]> =>
-  askHosts(member, hosts, ms, {
-    here: () => member.engine.volumes(names, isMeasured, keys),
-    async there(stream, peer) {
-      await begin(stream, 'volumes', { names, isMeasured, keys }, peer);
-      return answer(await receive(stream), 'volumes').volumes;
-    },
-  });
+  volumesCall.ask(member, hosts, ms, { names: [...names], isMeasured, keys });
 
-/** Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a while. */
-const removeUnused = (engine: Engine, volume: string): Promise<void> =>
-  retry(() => engine.removeVolume(volume), {
+/** Deletes a volume of this host, then records the deletion. Throws ApiError. */
+export async function removeVolumeHere(member: Core & { engine: Engine }, volume: string): Promise<void> {
+  // Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a while.
+  const pace = {
     everyMs: RETRY_MS,
     forMs: ENDING_MS,
-    when: (error) => error instanceof VolumeInUse,
+    when: (error: unknown) => error instanceof VolumeInUse,
+  };
+  await retry(() => member.engine.removeVolume(volume), pace).catch((error) => {
+    throw new ApiError('BUSY', firstLineOf(error));
   });
-
-/** Deletes a volume of this host, then records the deletion. Null: the volume is gone. */
-export async function removeVolumeHere(
-  engine: Engine,
-  command: Loop['command'] | null,
-  volume: string,
-): Promise<Failure | null> {
-  if (!command) return failure('NOT_RUNNING', 'its agent is still starting: try again in a few seconds');
-  try {
-    await removeUnused(engine, volume);
-  } catch (error) {
-    return failure('BUSY', firstLineOf(error));
-  }
-  return new Promise((resolve) => {
-    command({ command: 'volumeGone', volume }, (result) => resolve(result.ok ? null : result.failure));
-  });
+  await commandAt(member, { command: 'volumeGone', volume });
 }
 
-const wanted = object({ volume: volumeName });
+export const oneVolume = object({ volume: volumeName });
 
-/** `remove` returns null once the volume is gone. */
-export async function serveRemoveVolume(
-  remove: (volume: string) => Promise<Failure | null>,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
-  const refused = await remove(wanted(request, 'removeVolume').volume);
-  if (refused) return refuse(stream, refused.code, refused.message);
-  await accept(stream);
-  await stream.end();
-}
-
-/** Throws CallRefused with the other host's reason. */
-export async function remoteRemoveVolume(stream: CallStream, peer: Peer, volume: string): Promise<void> {
-  await begin(stream, 'removeVolume', { volume }, peer);
-  await stream.end();
-}
+export const removeVolumeCall = order('removeVolume', oneVolume, (member: Core & Looking, { volume }) =>
+  removeVolumeHere(member, volume),
+);

@@ -12,10 +12,9 @@ import {
 import type { Command } from '../../../protocol/input.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
-import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
-import type { Looking } from './call-volumes.ts';
-import { askVolumes } from './call-volumes.ts';
-import { remoteWriters } from './call-writers.ts';
+import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { askVolumes, type Looking } from './call-volumes.ts';
+import { writersCall } from './call-writers.ts';
 
 /** Timeout for a host's answer. A deploy names the hosts that timed out. */
 const SEARCH_MS = 2_000;
@@ -32,18 +31,8 @@ async function findWriters(
 ): Promise<NonNullable<VolumeFindings['writers']>> {
   const names = member.loop.read((state) => volumesDeployed(state, wanted));
   if (names.length === 0) return [];
-  const asked = await askHosts(
-    member,
-    member.loop.read((state) => [...liveHosts(state)]),
-    SEARCH_MS,
-    {
-      here: async () => (await member.engine.writers?.(names)) ?? [],
-      there: (stream, peer) => remoteWriters(stream, peer, names),
-    },
-  );
-  return asked.flatMap((one) =>
-    'answer' in one ? one.answer.map((writer) => ({ ...writer, host: one.host })) : [],
-  );
+  const asked = await writersCall.ask(member, [...member.loop.read(liveHosts)], SEARCH_MS, { names });
+  return answersOf(asked).flatMap(({ host, answer }) => answer.map((writer) => ({ ...writer, host })));
 }
 
 async function findCopies(member: Looking, wanted: Command): Promise<VolumeFindings> {
@@ -53,17 +42,13 @@ async function findCopies(member: Looking, wanted: Command): Promise<VolumeFindi
   if (all.length === 0) return { found: {}, silent: [] };
   const keys = keysOf(wanted, names);
   const asked = await askVolumes(member, presentHosts(member), SEARCH_MS, all, { keys });
-  const copies = asked.flatMap((one) =>
-    'answer' in one ? one.answer.map((volume) => ({ ...volume, host: one.host })) : [],
-  );
+  const copies = answersOf(asked).flatMap(({ host, answer }) => answer.map((one) => ({ ...one, host })));
   const hostsOf = (some: typeof copies): Record<string, string[]> =>
     Object.fromEntries(
       names.map((name) => [name, some.filter((copy) => copy.name === name).map(({ host }) => host)]),
     );
   const without = (name: string): string[] =>
-    asked.flatMap((one) =>
-      'answer' in one && one.answer.every((copy) => copy.name !== name) ? one.host : [],
-    );
+    answersOf(asked).flatMap(({ host, answer }) => (answer.some((copy) => copy.name === name) ? [] : host));
   return {
     found: hostsOf(copies),
     lacking: Object.fromEntries(external.map((name) => [name, without(name)])),

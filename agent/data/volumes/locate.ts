@@ -10,10 +10,8 @@ import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import type { Answer, Core } from '../../loop/core.ts';
-import { commandAt } from '../../loop/core.ts';
-import type { Looking } from './call-volumes.ts';
-import { askVolumes } from './call-volumes.ts';
+import { type Answer, type Core, commandAt } from '../../loop/core.ts';
+import { askVolumes, type Looking } from './call-volumes.ts';
 
 const LOOK_MS = 5_000;
 

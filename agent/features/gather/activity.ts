@@ -2,13 +2,8 @@
 import type { TaskInfo } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { slotOf } from '../../../protocol/slot.ts';
-import {
-  ownActivity,
-  remoteActivity,
-  type SlotActivity,
-  type Working,
-} from '../../between/calls/activity.ts';
-import { type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
+import { activityCall, type SlotActivity, type Working } from '../../between/calls/activity.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 
 export interface Watching extends Asking, Omit<Working, 'loop'> {}
 
@@ -27,8 +22,7 @@ const heardBy = new WeakMap<Watching, Map<HostId, Heard>>();
 
 async function ask(member: Watching, host: HostId, heard: Heard): Promise<void> {
   heard.askAt = Number.POSITIVE_INFINITY;
-  const question = { here: () => ownActivity(member), there: remoteActivity };
-  const [asked] = await askHosts(member, [host], ASK_MS, question);
+  const [asked] = await activityCall.ask(member, [host], ASK_MS, {});
   if (asked && 'answer' in asked) Object.assign(heard, { heardAt: performance.now(), tasks: asked.answer });
   heard.askAt = performance.now() + AGAIN_MS;
 }

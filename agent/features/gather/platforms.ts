@@ -17,9 +17,9 @@ import { digestOf, familiarImage, imageFault, withoutDigest } from '../../../pro
 import { platformOf, runsOn } from '../../../protocol/shared/platform.ts';
 import type { State } from '../../../protocol/state.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { type Asked, type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { type Asked, type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { remotePlatforms } from '../images/call-platforms.ts';
+import { platformsCall } from '../images/call-platforms.ts';
 import type { Images } from '../images/open.ts';
 import type { HostPlatforms } from '../images/platforms.ts';
 
@@ -119,10 +119,7 @@ async function askAll(member: Inspecting, images: string[]): Promise<Asked<HostP
   const { alive = [], away = [] } = member.loop.read((state) =>
     Object.groupBy(presentHosts(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
   );
-  const asked = await askHosts(member, alive, HOSTS_MS, {
-    here: () => member.images.platforms(images),
-    there: (stream, peer) => remotePlatforms(stream, peer, images),
-  });
+  const asked = await platformsCall.ask(member, alive, HOSTS_MS, { images });
   return [...asked, ...away.map((host) => ({ host, reason: 'it is away' }))];
 }
 

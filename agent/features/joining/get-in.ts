@@ -3,8 +3,7 @@
 import { ownLimit, surplusText } from '../../../protocol/invites/list.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
 import { delay, settledWithin } from '../../base/waiting.ts';
-import type { Core } from '../../loop/core.ts';
-import { commandAt } from '../../loop/core.ts';
+import { type Core, commandAt } from '../../loop/core.ts';
 import { checkMembers } from './check.ts';
 import { cutOffText, type Encrypting } from './encryption.ts';
 import { type Joining, meetMembers } from './meet.ts';

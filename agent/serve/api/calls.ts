@@ -1,6 +1,5 @@
 /** Registers the calls: requests from one host to another, outside of gossip. A call has its file with its feature, or in calls/. */
 
-import type { Failure } from '../../../protocol/contract/errors.ts';
 import { CALLER_NAME, type Caller } from '../../../protocol/contract/rights.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import type { EndedContainer } from '../../../protocol/queries/ended.ts';
@@ -8,7 +7,7 @@ import { decode } from '../../../protocol/wire/codec.ts';
 import { nullable, object, text } from '../../../protocol/wire/shape.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { serveActivity } from '../../between/calls/activity.ts';
+import { activityCall } from '../../between/calls/activity.ts';
 import { type CheckupContext, serveCheckup } from '../../between/calls/checkup.ts';
 import { serveDockerLine } from '../../between/calls/docker.ts';
 import { serveEnded } from '../../between/calls/ended.ts';
@@ -16,29 +15,29 @@ import { serveEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
 import { refuse } from '../../between/calls/opening.ts';
-import { serveRestart } from '../../between/calls/restart.ts';
-import { serveUsage } from '../../between/calls/usage.ts';
+import { restartCall } from '../../between/calls/restart.ts';
+import { usageCall } from '../../between/calls/usage.ts';
 import { serveOperation } from '../../between/operations/call.ts';
 import type { BackingUp } from '../../data/backups/request.ts';
 import type { Cloning } from '../../data/clone/steps.ts';
 import { serveMirrorCall } from '../../data/mirror/serve.ts';
 import { AS_COUNTS, AS_JSON, serveMove } from '../../data/move/call-move.ts';
-import { servePartialMoves } from '../../data/move/call-partial.ts';
+import { partialMovesCall } from '../../data/move/call-partial.ts';
 import { moveVolume } from '../../data/move/move.ts';
 import { serveTakeVolumes } from '../../data/move/target.ts';
 import type { Mover } from '../../data/move/way.ts';
-import { serveComposeProject } from '../../data/replace-compose/call.ts';
-import { presenceOf } from '../../data/replace-compose/containers.ts';
+import { projectCall } from '../../data/replace-compose/call.ts';
 import type { Replacing } from '../../data/replace-compose/journal.ts';
 import { replaceCompose } from '../../data/replace-compose/replace.ts';
 import { writeFromBackup } from '../../data/restore/write.ts';
-import { serveRemoveStandby, serveStandby, serveStandbys } from '../../data/standby/calls.ts';
+import { standbysCall } from '../../data/standby/ask.ts';
+import { removeStandbyCall, serveStandby } from '../../data/standby/calls.ts';
 import { serveStandbyFolder } from '../../data/standby/folders.ts';
 import type { Keeping } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { Arrivals } from '../../data/volumes/arrivals.ts';
-import { serveRemoveVolume, serveVolumes } from '../../data/volumes/call-volumes.ts';
-import { serveWriters } from '../../data/volumes/call-writers.ts';
+import { removeVolumeCall, volumesCall } from '../../data/volumes/call-volumes.ts';
+import { writersCall } from '../../data/volumes/call-writers.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { serveCopy } from '../../features/copy/call.ts';
@@ -48,7 +47,7 @@ import { serveHistory } from '../../features/history/call.ts';
 import type { History } from '../../features/history/open.ts';
 import { serveImage } from '../../features/images/call-image.ts';
 import { serveImages } from '../../features/images/call-images.ts';
-import { servePlatforms } from '../../features/images/call-platforms.ts';
+import { platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
 import type { EventRing } from '../../loop/events.ts';
@@ -68,10 +67,6 @@ export interface CallContext extends CheckupContext {
   endedOf(service: string, signal: AbortSignal): Promise<EndedContainer[]>;
   /** true if that host has the operator role */
   isOperator(host: HostId): boolean;
-  /** replaces the container of a task on this host; null: the restart has begun */
-  restart(slot: string): Promise<Failure | null>;
-  /** deletes a volume of this host; null: the volume is gone */
-  removeVolume(volume: string): Promise<Failure | null>;
   log: Log;
 }
 
@@ -97,6 +92,11 @@ function started({ member }: CallContext): Parts {
   return found;
 }
 
+const onceStarted =
+  (serve: (member: Parts, request: unknown, stream: CallStream) => Promise<void>): Serve =>
+  (context, request, stream) =>
+    serve(started(context), request, stream);
+
 const moveCall = (format: typeof AS_JSON): Call =>
   forAdmins('move the volumes of other hosts', (context, request, stream, caller, by) =>
     serveMove(
@@ -108,25 +108,21 @@ const moveCall = (format: typeof AS_JSON): Call =>
   );
 
 export const CALLS: Record<string, Call> = {
-  activity: forReaders((context, _request, stream) => serveActivity(started(context), stream)),
+  activity: forReaders(onceStarted(activityCall.serve)),
   ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
   events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
   history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),
   // Workers fetch images too, since they run tasks.
   image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
-  platforms: forReaders((context, request, stream) =>
-    servePlatforms(started(context).images, request, stream),
-  ),
+  platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
   standby: forReaders((context, request, stream, _caller, from) =>
     serveStandby(started(context), request, stream, from),
   ),
-  standbyFolder: forReaders((context, request, stream) =>
-    serveStandbyFolder(started(context), request, stream),
-  ),
-  standbys: forReaders((context, _request, stream) => serveStandbys(started(context), stream)),
-  usage: forReaders(({ engine }, _request, stream) => serveUsage(engine, stream)),
+  standbyFolder: forReaders(onceStarted(serveStandbyFolder)),
+  standbys: forReaders(onceStarted(standbysCall.serve)),
+  usage: forReaders(usageCall.serve),
 
   exec: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
     serveExec(engine, request, stream),
@@ -141,45 +137,25 @@ export const CALLS: Record<string, Call> = {
   entry: forAdmins('check other hosts', ({ domains }, _request, stream) =>
     serveEntry(domains().check, stream),
   ),
-  restart: forAdmins('restart tasks on other hosts', ({ restart }, request, stream) =>
-    serveRestart(restart, request, stream),
-  ),
+  restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
-  volumes: forAdmins('ask other hosts for their volumes', ({ engine }, request, stream) =>
-    serveVolumes(engine, request, stream),
-  ),
-  writers: forAdmins('ask other hosts for their containers', ({ engine }, request, stream) =>
-    serveWriters(engine, request, stream),
-  ),
-  removeVolume: forAdmins('remove the volumes of other hosts', ({ removeVolume }, request, stream) =>
-    serveRemoveVolume(removeVolume, request, stream),
-  ),
-  volumeData: forAdmins('read or write the volumes of other hosts', (context, request, stream) =>
-    serveVolumeData(started(context), request, stream),
-  ),
-  removeStandby: forAdmins('remove the standbys of other hosts', (context, request, stream) =>
-    serveRemoveStandby(started(context), request, stream),
-  ),
-  mirror: forAdmins('copy volumes to other hosts', (context, request, stream) =>
-    serveMirrorCall(started(context), request, stream),
-  ),
+  volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
+  writers: forAdmins('ask other hosts for their containers', writersCall.serve),
+  removeVolume: forAdmins('remove the volumes of other hosts', onceStarted(removeVolumeCall.serve)),
+  volumeData: forAdmins('read or write the volumes of other hosts', onceStarted(serveVolumeData)),
+  removeStandby: forAdmins('remove the standbys of other hosts', onceStarted(removeStandbyCall.serve)),
+  mirror: forAdmins('copy volumes to other hosts', onceStarted(serveMirrorCall)),
   moveVolume: moveCall(AS_COUNTS),
   moveLive: moveCall(AS_JSON),
-  takeVolumes: forAdmins('move volumes to other hosts', (context, request, stream) =>
-    serveTakeVolumes(started(context), request, stream),
-  ),
-  partialMoves: forAdmins('ask other hosts for their volumes', (context, request, stream) =>
-    servePartialMoves(started(context).partialMoves, request, stream),
-  ),
+  takeVolumes: forAdmins('move volumes to other hosts', onceStarted(serveTakeVolumes)),
+  partialMoves: forAdmins('ask other hosts for their volumes', onceStarted(partialMovesCall.serve)),
   readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
     serveOperation((body) => writeFromBackup(started(context), body, stream.closed), stream),
   ),
   images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
     serveImages(images, request, stream),
   ),
-  composeProject: forAdmins('ask other hosts for their containers', (context, request, stream) =>
-    serveComposeProject((stack) => presenceOf(started(context).docker, stack), request, stream),
-  ),
+  composeProject: forAdmins('ask other hosts for their containers', onceStarted(projectCall.serve)),
   replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
     serveOperation((body) => replaceCompose(started(context), body, caller), stream),
   ),

@@ -21,7 +21,8 @@ import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { findRunning } from '../../features/gather/containers.ts';
-import { memberOf, orFail, type Request, read } from '../requests/handler.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
+import { memberOf, type Request, read } from '../requests/handler.ts';
 
 export type InSession = Asking & { engine: Engine };
 

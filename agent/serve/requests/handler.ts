@@ -1,11 +1,9 @@
 /** What endpoint groups are made of. A group has a handler for each of its routes, and declares the `Parts` of a member that they need. */
 
 import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { Route } from '../../../protocol/contract/routes.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { freshness } from '../../../protocol/queries/hosts.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
@@ -49,12 +47,6 @@ export function envelopeOf<T>(
 
 export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) => T): T =>
   memberOf(request).loop.read(query);
-
-/** Returns the result, or ends the request with the failure. */
-export function orFail<T>(result: T | Failure): T {
-  if (isFailure(result)) throw new ApiError(result.code, result.message);
-  return result;
-}
 
 /** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
 export const command = <T>(request: Pick<Request, 'host' | 'caller'>, wanted: Command): Promise<Answer<T>> =>

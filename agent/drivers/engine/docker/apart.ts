@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import type { Connection } from './connection.ts';
-import { nullIfMissing } from './connection.ts';
+import { type Connection, nullIfMissing } from './connection.ts';
 import { createOwn } from './log-limit.ts';
 
 /** `args`: the arguments of Node. `name`: the beginning of the container's name. */

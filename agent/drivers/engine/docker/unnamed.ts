@@ -11,8 +11,7 @@ import { BORROWS_LABEL, UNNAMED_LABEL } from '../../../../protocol/shared/labels
 import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { StartBlocked } from '../contract.ts';
 import type { Labels, Owner } from '../owner.ts';
-import type { Connection } from './connection.ts';
-import { nullIfMissing } from './connection.ts';
+import { type Connection, nullIfMissing } from './connection.ts';
 import { isImageReference } from './image.ts';
 import { isKeptPath } from './image-files.ts';
 

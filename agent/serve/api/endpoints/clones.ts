@@ -37,8 +37,8 @@ export function beginClone(request: Request<Cloning>): Planned<Answer<Clone>> {
     isCancellable: true,
     async run(report, signal) {
       const { makeClone, planOrThrow } = await import('../../../data/clone/make.ts');
-      const job = { member, caller: request.caller.name, report, signal };
-      return makeClone(job, stack, as, planOrThrow(member, stack, as, wanted));
+      const work = { member, caller: request.caller.name, report, signal };
+      return makeClone(work, stack, as, planOrThrow(member, stack, as, wanted));
     },
   };
 }

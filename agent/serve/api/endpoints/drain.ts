@@ -23,8 +23,9 @@ import { delay } from '../../../base/waiting.ts';
 import type { Report } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { type Answering, command, envelopeOf, orFail, type Request, read } from '../../requests/handler.ts';
+import { type Answering, command, envelopeOf, type Request, read } from '../../requests/handler.ts';
 import { bandwidthLimit, carryVolume, type MoveParts } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 

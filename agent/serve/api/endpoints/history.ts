@@ -3,7 +3,8 @@ import { findHost, findService, isFailure } from '../../../../protocol/services/
 import { ApiError } from '../../../base/api-error.ts';
 import { gatherHistory, type Remembering } from '../../../features/gather/history.ts';
 import { MOST_POINTS, rangeOf } from '../../../features/history/range.ts';
-import { type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 const HOUR_MS = 3_600_000;

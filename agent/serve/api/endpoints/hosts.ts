@@ -5,7 +5,8 @@ import { levelAdvice } from '../../../../protocol/membership/level.ts';
 import { hostInfo, listHosts } from '../../../../protocol/queries/hosts.ts';
 import { findHost } from '../../../../protocol/services/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { command, type Handlers, orFail, read } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { command, type Handlers, read } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const labelsBody = z.strictObject({

@@ -4,7 +4,8 @@ import { jobInfo, listJobs } from '../../../../protocol/queries/jobs.ts';
 import { findService } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { command, type Handlers, orFail, read } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { command, type Handlers, read } from '../../requests/handler.ts';
 
 function namedJob(state: State, name: string): JobInfo {
   const service = orFail(findService(state, name));

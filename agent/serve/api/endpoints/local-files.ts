@@ -10,7 +10,8 @@ import { findVolumes } from '../../../data/volumes/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
-import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { type Handlers, memberOf, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 

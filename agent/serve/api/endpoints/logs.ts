@@ -6,7 +6,8 @@ import type { State } from '../../../../protocol/state.ts';
 import { readSeveral } from '../../../features/gather/follow-several.ts';
 import type { Logging } from '../../../features/gather/log-reader.ts';
 import { type Chosen, findTargets } from '../../../features/gather/targets.ts';
-import { memberOf, orFail, type Request } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { memberOf, type Request } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 

@@ -25,8 +25,9 @@ import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
 import { namedService } from '../../../features/inputs/named-service.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
 type Parts = Finding & Inspecting & Looking;

@@ -11,7 +11,8 @@ import type { State } from '../../../../protocol/state.ts';
 import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
 import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';
-import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { type Handlers, memberOf, read } from '../../requests/handler.ts';
 import { restartTask } from '../restart-task.ts';
 
 export const tasks = {

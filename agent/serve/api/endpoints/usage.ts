@@ -7,8 +7,8 @@ import { taskName } from '../../../../protocol/placement/task-name.ts';
 import { hostInfo } from '../../../../protocol/queries/hosts.ts';
 import { slotService } from '../../../../protocol/slot.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { type Asked, type Asking, askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
-import { remoteUsage } from '../../../between/calls/usage.ts';
+import { type Asked, type Asking, presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { usageCall } from '../../../between/calls/usage.ts';
 import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
 
@@ -19,10 +19,7 @@ export const usage = {
   'GET /usage': async (request) => {
     const member = memberOf(request);
     const hosts = presentHosts(member);
-    const asked = await askHosts(member, hosts, GATHER_MS, {
-      here: () => member.engine.containerUsage(),
-      there: remoteUsage,
-    });
+    const asked = await usageCall.ask(member, hosts, GATHER_MS, {});
     return { data: member.loop.read((state) => usageOf(state, hosts, asked)) };
   },
 } satisfies Partial<Handlers<Asking & { engine: Pick<Engine, 'containerUsage'> }>>;

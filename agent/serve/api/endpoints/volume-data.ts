@@ -25,8 +25,9 @@ import type { Arrivals } from '../../../data/volumes/arrivals.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
-import { command, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
+import { command, memberOf, type Request, read } from '../../requests/handler.ts';
 import { beginThere } from '../session.ts';
 
 type Parts = Asking & Snapshotting & { engine: Arrivals };

@@ -12,31 +12,27 @@ import { hostName } from '../../../../protocol/membership/view.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
 import { findHost, notFound } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
-import { CallRefused } from '../../../between/calls/opening.ts';
-import { peerOf, reach } from '../../../between/calls/reach.ts';
+import { peerOf } from '../../../between/calls/reach.ts';
 import { type Listing, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
 import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
-import { askVolumes, remoteRemoveVolume, removeVolumeHere } from '../../../data/volumes/call-volumes.ts';
+import { askVolumes, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
 import type { StoredVolume } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
 type Parts = Keeping & Listing;
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
 const MEASURE_MS = 110_000;
-/** An engine deletes a large volume file by file. */
-const REMOVE_MS = 30_000;
-
 const hostBody = z.strictObject({ host: z.string().min(1) });
 const useBody = hostBody.extend({ isShared: z.boolean().optional() });
 const nameIn = (request: Request): string => request.params['volume'] ?? '';
@@ -67,7 +63,7 @@ export const volumes = {
     let kept = {};
     // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
     for (const { hostId } of copies.toSorted((a, b) => Number(a.isUsed) - Number(b.isUsed))) {
-      await removeFrom(memberOf(request), volume.name, hostId);
+      await removeVolumeCall.give(memberOf(request), hostId, { volume: volume.name }, volume.name);
       kept = await command(request, { command: 'endVolume', volume: volume.name, host: hostId });
     }
     const devices = asked.flatMap((one) =>
@@ -198,19 +194,4 @@ function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies 
   const found = copies.filter((copy) => copy.host === host || copy.hostId === host);
   if (found.length === 1) return found;
   throw new ApiError('NOT_FOUND', `${name} has no copy on ${host}: run \`shoal volume inspect ${name}\``);
-}
-
-async function removeFrom(member: Parts, volume: string, host: HostId): Promise<void> {
-  if (host === member.identity.host) {
-    const refused = await removeVolumeHere(member.engine, member.loop.command, volume);
-    if (refused) throw new ApiError(refused.code, refused.message);
-    return;
-  }
-  const peer = peerOf(member, host);
-  try {
-    await remoteRemoveVolume(await reach(member, host, AbortSignal.timeout(REMOVE_MS)), peer, volume);
-  } catch (error) {
-    const code = error instanceof CallRefused ? error.code : 'UNREACHABLE';
-    throw new ApiError(code, `${volume} on ${peer.name}: ${firstLineOf(error)}`);
-  }
 }

@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { questionsOf } from '../../../../protocol/whatif/answer.ts';
 import { askWhatIf, type Supposing } from '../../../data/standby/whatif.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { type Handlers, memberOf, read } from '../../requests/handler.ts';
 
 const hostNames = z.array(z.string().min(1).max(253)).max(1_000).optional();
 const whatIfBody = z.strictObject({ lose: hostNames, drain: hostNames });

@@ -11,7 +11,8 @@ import { CallRefused } from '../../../between/calls/opening.ts';
 import { peerOf, type Reaching, reach } from '../../../between/calls/reach.ts';
 import { type Dial, NoDocker } from '../../../drivers/engine/docker/dial.ts';
 import type { CallStream } from '../../../drivers/mesh/mesh.ts';
-import { memberOf, orFail } from '../../requests/handler.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { memberOf } from '../../requests/handler.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 
 export interface HostEngine {

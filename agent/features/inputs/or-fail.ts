@@ -1,0 +1,10 @@
+/** Ends a request with the failure that the core has named. */
+import type { Failure } from '../../../protocol/contract/errors.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import { ApiError } from '../../base/api-error.ts';
+
+/** Returns the result, or ends the request with the failure. */
+export function orFail<T>(result: T | Failure): T {
+  if (isFailure(result)) throw new ApiError(result.code, result.message);
+  return result;
+}
