@@ -5,7 +5,7 @@
 import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { OperationNews } from '../../../protocol/contract/operations.ts';
 import { failure } from '../../../protocol/shared/errors.ts';
-import { ApiError } from '../../base/api-error.ts';
+import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { CallRefused } from '../calls/opening.ts';
 
@@ -49,5 +49,5 @@ export function failureOf(error: unknown): Failure {
 /** Adds to a failure what has become of the data. */
 export function withOutcome(error: unknown, outcome: string): ApiError {
   const { code, message } = failureOf(error);
-  return new ApiError(code, `${message}; ${outcome}`);
+  return new (error instanceof Unsure ? Unsure : ApiError)(code, `${message}; ${outcome}`);
 }

@@ -26,7 +26,7 @@ export function beginReplaceCompose(
     const step = { call: 'replaceCompose', body, caller, here, failure: asItIs };
     return stepAt<Answer<Replacement>>(member, host, step, report, member.closing).catch((error) => {
       const rest = `its agent goes on or undoes the replacement by itself: \`shoal ps ${stack}\` shows which`;
-      throw error instanceof Unsure ? withOutcome(error, rest) : error;
+      throw error instanceof Unsure || member.closing.aborted ? withOutcome(error, rest) : error;
     });
   };
   return { title: `replace the Compose project ${stack}`, isCancellable: false, run };

@@ -36,6 +36,6 @@ export function reportHeld(member: Keeping): Promise<HeldCopy[]> {
 function watch(member: Keeping, hasAny: boolean): void {
   const { standby, closing } = member;
   clearInterval(standby.watch);
-  const again = () => closing.aborted || reportHeld(member).catch(() => undefined);
+  const again = () => (closing.aborted ? clearInterval(standby.watch) : reportHeld(member).catch(() => null));
   if (hasAny) standby.watch = setInterval(again, LOOK_EVERY_MS).unref();
 }

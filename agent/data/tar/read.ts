@@ -71,7 +71,7 @@ export interface HeldFiles extends Omit<VolumeFreeze, 'commit'> {
   timeoutMs?: number | undefined;
 }
 
-/** Without a snapshot the tasks pause for the whole backup, so a long pause is held the better one. */
+/** Without a snapshot the tasks pause for the whole backup, so a long pause is still the better one. */
 const PAUSE_LIMIT_MS = 10_000;
 /** Rejects with one line, as when the disk has no room for the copy. */
 export async function takeSnapshot(

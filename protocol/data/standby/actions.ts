@@ -23,7 +23,7 @@ const MAX_STEM = 98;
 /** The volumes of one takeover have one stamp, and the action of each needs an id of its own. */
 const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
 
-const volumeOfJob = (action: StandbyAction): string => (action.do === 'follow' ? '' : action.volume);
+const volumeOfAction = (action: StandbyAction): string => (action.do === 'follow' ? '' : action.volume);
 
 /** True unless the last action of this volume has just failed. */
 export const mayTry = ({ now, standbys }: State, volume: string): boolean =>
@@ -95,7 +95,7 @@ export function onActionEnded(state: State, { token, outcome }: Extract<Event, {
   const { standbys } = state;
   const action = standbys.actions.get(token);
   if (!action) return;
-  const volume = volumeOfJob(action);
+  const volume = volumeOfAction(action);
   standbys.actions.delete(token);
   state.dirty.works = true;
   if (outcome.ok) {
@@ -104,7 +104,7 @@ export function onActionEnded(state: State, { token, outcome }: Extract<Event, {
   }
   if (standbys.failures.get(volume)?.error !== outcome.error)
     log(state, 'warn', 'work on a standby copy has failed', {
-      action: action.do,
+      job: action.do,
       volume,
       error: outcome.error,
     });
