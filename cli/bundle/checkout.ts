@@ -51,4 +51,6 @@ function removeUnused(): void {
   }
 }
 
-const commandOf = (pid: string): string => tryOr('', () => readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+function commandOf(pid: string): string {
+  return tryOr('', () => readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+}
