@@ -1,14 +1,21 @@
-// examples/shop on three hosts, with real nginx, Python, PostgreSQL and Redis. `npm test long apps` has the whole story.
+// examples/shop on three hosts, with real nginx, Python, PostgreSQL and Redis. `shop.test.ts` has the whole story.
 import { expect, it, onTestFinished } from 'vitest';
-import { failuresOf, startCustomers } from './apps/customers.ts';
-import { copyExample } from './apps/examples.ts';
-import { hostsWithoutData, lostOrders, proxiesOf, release, SHOP_APPS, untilAllReached } from './apps/shop.ts';
-import { breakMigration, crashAfter, failuresBesideCrashes } from './apps/shop-faults.ts';
-import { type Container, running } from './containers.ts';
-import { tell } from './mesh.ts';
-import { mesh } from './scenario.ts';
-import { available } from './setup.ts';
-import { countOnWire } from './wire.ts';
+import { failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
+import { copyExample } from '../../hosts/apps/examples.ts';
+import {
+  hostsWithoutData,
+  lostOrders,
+  proxiesOf,
+  release,
+  SHOP_APPS,
+  untilAllReached,
+} from '../../hosts/apps/shop.ts';
+import { breakMigration, crashAfter, failuresBesideCrashes } from '../../hosts/apps/shop-faults.ts';
+import { type Container, running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { mesh } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { countOnWire } from '../../hosts/wire.ts';
 
 const ready = available();
 if (!ready.ok) console.warn(`left out: the shop on real hosts, because ${ready.why}`);
