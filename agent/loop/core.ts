@@ -1,4 +1,4 @@
-/** What the wings below the loop use of the core: they read its state, and give it commands. */
+/** Lets the later wings read the core's state, and give it commands. */
 import type { Kept } from '../../protocol/effect.ts';
 import type { Command } from '../../protocol/input.ts';
 import { ApiError } from '../base/api-error.ts';

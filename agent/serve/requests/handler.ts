@@ -1,4 +1,4 @@
-/** What endpoint groups are made of. A group has a handler for each of its routes, and declares the `Parts` of a member that they need. */
+/** The types of endpoint groups. A group has a handler for each of its routes, and declares the `Parts` of a member that they need. */
 
 import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
 import type { Route } from '../../../protocol/contract/routes.ts';
