@@ -15,7 +15,7 @@ const TIMEOUTS = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: {
  * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each project
  * first, but these take longer than their size suggests.
  */
-const SLOW = /\/test\/(hosts\/|console\/|sim\/(seeds|rest|bank)\.|cli\/(demo|endings)\.|mesh\/streams\.|hostile\/)/;
+const SLOW = /\/test\/(hosts\/|console\/|sim\/(seeds|rest|bank)\.|cli\/(demo|endings)\.|hostile\/)/;
 
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -1,11 +1,19 @@
 // One overlay network: containers of all hosts reach each other at their own addresses, and others cannot reach them.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { type Bed, ok, until } from './bed.ts';
-import { running } from './containers.ts';
-import { fetchFrom, fetchFromHost, fromOutside, namesFrom, type Placed, placed, traces } from './reach.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import {
+  fetchFrom,
+  fetchFromHost,
+  fromOutside,
+  namesFrom,
+  type Placed,
+  placed,
+  traces,
+} from '../../hosts/reach.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
 const ready = available();
 

@@ -1,7 +1,7 @@
 /** Streams between hosts carry any amount, at the pace of their reader and in bounded memory. */
 import { createHash } from 'node:crypto';
 import { afterEach, expect, test } from 'vitest';
-import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
+import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import {
   bytesOf,
   cable,
@@ -12,7 +12,7 @@ import {
   newRoot,
   startNode,
   until,
-} from './nodes.ts';
+} from '../../mesh/nodes.ts';
 
 afterEach(closeAll);
 
