@@ -15,11 +15,13 @@ import type { NetworkPlan } from './network/plan.ts';
 import type { Row, RowKey } from './records/row.ts';
 import type { Hlc, Millis } from './time.ts';
 
-/** This host's counters. They must never go back while its store exists. */
+/** Stored beside the rows, and sent to no other host. The counters must never go back while the store exists. */
 export interface Meta {
   epoch: number;
   seq: number;
   hlc: Hlc;
+  /** the last owner of each address of containers, as a hash; the address that has rested longest comes first (rule L8) */
+  addresses?: Readonly<Record<string, number>> | undefined;
 }
 
 /** A member and the address where it listens. */

@@ -196,6 +196,8 @@ export interface ObservedContainer {
   probe?: string;
   /** the container's own address on its network, reachable from its own host */
   address?: string;
+  /** the DNS servers that it was created with */
+  resolvers?: string[];
   /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
   joined?: string;
   /** absent: it has no volume without a name */

@@ -53,7 +53,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   hostile: ['agent/serve/docker-api/'],
   images: ['agent/between/bulk/', 'agent/serve/docker-api/', ...IMAGES],
   machines: [...VOLUMES],
-  network: [...NETWORK, ...INSTALL],
+  network: [...NETWORK, ...INSTALL, 'agent/drivers/dns/'],
   'test-hosts': [],
   trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],
   upgrade: [

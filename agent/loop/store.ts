@@ -10,7 +10,7 @@ import { decodeRow, encodeRow } from '../../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../../protocol/records/row.ts';
 import { tryOr } from '../../protocol/shared/try-or.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
-import { integer, object } from '../../protocol/wire/shape.ts';
+import { dictionary, integer, object, optional } from '../../protocol/wire/shape.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Batch } from './loop.ts';
 
@@ -141,7 +141,12 @@ async function readHeld(level: Database, log: Log): Promise<Held> {
   return { rows, meta: readMeta(await level.get(META)) };
 }
 
-const metaShape = object({ epoch: integer(1), seq: integer(), hlc: integer() });
+const metaShape = object({
+  epoch: integer(1),
+  seq: integer(),
+  hlc: integer(),
+  addresses: optional(dictionary(integer())),
+});
 const FIRST: Meta = { epoch: 1, seq: 0, hlc: 0 };
 
 function readMeta(value: Uint8Array | undefined): Meta {

@@ -1,6 +1,6 @@
 /** Adds, changes and removes this host's plain containers on attachable networks (rule A4). */
 import type { Failure } from '../contract/errors.ts';
-import { freeAddress } from '../network/address.ts';
+import { guestOwner, takeAddress } from '../network/address-owners.ts';
 import { blockOf, leasesOf } from '../network/lease.ts';
 import { type GuestBody, lease } from '../records/lease.ts';
 import { rowMisfit, writeRow } from '../records/write.ts';
@@ -19,7 +19,7 @@ export function setGuest(state: State, change: GuestChange): { address: string }
   const own = leasesOf(state).of.get(state.self);
   if (!own || blockOf(state, state.self) === undefined || state.network.up?.block !== own.block)
     return failure('BUSY', 'this host is not on the overlay network: `shoal doctor` says why');
-  const address = change.address ?? freeAddress(state, own.block);
+  const address = change.address ?? (change.guest && takeAddress(state, own.block, guestOwner(change.guest)));
   if (address === null)
     return failure(
       'BUSY',

@@ -22,7 +22,7 @@ import { removedHosts, takeAside } from '../records/merge.ts';
 import { isRemoval, type NodeBody } from '../records/node.ts';
 import { HASHES_IN_PIECE, type RevocationBody } from '../records/revocation.ts';
 import { type Row, rowKey } from '../records/row.ts';
-import { entriesOf, entriesOfOrigin, idsOf, removeRow } from '../records/table.ts';
+import { entriesOf, entriesOfOrigin, idsOf, ownerBody, removeRow } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import type { State } from '../state.ts';
 
@@ -53,11 +53,12 @@ export function revoke(state: State, host: HostId): void {
     ...rows.flatMap((row) => [rowHash(state, row), rowKeyHash(state, row)]),
   ];
   const at = hostState(state, host) === 'left' ? undefined : listedAddress(state, host);
+  const block = ownerBody(state.table, 'lease', host, 'block')?.block;
   const pieces = Math.max(1, Math.ceil(hashes.length / HASHES_IN_PIECE));
   for (let piece = 0; piece < pieces; piece++) {
     const part = hashes.slice(piece * HASHES_IN_PIECE, (piece + 1) * HASHES_IN_PIECE);
     const kept = Uint8Array.from(part.flatMap((hash) => [...hash]));
-    writeRow(state, 'revocation', host, `${state.self}.${piece}`, { pieces, kept, at });
+    writeRow(state, 'revocation', host, `${state.self}.${piece}`, { pieces, kept, at, block });
   }
   state.gossip.hasNewRevocation = true;
 }

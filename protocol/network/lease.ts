@@ -100,9 +100,13 @@ export function keepLease(state: State): void {
   log(state, 'info', `containers of this host get addresses of ${blockText(own.block)}`);
 }
 
-/** True while a new host has met no other one. A block taken now, and a range, could already belong to others. */
-const isAskingItsWay = ({ gossip, membership, now, config }: State): boolean =>
-  gossip.peers.size === 0 && now - membership.startedAt < config.tunables.resumeAloneMs;
+/** True while a new host lacks the rows of the others. A block taken now, and a range, could belong or have belonged to them. */
+function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
+  const { resumeAloneMs, loneVerdictMs } = config.tunables;
+  return (
+    !gossip.synced && now - membership.startedAt < (gossip.peers.size === 0 ? resumeAloneMs : loneVerdictMs)
+  );
+}
 
 /** Updates the lease if the agent was started with another path, or the MTU of its network or its encryption has changed. */
 function keepPath(state: State, own: Lease, config: NetworkConfig): void {
@@ -145,12 +149,17 @@ function freeBlock(state: State, config: NetworkConfig, range: Range): Block | u
   const isFree = (block: Block): boolean =>
     !used.has(block) && !config.taken.some((subnet) => touchesBlock(subnet, block));
   const blockAt = (at: number): Block => range.first + (at % count);
-  for (let draw = 0; draw < DRAWS; draw++) {
-    const block = blockAt(hash32(`${state.self} ${draw}`));
-    if (isFree(block)) return block;
-  }
-  for (let at = 0; at < count; at++) if (isFree(blockAt(at))) return blockAt(at);
-  return undefined;
+  const drawn = Array.from({ length: DRAWS }, (_, draw) => blockAt(hash32(`${state.self} ${draw}`)));
+  const free = [...drawn, ...Array.from({ length: count }, (_, at) => blockAt(at))].filter(isFree);
+  const former = formerBlocks(state);
+  return free.find((block) => !former.has(block)) ?? free[0];
+}
+
+/** Lists the blocks of hosts that have left or were removed. A host with old rules may still send there (rule L9). */
+function formerBlocks({ table }: State): Set<Block | undefined> {
+  const kinds = ['lease', 'revocation'] as const;
+  const rows = kinds.flatMap((kind) => idsOf(table, kind).flatMap((host) => entriesOf(table, kind, host)));
+  return new Set(rows.map(({ body }) => body.block));
 }
 
 function noteFull(state: State, range: Range): void {

@@ -3,16 +3,18 @@
 import { type Block, blockWith, rangeText } from '../addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
 import type { HostId } from '../identity.ts';
-import { addressOf, hostState, knownHosts, viewOf } from '../membership/view.ts';
+import { addressOf, hostBody, hostState, knownHosts, viewOf } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
 import type { LeaseBody } from '../records/lease.ts';
 import { emit, type State } from '../state.ts';
+import { noteOwners } from './address-owners.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
 import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
 import { type Encryption, encryptionWith } from './encryption.ts';
 import { type Entry, entriesHere } from './entries.ts';
 import { placeGuest } from './guests.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from './lease.ts';
+import { withoutSpare } from './spare-resolver.ts';
 import { type Translation, translationsFor } from './translations.ts';
 
 /** The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys, and never copied from another host. */
@@ -29,6 +31,10 @@ export interface NetworkPlan {
   circles: Circle[];
   /** this host's own containers */
   residents: Resident[];
+  /** members of the circles that have just lost their names, and may have ended */
+  leaving?: string[];
+  /** own containers that can ask no other host's agent for names, and so wait for this one (rule N13) */
+  patient?: string[];
   /** ports that are open on every host; absent until names are known: the kernel then keeps what it has */
   entries?: Entry[];
   /** ports of services that the proxy of this host sends requests to */
@@ -47,6 +53,8 @@ export interface NetworkPeer {
   /** address of the host and port of its agent */
   address: string;
   port: number;
+  /** changes when the host reboots */
+  boot?: number;
   path: LeaseBody['path'];
   /** largest packet that the networks of both hosts carry, inside WireGuard if this host sends through it */
   mtu: number;
@@ -67,6 +75,7 @@ export function publishNetwork(state: State, touched: Iterable<string>): void {
   network.planned = { view, changes: table.leaseChanges };
   const plan = networkPlan(state);
   if (!plan) return;
+  noteOwners(state, plan.block);
   const key = JSON.stringify(plan);
   if (key === network.told) return;
   network.told = key;
@@ -129,6 +138,8 @@ function networkPlan(state: State): NetworkPlan | null {
     ...{ range: rangeText(range), leased, block, mac: macOf(state.self), peers },
     ...(own.plainWith && { isEncrypted: true }),
     ...drawn,
+    leaving: [...leaving.keys()].filter((one) => drawn.circles.some(({ members }) => members.includes(one))),
+    patient: withoutSpare(state, drawn.residents, peers),
     ...ports,
     ...(ports.entries && { translations: translationsFor(state, block) }),
     ...(readers.length > 0 && { metricsReaders: readers.flatMap(({ addresses }) => addresses) }),
@@ -173,7 +184,8 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   const path = own.path === theirs.path && encryption?.takesPlain !== false ? own.path : 'vxlan';
   const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
-  return [{ ...place, path, mtu, ...(encryption && { encryption }) }];
+  const boot = hash32(hostBody(state, host)?.boot ?? '');
+  return [{ ...place, boot, path, mtu, ...(encryption && { encryption }) }];
 }
 
 /**

@@ -3,12 +3,15 @@
  * restarts. Docker's own resolver stands before both and tries one after the other.
  */
 
-import { addressIn } from '../addresses/range.ts';
+import { addressIn, type Block } from '../addresses/range.ts';
 import { liveHosts } from '../membership/view.ts';
 import type { State } from '../state.ts';
 import { blockOf } from './lease.ts';
 
-/** Returns the first address of the next host's block, where its agent answers, or nothing if no other host can be reached. */
+/**
+ * Returns the first address of the next host's block, where its agent answers. If no other host can be reached, it names this host's
+ * resolver again, so that Docker repeats a question that got no answer (rule N13).
+ */
 export function spareResolver(state: State): string[] {
   const lost = state.network.up?.lost ?? [];
   const others = liveHosts(state).flatMap((host) => {
@@ -16,5 +19,18 @@ export function spareResolver(state: State): string[] {
     return block === undefined || lost.includes(block) ? [] : [{ host, block }];
   });
   const next = others.find(({ host }) => host > state.self) ?? others[0];
-  return next ? [addressIn(next.block, 1)] : [];
+  return next ? [addressIn(next.block, 1)] : [...state.config.containerDns];
+}
+
+/** Lists the containers whose second resolver is on none of the `peers`. One that is not seen yet gets such a resolver, if there is any. */
+export function withoutSpare(
+  { local }: State,
+  residents: readonly { address: string }[],
+  peers: readonly { block: Block }[],
+): string[] {
+  const spares = peers.map(({ block }) => addressIn(block, 1));
+  const asked = new Map([...local.containers.values()].map(({ address, resolvers }) => [address, resolvers]));
+  return residents
+    .map(({ address }) => address)
+    .filter((address) => !(asked.get(address) ?? spares).some((resolver) => spares.includes(resolver)));
 }

@@ -62,8 +62,6 @@ export interface NetworkState {
   settlesAt: Millis | null;
   /** no container moves to another address before this time */
   movesAt: Millis;
-  /** last byte of the newest address */
-  lastAddress: number;
   /** leases, and the count of changes that they were derived at */
   leases: Leases;
   countedAt: number;
@@ -93,7 +91,6 @@ export const createNetwork = (): NetworkState => ({
   failure: null,
   settlesAt: null,
   movesAt: 0,
-  lastAddress: 1,
   leases: { range: null, holders: new Map(), of: new Map() },
   countedAt: -1,
   fullAt: NEVER_FULL,

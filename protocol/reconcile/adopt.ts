@@ -44,6 +44,8 @@ export function adoptInventory(state: State, containers: ObservedContainer[]): v
     if (!state.local.containers.has(name)) state.local.ending.delete(name);
   state.local.hasInventory = true;
   state.local.resumedAt = null;
+  // The plan depends on the containers' resolvers.
+  state.network.planned = null;
   state.dirty.all = true;
   for (const work of state.local.work.values()) dropEndedFormer(state, work);
   for (const entry of claimsOfHost(state, state.self)) matchClaim(state, entry);

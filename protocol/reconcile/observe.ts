@@ -7,6 +7,7 @@ import { noteCopies } from '../data/volumes/home.ts';
 import type { ObservedContainer, ObservedPort } from '../engine.ts';
 import { happened } from '../events.ts';
 import { listedAddress } from '../membership/view.ts';
+import { giveUpAddress } from '../network/address-owners.ts';
 import { containerName } from '../placement/auction.ts';
 import { noteFetched } from '../placement/images.ts';
 import { offerIn } from '../placement/moves.ts';
@@ -51,6 +52,7 @@ export function onStartFailed(state: State, claim: string, reason: string, isBlo
     setPhase(work, 'waiting', state.now + BLOCKED_MS);
     return updateClaim(state, found.entry, { reason: { kind: 'other-writer', text: reason } });
   }
+  if (work.address && reason.includes('Address already in use')) giveUpAddress(state, work.address);
   const kind = work.startedAt === 0 ? 'no start' : 'crash';
   failWork(state, work, found.entry, { kind: 'start-failed', text: reason }, kind);
 }

@@ -134,7 +134,7 @@ function accept(state: State, holder: ClaimEntry): void {
     run: RUN.started,
     ran: true,
     lastFailure: undefined,
-    address: promisedAddress(state, service),
+    address: promisedAddress(state, service, slot),
   });
   state.local.work.set(id, work);
   pull(state, service, work);

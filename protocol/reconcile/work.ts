@@ -131,7 +131,11 @@ function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEnt
   }
   // Nobody bids against a claim that has started (rule C2). Otherwise a host whose grace ends a little later would start a
   // second container.
-  updateClaim(state, entry, { run: RUN.started, ran: true, address: promisedAddress(state, service) });
+  updateClaim(state, entry, {
+    run: RUN.started,
+    ran: true,
+    address: promisedAddress(state, service, entry.row.id),
+  });
   pull(state, service, work);
 }
 

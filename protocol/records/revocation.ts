@@ -11,12 +11,14 @@ export const HASHES_IN_PIECE = 3_000;
 
 /**
  * id = the removed host; group = `LIST.PIECE`, where LIST is the host that made the list. `pieces`: how many rows the list has;
- * `kept`: hashes, one after the other; `at`: the last address of the removed host, unless it had left
+ * `kept`: hashes, one after the other; `at`: the last address of the removed host, unless it had left; `block`: its addresses
+ * on the overlay network (rule L9)
  */
 const parse = object({
   pieces: integer(1),
   kept: bytes(0, HASH_BYTES * HASHES_IN_PIECE),
   at: optional(object({ address: text(255), port: integer(1, 65_535) })),
+  block: optional(integer()),
 });
 export type RevocationBody = ReturnType<typeof parse>;
 

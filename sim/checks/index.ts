@@ -4,6 +4,7 @@ import type { Mesh } from '../mesh/mesh.ts';
 import { accusedRefutes } from './anytime-accused-refutes.ts';
 import { acknowledgedIsOnDisk } from './anytime-acknowledged-is-on-disk.ts';
 import { addressIsItsOwn } from './anytime-address-is-its-own.ts';
+import { addressKeepsService } from './anytime-address-keeps-service.ts';
 import { agentDeathSparesContainers } from './anytime-agent-death-spares-containers.ts';
 import { aheadIsAside } from './anytime-ahead-is-aside.ts';
 import { bidDelayKept } from './anytime-bid-delay-kept.ts';
@@ -100,6 +101,7 @@ import { type Watcher, watchWith } from './watch.ts';
 export const CHECKS: Check[] = [
   acknowledgedIsOnDisk,
   addressIsItsOwn,
+  addressKeepsService,
   agentDeathSparesContainers,
   claimsHaveContainers,
   clockBounded,

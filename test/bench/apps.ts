@@ -7,6 +7,7 @@ import { type Bed, BUSYBOX_IMAGE, ok, until } from '../hosts/bed.ts';
 import { running } from '../hosts/containers.ts';
 import { tell } from '../hosts/mesh.ts';
 import { deploy, HEAL_MS, untilAllAlive } from '../hosts/scenario.ts';
+import { connections } from './connections.ts';
 import { type Figures, secondsSince } from './figures.ts';
 import { endOn, serve, takeTurns, WIRED_MS } from './meter.ts';
 import { shoalWith } from './peers/shoal.ts';
@@ -34,6 +35,7 @@ export async function apps(bed: Bed, runs: number, figures: Figures): Promise<vo
 
   await shoalWith().up(bed);
   await addressBesideDirect(bed, runs, figures);
+  await connections(bed, runs, figures);
   for (const image of ['postgres:15', 'redis:7'])
     shop.edit('compose.yml', `image: ${image}`, `$&\n    deploy: ${JSON.stringify(on('h1'))}`);
   await shop.deploy();

@@ -217,6 +217,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
     body: fc.record({
       pieces: fc.constant(1),
       at: fc.constant(undefined),
+      block: fc.constantFrom(7, undefined),
       kept: fc.uint8Array({ minLength: 16, maxLength: 16 }),
     }),
   },

@@ -9,13 +9,16 @@ import { isForContainers } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { ensureLinkLocal, LINK_LOCAL, openNames } from './link-local.ts';
 import { type Dns, startDns } from './server.ts';
+import { readPatient } from './waiting.ts';
 
 export async function openDns(
   settings: Pick<Settings, 'dns' | 'domain'>,
   identity: Pick<Identity, 'host'>,
   log: Log,
 ): Promise<Dns> {
-  if (settings.dns.some(({ address }) => address === LINK_LOCAL)) {
+  const isLinkLocal = settings.dns.some(({ address }) => address === LINK_LOCAL);
+  const patient = isLinkLocal ? readPatient() : [];
+  if (isLinkLocal) {
     const why = await ensureLinkLocal();
     if (why) log('warn', why);
     await openNames().catch((error: Error) =>
@@ -27,6 +30,7 @@ export async function openDns(
     domain: settings.domain,
     self: identity.host,
     localSubnets: localSubnets(),
+    patient: await patient,
     log: (line) => log('warn', line),
   });
   if (settings.dns.length > 0 && !resolverOfContainers(dns))

@@ -22,6 +22,8 @@ export interface WorkerSettings {
   upstreams: DnsAddress[] | undefined;
   /** the whole zone; undefined before the first view */
   zone: ZoneDelta | undefined;
+  /** clients whose questions wait for the first view */
+  patient: string[];
   words: DnsWords;
   /** true: take many datagrams with one system call, if this machine supports it */
   batch: boolean;

@@ -31,6 +31,8 @@ export interface DnsOptions {
   localSubnets: string[];
   /** resolvers for names outside the domain; absent: those of the host's resolv.conf; []: forward nothing */
   upstreams?: DnsAddress[];
+  /** clients whose questions wait for the first update */
+  patient?: string[];
   /** false: use one system call for each datagram */
   batch?: boolean;
   /** gets one line for operators */
@@ -55,18 +57,19 @@ export interface Dns {
 
 /** Resolves once every address is bound or has failed. Rejects only when the thread cannot run at all. */
 export async function startDns(options: DnsOptions): Promise<Dns> {
-  const { listen, domain, self, localSubnets, upstreams, batch = true, log = () => {} } = options;
-  const words = createDnsWords();
-  const settings: WorkerSettings = {
+  const {
     listen,
     domain,
     self,
     localSubnets,
     upstreams,
-    batch,
-    zone: undefined,
-    words,
-  };
+    patient = [],
+    batch = true,
+    log = () => {},
+  } = options;
+  const words = createDnsWords();
+  const given = { listen, domain, self, localSubnets, upstreams, patient, batch };
+  const settings: WorkerSettings = { ...given, zone: undefined, words };
   const zone = createZone(domain, self, localSubnets);
   let closing = false;
   let youngDeaths = 0;

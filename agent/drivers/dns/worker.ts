@@ -2,6 +2,7 @@
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/naming/zone.ts';
 import { createBatch } from './batch.ts';
+import { holdFor } from './hold.ts';
 import { listenAll } from './listen.ts';
 import type { DnsAddress, FromWorker, ToWorker, WorkerSettings } from './messages.ts';
 import { raisePriority, shortenSlice } from './priority.ts';
@@ -12,7 +13,10 @@ async function serve(main: MessagePort, settings: WorkerSettings): Promise<void>
   if (settings.zone !== undefined) applyDelta(zone, settings.zone);
   // Until listening has ended, count all requested addresses as our own.
   let bound = settings.listen;
-  const respond = answeringFrom(zone, settings, () => bound);
+  const { respond, release } = holdFor(
+    zone.loaded ? [] : settings.patient,
+    answeringFrom(zone, settings, () => bound),
+  );
   const batch = settings.batch ? await createBatch() : undefined;
   const listen = async (at: DnsAddress[]): Promise<DnsAddress[]> => {
     const ready: FromWorker = await listenAll(at, respond, batch);
@@ -23,6 +27,7 @@ async function serve(main: MessagePort, settings: WorkerSettings): Promise<void>
     if (message.kind === 'delta') applyDelta(zone, message.delta);
     else if (message.kind === 'localSubnets') setLocalSubnets(zone, message.subnets);
     else void listen([message.at]).then((more) => bound.push(...more));
+    if (zone.loaded) release();
   });
   raisePriority();
   if (settings.batch) await shortenSlice();

@@ -10,6 +10,7 @@ import { probeTcp } from '../mesh/probe.ts';
 import { askEcho, type Echo, type Echoed, openEcho } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
 import type { Network } from './network.ts';
+import { checkTcpFlows } from './tcp-flows.ts';
 
 const REACH_MS = 2_000;
 
@@ -59,6 +60,7 @@ export async function openCheckup(
 ): Promise<Checkup> {
   const block = network?.status().plan?.block;
   const faults = [...(network ? faultsOf(network) : []), ...(await firewall.look()), ...engineFaults];
+  if (block !== undefined) faults.push(...(await checkTcpFlows()));
   const address = block === undefined ? null : addressIn(block, 1);
   const echo = address === null ? null : await echoAt(address, faults);
   return {

@@ -1,9 +1,10 @@
 /**
- * Deletes UDP flows from the kernel's connection tracking by netlink, as the program `conntrack` does. Node has no such sockets, so
- * this needs koffi's binary to call the C library. The numbers are from linux/netlink.h and linux/netfilter/nfnetlink_conntrack.h.
+ * Lists and deletes flows of the kernel's connection tracking by netlink, as the program `conntrack` does. The numbers are from
+ * linux/netlink.h and linux/netfilter/nfnetlink_conntrack.h.
  */
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
 import { getSystemErrorName } from 'node:util';
+import { AF_INET, openRawSocket } from './raw-socket.ts';
 
 /** One direction of a flow. */
 export interface Tuple {
@@ -17,13 +18,27 @@ export interface Flow {
   original: Tuple;
   reply: Tuple;
   mark: number;
+  /** one of `TCP_STATE`, or another state of a TCP flow */
+  tcpState: number | undefined;
 }
 
-const [AF_INET, AF_NETLINK, NETLINK_NETFILTER, UDP] = [2, 16, 12, 17];
-const [SOCK_RAW, SOCK_CLOEXEC, MSG_DONTWAIT, ENOENT] = [3, 0x80000, 0x40, 2];
+export const TCP_STATE = { synSent: 1, established: 3, finWait: 4, closeWait: 5 };
+
+const [AF_NETLINK, NETLINK_NETFILTER, ENOENT, IPS_SEEN_REPLY] = [16, 12, 2, 2];
 const TYPE = { error: 2, done: 3, get: 0x101, delete: 0x102 };
 const FLAG = { request: 1, ack: 4, dump: 0x300 };
-const CTA = { original: 1, reply: 2, mark: 8, id: 12, zone: 18, filter: 25 };
+const CTA = {
+  original: 1,
+  reply: 2,
+  status: 3,
+  info: 4,
+  mark: 8,
+  id: 12,
+  zone: 18,
+  filter: 25,
+  statusMask: 26,
+};
+const INFO = { tcp: 1, tcpState: 1 };
 const TUPLE = { ip: 1, protocol: 2 };
 const IP = { source: 1, destination: 2 };
 const PROTOCOL = { number: 1, sourcePort: 2, destinationPort: 3 };
@@ -34,19 +49,30 @@ const BYTES = { header: 16, family: 4, attribute: 4 };
 /** The kernel sends at most this much of a dump at a time. */
 const BATCH_BYTES = 32_768;
 
-/** Deletes the IPv4 UDP flows that `isStale` chooses. Rejects with one line. */
-export async function deleteUdpFlows(isStale: (flow: Flow) => boolean): Promise<void> {
-  const socket = await openSocket();
-  try {
-    const stale: Buffer[] = [];
-    await socket.ask(TYPE.get, FLAG.dump, ONLY_UDP, (attributes) => {
-      const flow = udpFlowOf(attributes);
-      if (flow && isStale(flow)) stale.push(keyOf(attributes));
-    });
-    for (const key of stale) await socket.ask(TYPE.delete, FLAG.ack, key);
-  } finally {
-    socket.close();
-  }
+/** The IPv4 flows of a protocol. `isUnanswered`: the caller wants only those without a reply, so the kernel may leave the others out. */
+export interface Kind {
+  protocol: 'tcp' | 'udp';
+  isUnanswered?: true;
+}
+
+const NUMBERS = { tcp: 6, udp: 17 };
+
+/** Lists the flows that `isMeant` chooses, each with the key that names it. Rejects with one line. */
+export async function listFlows(
+  kind: Kind,
+  isMeant: (flow: Flow) => boolean,
+): Promise<(Flow & { key: Buffer })[]> {
+  const found: (Flow & { key: Buffer })[] = [];
+  await ask(TYPE.get, FLAG.dump, [filterOf(kind)], (attributes) => {
+    const flow = flowOf(attributes, NUMBERS[kind.protocol]);
+    if (flow && isMeant(flow)) found.push({ ...flow, key: keyOf(attributes) });
+  });
+  return found;
+}
+
+export async function deleteFlows(kind: Kind, isStale: (flow: Flow) => boolean): Promise<void> {
+  const keys = (await listFlows(kind, isStale)).map(({ key }) => key);
+  await ask(TYPE.delete, FLAG.ack, keys);
 }
 
 type Attributes = Map<number, Buffer>;
@@ -71,22 +97,25 @@ function attributesIn(bytes: Buffer = Buffer.alloc(0)): Attributes {
   return found;
 }
 
-/** Kernels before 5.8 ignore this filter, and list all protocols. */
-const ONLY_UDP = Buffer.concat([
-  attribute(
-    NESTED | CTA.original,
-    attribute(NESTED | TUPLE.protocol, attribute(PROTOCOL.number, Uint8Array.of(UDP))),
-  ),
-  attribute(
-    NESTED | CTA.filter,
-    attribute(FILTER.originalFlags, Uint8Array.of(FILTER.protocolNumber, 0, 0, 0)),
-  ),
-]);
+/** Kernels before 5.8 ignore the protocol in this filter, and those before 5.15 the status. */
+function filterOf({ protocol, isUnanswered }: Kind): Buffer {
+  const number = attribute(PROTOCOL.number, Uint8Array.of(NUMBERS[protocol]));
+  const flags = attribute(FILTER.originalFlags, Uint8Array.of(FILTER.protocolNumber, 0, 0, 0));
+  const status = [
+    attribute(CTA.status, new Uint8Array(4)),
+    attribute(CTA.statusMask, Uint8Array.of(0, 0, 0, IPS_SEEN_REPLY)),
+  ];
+  return Buffer.concat([
+    attribute(NESTED | CTA.original, attribute(NESTED | TUPLE.protocol, number)),
+    attribute(NESTED | CTA.filter, flags),
+    ...(isUnanswered ? status : []),
+  ]);
+}
 
-function udpTupleOf(bytes: Buffer | undefined): Tuple | undefined {
+function tupleOf(bytes: Buffer | undefined, number: number): Tuple | undefined {
   const parts = attributesIn(bytes);
   const [ip, protocol] = [attributesIn(parts.get(TUPLE.ip)), attributesIn(parts.get(TUPLE.protocol))];
-  if (protocol.get(PROTOCOL.number)?.[0] !== UDP) return undefined;
+  if (protocol.get(PROTOCOL.number)?.[0] !== number) return undefined;
   return {
     source: ip.get(IP.source)?.join('.') ?? '',
     sourcePort: protocol.get(PROTOCOL.sourcePort)?.readUInt16BE() ?? 0,
@@ -95,10 +124,11 @@ function udpTupleOf(bytes: Buffer | undefined): Tuple | undefined {
   };
 }
 
-function udpFlowOf(attributes: Attributes): Flow | undefined {
-  const original = udpTupleOf(attributes.get(CTA.original));
-  const reply = original && udpTupleOf(attributes.get(CTA.reply));
-  return reply && { original, reply, mark: attributes.get(CTA.mark)?.readUInt32BE() ?? 0 };
+function flowOf(attributes: Attributes, protocol: number): Flow | undefined {
+  const original = tupleOf(attributes.get(CTA.original), protocol);
+  const reply = original && tupleOf(attributes.get(CTA.reply), protocol);
+  const tcpState = attributesIn(attributesIn(attributes.get(CTA.info)).get(INFO.tcp)).get(INFO.tcpState)?.[0];
+  return reply && { original, reply, tcpState, mark: attributes.get(CTA.mark)?.readUInt32BE() ?? 0 };
 }
 
 /** Copies the attributes that name one flow. The original tuple must be among them: a deletion without one flushes the whole table. */
@@ -136,35 +166,18 @@ function readBatch(batch: Buffer, take?: Take): boolean {
   return false;
 }
 
-interface Socket {
-  ask(type: number, flags: number, attributes: Buffer, take?: Take): Promise<void>;
-  close(): void;
-}
-
-async function openSocket(): Promise<Socket> {
-  const { default: koffi } = await import('koffi').catch(() => {
-    throw new Error('the optional package koffi is missing');
-  });
-  const libc = koffi.load(null);
-  const checked = (result: number): number => {
-    if (result < 0) throw new Error(`netlink: ${getSystemErrorName(-koffi.errno())}`);
-    return result;
-  };
-  const send = libc.func('long send(int, uint8_t *, size_t, int)');
-  const receive = libc.func('long recv(int, uint8_t *, size_t, int)');
-  const open = libc.func('int socket(int, int, int)');
-  const descriptor = checked(open(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+/** Sends one request for each of the bodies, and reads its answer. */
+async function ask(type: number, flags: number, bodies: readonly Buffer[], take?: Take): Promise<void> {
+  const socket = await openRawSocket('netlink', AF_NETLINK, NETLINK_NETFILTER);
   const batch = Buffer.alloc(BATCH_BYTES);
-  // The kernel has the next batch ready when a call returns, so no call has to wait.
-  const next = (): Buffer =>
-    batch.subarray(0, checked(receive(descriptor, batch, batch.length, MSG_DONTWAIT)));
-  return {
-    ask: async (type, flags, attributes, take) => {
-      const message = request(type, flags, attributes);
-      checked(send(descriptor, message, message.length, 0));
+  try {
+    for (const body of bodies) {
+      socket.send(request(type, flags, body));
+      // The kernel has the next batch ready when a call returns, so no call has to wait.
       do await yieldToOthers();
-      while (!readBatch(next(), take));
-    },
-    close: () => void libc.func('int close(int)')(descriptor),
-  };
+      while (!readBatch(socket.receive(batch), take));
+    }
+  } finally {
+    socket.close();
+  }
 }

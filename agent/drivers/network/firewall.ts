@@ -1,6 +1,6 @@
 /**
  * Firewall rules that decide who may reach containers, and how containers reach out. These rules drop, and a drop in
- * any chain is final; `../system/firewall-openings.ts` accepts packets that other rules would drop.
+ * any chain is final; `base/system/firewall-openings.ts` accepts packets that other rules would drop.
  */
 
 import { addressIn, blockText } from '../../../protocol/addresses/range.ts';
@@ -15,8 +15,10 @@ import {
   TUNNEL,
   TUNNEL_PORT,
 } from '../../base/system/link-names.ts';
+import { waitingLookupsOf } from '../dns/waiting.ts';
 import { CLONES_IN_BRIDGE, CLONES_IN_ROUTING, FROM_CLONES } from './clones.ts';
 import { encryptedOf, endsOf } from './encrypted-rules.ts';
+import { KEEPALIVE_PROBE } from './keepalive.ts';
 import { directLinks } from './links.ts';
 import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
 import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
@@ -42,6 +44,8 @@ table ip ${TABLE} {
   ${translatedOf(plan)}
   ${encryptedOf(plan, links)}
   ${CLONES_IN_ROUTING}
+  ${waitingLookupsOf(plan.patient ?? [])}
+  ${setOf('leaving', plan.leaving ?? [])}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
     ${byWrongDevice} drop
@@ -51,6 +55,7 @@ table ip ${TABLE} {
   chain departing {
     type filter hook output priority -301; policy accept;
     udp dport ${TUNNEL_PORT} ip daddr @hosts notrack
+    ${KEEPALIVE_PROBE} notrack
   }
   chain input {
     type filter hook input priority -10; policy accept;
@@ -62,6 +67,8 @@ table ip ${TABLE} {
     ${ofStrangers} ip daddr @hosts drop
     ct direction reply accept
     ${TO_SERVICES} goto translated
+    ${repeatedToLeaving} goto refuse
+    ${openToFailed} goto refuse
     ${strayReplies(plan)} drop
     ${FROM_CLONES} goto clone_forward
     ip saddr @enclosed ip daddr ${BLOCK} != @blocks drop
@@ -101,6 +108,13 @@ const ofStrangers = `udp dport ${TUNNEL_PORT} ip saddr != @hosts`;
 
 /** Matches tunnel packets with a member's address on a device that does not lead to that member. Anybody there could have forged them. */
 const byWrongDevice = `udp dport ${TUNNEL_PORT} ip saddr @hosts fib saddr . iif oif missing`;
+
+/** Matches a SYN that is sent again to the own address of a container that has lost its name. That has most likely ended, and its host would not say so (rule L10). */
+const repeatedToLeaving =
+  'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @leaving';
+
+/** Matches open connections to containers of failed hosts. TCP takes an ICMP error for a passing one, and only a reset ends them (rule L11). */
+const openToFailed = `ip daddr ${BLOCK} != @present ip daddr ${BLOCK} == @blocks meta l4proto tcp ct state established`;
 
 /**
  * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The sender's host

@@ -47,7 +47,13 @@ async function forward(): Promise<void> {
 
 /** Returns everything but the lists of containers. */
 function keyOf({ circles: _circles, residents: _residents, ...rest }: NetworkPlan): string {
-  return JSON.stringify({ ...rest, translations: undefined, metricsReaders: rest.metricsReaders && [] });
+  return JSON.stringify({
+    ...rest,
+    translations: undefined,
+    leaving: undefined,
+    patient: undefined,
+    metricsReaders: rest.metricsReaders && [],
+  });
 }
 
 /** `again`: asks for another call of `programRules`. */

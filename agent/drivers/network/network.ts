@@ -21,6 +21,7 @@ import { openPorts, removePorts } from './open-ports.ts';
 import { type PathNews, watchPaths } from './paths.ts';
 import type { RuleChanges } from './rule-changes.ts';
 import { removeTables } from './tables.ts';
+import { followTcpFlows } from './tcp-flows.ts';
 import type { Touched } from './touched.ts';
 import type { Underlay } from './underlay.ts';
 import { openWireGuard, type WireGuardOptions } from './wireguard.ts';
@@ -128,6 +129,7 @@ export function openNetwork(options: NetworkOptions): Network {
   const wireGuard = openWireGuard(options.wireGuard, underlay, log, () => look());
   const kernel = openKernel(underlay, changes, wireGuard, log, () => next());
   const ports = openPorts(connection, log, () => next());
+  const followFlows = followTcpFlows(log);
   const tell = (): void => {
     if (!bridge) return;
     const blocked = ports.faults();
@@ -177,6 +179,7 @@ export function openNetwork(options: NetworkOptions): Network {
       if (!isDue && kernel.isProgrammed(now)) {
         await kernel.programRules(now);
         await ports.program(withPorts, false);
+        followFlows(withPorts);
         tell();
         return await sleep(GATHER_MS);
       }
@@ -187,6 +190,7 @@ export function openNetwork(options: NetworkOptions): Network {
       await (told === '' ? ensured : ensured.catch(() => undefined));
       const isRenewed = await kernel.lookOver(now, touched);
       await ports.program(withPorts, isRenewed || touched.rules || touched.links);
+      followFlows(withPorts);
       succeed(await ensured, now, routed);
     } catch (error) {
       fail(error);

@@ -11,7 +11,7 @@ import { addressIn, blockText, blockWith } from '../../../protocol/addresses/ran
 import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../../protocol/network/backends.ts';
 import type { Entry } from '../../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../../protocol/network/plan.ts';
-import { PORT_MARK, PORTS_TABLE, TUNNEL } from '../../base/system/link-names.ts';
+import { BRIDGES, PORT_MARK, PORTS_TABLE, quoted, TUNNEL } from '../../base/system/link-names.ts';
 import { BLOCK, blockSetOf, elementsOf, emptied } from './nft-text.ts';
 import { numberOf } from './ways-back.ts';
 
@@ -33,7 +33,12 @@ table ip ${PORTS_TABLE} {
   ${own.map(chainOf).join('\n  ')}
   map entries { type inet_proto . inet_service : verdict; ${elementsOf(own.map(leadOf))} }
   chain refuse { meta l4proto tcp reject with tcp reset; reject; }
-  chain refuse_ended { ct direction original ip daddr != @living goto refuse; }
+  chain refuse_ended {
+    ct direction reply return
+    ip daddr @living return
+    ${UNTRANSLATE}
+    goto refuse
+  }
   chain zones {
     type filter hook prerouting priority -250; policy accept;
     ${fromPeers(plan, '', 'ct original zone set', numberOf)}
@@ -84,6 +89,9 @@ export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
     tasksOf(before).every((tasks, at) => [...tasks].every((task) => later[at]?.has(task)))
   );
 }
+
+/** Gives a container's packet its first destination back. Where bridged packets pass the firewall, the kernel does not translate a reset. */
+const UNTRANSLATE = `iifname { ${quoted(BRIDGES)} } meta l4proto tcp ip daddr set ct original ip daddr tcp dport set ct original proto-dst`;
 
 const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
 /** Drops a first packet that `LEAD` has missed, before connection tracking keeps it. The agent's own socket would reset the connection. */

@@ -8,7 +8,7 @@ import { textOf } from '../../base/system/error-text.ts';
 import { PORT_MARK } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { run } from '../../base/system/tools.ts';
-import { deleteUdpFlows, type Tuple } from './conntrack.ts';
+import { deleteFlows, type Tuple } from './conntrack.ts';
 
 export interface Flows {
   /** call this once the rules for `open` are loaded; `living`: tasks that may still answer; never throws */
@@ -60,7 +60,7 @@ function deleteStaleFlows(udp: readonly Entry[], living: readonly string[]): Pro
   // A task that is about to stop keeps its clients until another one can take them.
   const serves = ({ to, target }: Entry, { source, sourcePort }: Tuple): boolean =>
     sourcePort === target && (to.length > 0 ? to : living).includes(source);
-  return deleteUdpFlows(({ original, reply, mark }) => {
+  return deleteFlows({ protocol: 'udp' }, ({ original, reply, mark }) => {
     const asked = entryAt(original);
     if (asked) return !serves(asked, reply);
     // The port is no longer published.

@@ -90,6 +90,16 @@ export const DECISIONS: Record<string, Proof> = {
     },
     says: /h2 starts .* without \/key/,
   },
+  'old rules lead to no other service': {
+    asked: (mesh) =>
+      ['web.1|one', 'admin.1|one'].map((claim) => {
+        const { op, ...asked } = startOf(mesh);
+        if (op.op !== 'start') throw new Error('no start');
+        const attach = { network: 'shoal', address: '10.208.0.2' };
+        return { ...asked, op: { op: 'start', container: { ...op.container, claim, attach } } };
+      }),
+    says: /h2 gives 10.208.0.2 to .*another service had it/,
+  },
   'no two containers write one volume': {
     asked: startWithVolume,
     says: /h2 starts second while .* writes the same volume/,

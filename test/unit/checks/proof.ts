@@ -20,7 +20,7 @@ export interface Proof {
   sent?(mesh: Mesh): Sent;
   answered?(mesh: Mesh): Partial<Call>;
   wrote?(mesh: Mesh): Wrote;
-  asked?(mesh: Mesh): Asked;
+  asked?(mesh: Mesh): Asked | Asked[];
   /** what the reported line must contain */
   says?: RegExp;
 }
@@ -56,7 +56,7 @@ export function prove(name: string, proof: Proof): void {
       ? check.answered(mesh, memory, callOf(mesh, proof.answered(mesh)))
       : []),
     ...(proof.wrote && check.wrote ? check.wrote(mesh, memory, proof.wrote(mesh)) : []),
-    ...(proof.asked && check.asked ? check.asked(mesh, memory, proof.asked(mesh)) : []),
+    ...[proof.asked?.(mesh) ?? []].flat().flatMap((asked) => check.asked?.(mesh, memory, asked) ?? []),
     ...lookAround(mesh, check, memory),
   ];
   expect(found.join('\n')).toMatch(proof.says ?? /./);

@@ -20,7 +20,7 @@ interface Inspected {
   Image: string;
   State: { Status: string; ExitCode: number; OOMKilled: boolean; FinishedAt: string; Health?: Health };
   Config: { Labels: Labels | null; Healthcheck?: Healthcheck | null; StopTimeout?: number | null };
-  HostConfig: { PortBindings: Bindings } & WithMounts['HostConfig'];
+  HostConfig: { PortBindings: Bindings; Dns?: string[] | null } & WithMounts['HostConfig'];
   Mounts?: WithMounts['Mounts'];
   NetworkSettings: { Networks: Networks; Ports: Bindings };
 }
@@ -193,6 +193,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
   if (probe) container.probe = probe;
   if (Config.Healthcheck) container.healthcheck = Config.Healthcheck;
   if (typeof Config.StopTimeout === 'number') container.stopGraceMs = Config.StopTimeout * 1000;
+  if (found.HostConfig.Dns?.length) container.resolvers = found.HostConfig.Dns;
   const address = addressIn(NetworkSettings.Networks);
   // After a crash, Docker still shows addresses of containers that ended with it.
   if (address && state === 'running') container.address = address;

@@ -1,0 +1,28 @@
+/** Holds the questions that a new agent cannot answer yet, for containers that have no other agent to ask (rule N13). */
+import { RCODE } from '../../../protocol/naming/wire.ts';
+import type { Respond } from './respond.ts';
+
+export const WAIT_S = 10;
+const MOST_HELD = 1_000;
+
+/** Holds the questions of these clients that would get SERVFAIL, and answers them at `release`, or when the time is over. */
+export function holdFor(clients: readonly string[], answer: Respond): { respond: Respond; release(): void } {
+  const waiting = new Set(clients);
+  const held: (() => void)[] = [];
+  const release = (): void => {
+    waiting.clear();
+    for (const again of held.splice(0)) again();
+  };
+  setTimeout(release, WAIT_S * 1_000).unref();
+  const respond: Respond = (packet, transport, client, send) => {
+    if (waiting.size === 0 || !waiting.has(client)) return answer(packet, transport, client, send);
+    const question = Buffer.from(packet);
+    answer(packet, transport, client, (reply) => {
+      const hasFailed = ((reply[3] ?? 0) & 15) === RCODE.SERVFAIL;
+      if (!hasFailed || waiting.size === 0 || held.length >= MOST_HELD) return send(reply);
+      held.push(() => answer(question, transport, client, send));
+      return false;
+    });
+  };
+  return { respond, release };
+}

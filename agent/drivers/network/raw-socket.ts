@@ -1,0 +1,47 @@
+/** Opens sockets of kinds that Node lacks. This needs koffi's binary to call the C library. */
+import { getSystemErrorName } from 'node:util';
+
+export const AF_INET = 2;
+const [SOCK_RAW, SOCK_CLOEXEC, MSG_DONTWAIT] = [3, 0x80000, 0x40];
+
+/** No call waits. Each throws one line. */
+export interface RawSocket {
+  /** `to`: a struct sockaddr; absent: the kernel */
+  send(bytes: Buffer, to?: Buffer): void;
+  /** returns the part of the buffer that was filled */
+  receive(into: Buffer): Buffer;
+  close(): void;
+}
+
+async function loadLibrary() {
+  const { default: koffi } = await import('koffi').catch(() => {
+    throw new Error('the optional package koffi is missing');
+  });
+  const libc = koffi.load(null);
+  return {
+    errno: () => koffi.errno(),
+    open: libc.func('int socket(int, int, int)'),
+    send: libc.func('long sendto(int, uint8_t *, size_t, int, uint8_t *, unsigned int)'),
+    receive: libc.func('long recv(int, uint8_t *, size_t, int)'),
+    close: libc.func('int close(int)'),
+  };
+}
+
+let library: ReturnType<typeof loadLibrary> | undefined;
+
+/** `name` begins the messages of errors. */
+export async function openRawSocket(name: string, family: number, protocol: number): Promise<RawSocket> {
+  library ??= loadLibrary();
+  const { errno, open, send, receive, close } = await library;
+  const checked = (result: number): number => {
+    if (result < 0) throw new Error(`${name}: ${getSystemErrorName(-errno())}`);
+    return result;
+  };
+  const descriptor = checked(open(family, SOCK_RAW | SOCK_CLOEXEC, protocol));
+  return {
+    send: (bytes, to) =>
+      void checked(send(descriptor, bytes, bytes.length, MSG_DONTWAIT, to ?? null, to?.length ?? 0)),
+    receive: (into) => into.subarray(0, checked(receive(descriptor, into, into.length, MSG_DONTWAIT))),
+    close: () => void close(descriptor),
+  };
+}
