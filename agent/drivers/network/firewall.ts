@@ -45,7 +45,7 @@ table ip ${TABLE} {
   ${encryptedOf(plan, links)}
   ${CLONES_IN_ROUTING}
   ${waitingLookupsOf(plan.patient ?? [])}
-  ${setOf('leaving', plan.leaving ?? [])}
+  ${setOf('nameless', plan.leaving ?? [])}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
     ${byWrongDevice} drop
@@ -111,10 +111,10 @@ const byWrongDevice = `udp dport ${TUNNEL_PORT} ip saddr @hosts fib saddr . iif 
 
 /** Matches a SYN that is sent again to the own address of a container that has lost its name. That has most likely ended, and its host would not say so (rule L10). */
 const repeatedToLeaving =
-  'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @leaving';
+  'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @nameless';
 
 /** Matches open connections to containers of failed hosts. TCP takes an ICMP error for a passing one, and only a reset ends them (rule L11). */
-const openToFailed = `ip daddr ${BLOCK} != @present ip daddr ${BLOCK} == @blocks meta l4proto tcp ct state established`;
+const openToFailed = `ip daddr ${BLOCK} != @present ip daddr ${BLOCK} == @blocks oifname != { ${quoted(BRIDGES)} } meta l4proto tcp ct state established`;
 
 /**
  * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The sender's host
