@@ -7,6 +7,7 @@ import type { Settings } from './base/settings.ts';
 import { outwardDevice, ownAddress } from './base/system/address.ts';
 import { textOf } from './base/system/error-text.ts';
 import { createLog, type Log } from './base/system/log.ts';
+import { spareAgent } from './base/system/oom.ts';
 import { isAddressKept } from './features/joining/advertised.ts';
 import { startApi } from './serve/api/server.ts';
 import { serveServices } from './serve/http/for-services.ts';
@@ -42,6 +43,7 @@ function printHelp(): void {
 }
 
 async function run(settings: Settings): Promise<void> {
+  spareAgent();
   checkWritable('data-dir', settings.dataDir, 0o700);
   checkWritable('run-dir', settings.runDir, 0o755);
   await claimDataDir(settings.dataDir);

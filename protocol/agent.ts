@@ -14,6 +14,7 @@ import { onOutcome } from './duties/run.ts';
 import { createDuties } from './duties/state.ts';
 import type { Effect, Meta } from './effect.ts';
 import { tellRows } from './events/rows.ts';
+import { type AgentStart, tellStart } from './events/start.ts';
 import { tellWritten } from './events/tell.ts';
 import { learnStoredMembers } from './gossip/apply.ts';
 import { confirmStored } from './gossip/confirm.ts';
@@ -182,7 +183,7 @@ const floodedRows = (input: Input): Row[] =>
 function handle(state: State, input: Input): void {
   switch (input.kind) {
     case 'start':
-      return onStart(state);
+      return onStart(state, input.why);
     case 'timer':
       return onTimer(state, input.timer, input.token);
     case 'engine':
@@ -200,7 +201,7 @@ function handle(state: State, input: Input): void {
   }
 }
 
-function onStart(state: State): void {
+function onStart(state: State, why?: AgentStart): void {
   state.membership.startedAt = state.now;
   state.gossip.hasPast = ownerBody(state.table, 'host', state.self, 'self') !== undefined;
   state.membership.incarnation = nextIncarnation(state);
@@ -210,6 +211,7 @@ function onStart(state: State): void {
   obeyStoredRevocations(state);
   if (isUpgraded) confirmWorkers(state);
   noteStoredHosts(state, state.local.rebalancing.arrivals);
+  if (why) tellStart(state, why);
   planTick(state);
 }
 

@@ -59,6 +59,8 @@ export const DEFAULTS = {
   bidDelayFirstMs: 200,
   /** a bid delay whose timer fires this late is repeated once, since better bids may still be unread */
   bidDelayLateMs: 100,
+  /** longest wait for a slow host that is alive: for its confirmation of a bid, or for its own bid (rules C14, C15) */
+  slowHostMs: 8_000,
   /** pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object */
   leaseSettleMs: 500,
   /** time that a container has to become healthy, beyond that of its own health check */

@@ -229,6 +229,8 @@ export interface EngineInfo extends Confinement {
   labels?: Record<string, string>;
   /** folder of this host with the engine's images and containers, if it has one */
   root?: string;
+  /** folder with its images, if they lie outside `root` */
+  imagesRoot?: string;
 }
 
 export type EngineEvent =

@@ -97,6 +97,10 @@ export const EVENT_KINDS = {
     when: 'Two hosts changed one setting of the mesh at once, and the earlier change is lost.',
     words: (it) => overwritten(`the swarm's settings (${it.detail})`, it),
   },
+  'agent.started': {
+    when: 'The agent of a member has started. `detail` is `reboot`, `power-cut`, `killed`, `upgrade` or `restart`.',
+    words: (it) => `the agent of ${it.host} has started`,
+  },
   'engine.gone': {
     when: 'An agent has lost the connection to its Docker Engine.',
     words: (it) => `the container engine of ${it.host} does not answer`,

@@ -13,6 +13,7 @@ import type { Handover } from './data/volumes/compose-project.ts';
 import type { VolumeFindings } from './data/volumes/search.ts';
 import type { Outcome } from './duties/duty.ts';
 import type { EngineEvent } from './engine.ts';
+import type { AgentStart } from './events/start.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
 import type { DiskSpace } from './load.ts';
@@ -141,8 +142,8 @@ type Order =
 export type Input = { now: Millis; wall: Millis } & Event;
 
 export type Event =
-  /** the first input: the stored state is loaded, and the drivers run */
-  | { kind: 'start' }
+  /** the first input: the stored state is loaded, and the drivers run. `why` is absent when a host becomes a member */
+  | { kind: 'start'; why?: AgentStart | undefined }
   | { kind: 'message'; from: HostId; message: Message }
   | { kind: 'timer'; timer: string; token: number }
   /** `address`: the other end; `port`: where it listens, known only if this host dialled */

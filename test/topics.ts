@@ -52,7 +52,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   failures: [...IMAGES, ...NETWORK],
   hostile: ['agent/serve/docker-api/'],
   images: ['agent/between/bulk/', 'agent/serve/docker-api/', ...IMAGES],
-  machines: [...VOLUMES],
+  machines: [...VOLUMES, ...NETWORK],
   network: [...NETWORK, ...INSTALL, 'agent/drivers/dns/'],
   'test-hosts': [],
   trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],

@@ -14,6 +14,7 @@ import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } 
 import { initMesh, joinMesh, makeInvite } from '../base/keys/membership-files.ts';
 import { createNodeCrypto, sha256 } from '../base/keys/node-crypto.ts';
 import type { Settings } from '../base/settings.ts';
+import { forgetLastRun } from '../base/system/last-run.ts';
 import { checkListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
 import { BUILD, VERSION } from '../base/system/version.ts';
@@ -102,6 +103,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     changing = true;
     try {
       setStoreAside(settings.dataDir, log);
+      forgetLastRun(settings.dataDir);
       const { identity, addresses } = make();
       const entered = await enter(identity, addresses, options);
       return { mesh: identity.mesh, host: settings.name, id: identity.host, ...entered };
@@ -302,6 +304,7 @@ function forget(dataDir: string): void {
   rmSync(identityPath(dataDir), { force: true });
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
   forgetEvents(dataDir);
+  forgetLastRun(dataDir);
   forgetHistory(dataDir);
   forgetAdmissions(dataDir);
   resetAddress(dataDir);

@@ -22,9 +22,9 @@ export function measureLoad(engine: Engine, loop: Loop, settings: Settings): () 
 }
 
 async function measure(engine: Engine, loop: Loop, { dataDir, engine: url }: Settings): Promise<void> {
-  const root = loop.read((state) => state.local.engine?.root);
+  const { root, imagesRoot } = loop.read((state) => state.local.engine) ?? {};
   // An engine behind a TCP address may run on another machine.
-  const folders = root && url.startsWith('unix:') ? [dataDir, root] : [dataDir];
+  const folders = root && url.startsWith('unix:') ? [dataDir, root, imagesRoot ?? []].flat() : [dataDir];
   const [usage, disks] = await Promise.all([engine.usage(), diskSpaces(folders)]);
   loop.post({ kind: 'load', ...usage, disks });
 }

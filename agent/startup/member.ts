@@ -1,13 +1,16 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
 
 import { addressIn } from '../../protocol/addresses/range.ts';
+import type { Restored } from '../../protocol/agent.ts';
 import { defaultConfig } from '../../protocol/config.ts';
+import type { AgentStart } from '../../protocol/events/start.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { Identity } from '../base/keys/keys.ts';
 import { createNodeCrypto } from '../base/keys/node-crypto.ts';
 import { createSealing } from '../base/keys/sealing.ts';
 import type { Settings } from '../base/settings.ts';
 import { countStart } from '../base/system/boot.ts';
+import { beginRun } from '../base/system/last-run.ts';
 import { checkListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
 import { keepMemorySmall } from '../base/system/memory.ts';
@@ -22,7 +25,7 @@ import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
 import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
 import { createSeeds } from '../drivers/mesh/seeds.ts';
-import { keepVisitingRemoved, standingOf } from '../drivers/mesh/standing.ts';
+import { keepVisitingRemoved, livesAt, standingOf } from '../drivers/mesh/standing.ts';
 import { targetOf } from '../drivers/network/checkup.ts';
 import { openFirewallCheck } from '../drivers/network/firewall-check.ts';
 import { openFlatNetwork } from '../drivers/network/open.ts';
@@ -132,9 +135,10 @@ async function assemble(parts: Parts): Promise<Member> {
     turned: () => parts.inbox.turned(),
     dataDir: settings.dataDir,
   });
+  const restored = restoredOf(settings, identity, crypto, held);
   const loop = createLoop(
     { ...configOf(settings, dns), network: config },
-    restoredOf(settings, identity, crypto, held),
+    restored,
     crypto,
     settings.logLevel === 'debug' ? traced(drivers, log) : drivers,
   );
@@ -148,8 +152,18 @@ async function assemble(parts: Parts): Promise<Member> {
   const stopTrimming = await keepMemorySmall();
   closers.push(async () => stopTrimming());
   await mesh.start();
-  loop.post({ kind: 'start' });
+  loop.post({ kind: 'start', why: whyStarted(parts, restored) });
   return memberOf(parts, { loop, mesh, engine, images, dns, events, network, firewall, domains, identity });
+}
+
+function whyStarted(
+  { settings, closers }: Parts,
+  { facts: { boot, version }, rows }: Restored,
+): AgentStart | undefined {
+  const run = beginRun(settings.dataDir, { boot, version });
+  closers.push(async () => run.end());
+  // Versions before 0.4 keep no note of their runs.
+  return rows.length === 0 ? run.start : (run.start ?? { cause: 'upgrade' });
 }
 
 /** Opens the overlay network, and the check whether the host's firewall lets containers use it. */
@@ -259,6 +273,7 @@ function openMesh(
     listen: settings.listen,
     admitter: openAdmitter(settings.dataDir, identity.host, inbox, log),
     standing: (chain) => inbox.read?.((state) => standingOf(state, chain)) ?? 'void',
+    lives: (address) => inbox.read?.((state) => livesAt(state, address)) ?? false,
     events: {
       peerUp: (host, { address, port, inbound }) => {
         inbox.post({ kind: 'peerUp', host, address, ...(!inbound && { port }) });

@@ -1,10 +1,12 @@
 /** Typed calls of the agent's API, over its socket or ssh. Every call ends within its deadline. */
+import { existsSync } from 'node:fs';
 import { type ClientRequest, IncomingMessage, type RequestOptions, request } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   API_PREFIX,
+  AT_WORK_HEADER,
   type CopyRequest,
   type Envelope,
   type ErrorBody,
@@ -22,6 +24,7 @@ import { badRequest, CommandError, ConnectionFault, unreachable } from '../failu
 import { bySocket, type Way } from './way.ts';
 
 export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
+const UNIT = '/etc/systemd/system/shoal.service';
 /** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
 /**
@@ -84,15 +87,20 @@ export interface Client {
   close(): void;
 }
 
-const howToStart =
-  'start the agent with `shoal agent`, or give its socket with --socket PATH or SHOAL_SOCKET';
+/** An agent that is started by hand would compete with that of systemd, and lack its flags. */
+const isOfSystemd = (name: string): boolean => name === DEFAULT_SOCKET && existsSync(UNIT);
 
-const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: `there is no such socket; ${howToStart}`,
-  ECONNREFUSED: `no agent listens there; ${howToStart}`,
-  ENOTSOCK: `this is not a socket; ${howToStart}`,
-  ECONNRESET: 'it closed the connection; its log says why',
-};
+const howToStart = (name: string): string =>
+  isOfSystemd(name)
+    ? 'systemd runs the agent, and may be starting it: see `systemctl status shoal` and `journalctl -u shoal`'
+    : 'start the agent with `shoal agent`, or give its socket with --socket PATH or SHOAL_SOCKET';
+
+const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
+  ENOENT: `there is no such socket; ${howToStart(name)}`,
+  ECONNREFUSED: `no agent listens there; ${howToStart(name)}`,
+  ENOTSOCK: `this is not a socket; ${howToStart(name)}`,
+  ECONNRESET: `it closed the connection; ${isOfSystemd(name) ? '`journalctl -u shoal`' : 'its log'} says why`,
+});
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
 const isChange = (route: string): boolean =>
@@ -109,7 +117,7 @@ export const connectionFault = (error: unknown, name: string): CommandError => {
     const message = `this user may not use the agent's socket ${name}: run the command with sudo, or join the group docker`;
     return new CommandError({ code: 'NOT_ALLOWED', message });
   }
-  const reason = REASONS[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));
+  const reason = reasonsAt(name)[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));
   return new ConnectionFault({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
 };
 
@@ -164,8 +172,10 @@ const open = async (
   route: string,
   input: LooseInput,
   signal: AbortSignal,
+  atWork?: () => void,
 ): Promise<IncomingMessage> => {
-  const sent = send(way, route, input, signal);
+  const sent = send(way, route, input, signal, atWork && { [AT_WORK_HEADER]: 'yes' });
+  if (atWork) sent.on('information', atWork);
   try {
     return await new Promise<IncomingMessage>((resolve, reject) => {
       sent.on('error', reject).on('response', resolve);
@@ -176,7 +186,7 @@ const open = async (
     // EAGAIN: the socket's queue is full. Nothing was sent, so try again.
     if (codeOf(error) !== 'EAGAIN' && !isStale) throw error;
     await sleep(CROWD_MS, undefined, { signal });
-    return open(way, route, input, signal);
+    return open(way, route, input, signal, atWork);
   }
 };
 
@@ -218,7 +228,7 @@ const isEvent = (value: unknown): value is EventInfo | EventGap =>
   isObject(value) && 'kind' in value && 'text' in value;
 
 const foreign = ({ name }: Way): CommandError =>
-  unreachable(`the program that answers at ${name} is not a shoal agent; ${howToStart}`);
+  unreachable(`the program that answers at ${name} is not a shoal agent; ${howToStart(name)}`);
 
 const parseAnswer = (way: Way, text: string): Envelope<unknown> => {
   const answer = parseJson(text);
@@ -348,7 +358,10 @@ export const createClient = (agent: string | Way): Client => {
     );
     const signals = [deadline.signal, ...(input.abandon ? [input.abandon] : [])];
     try {
-      const response = await open(way, route, input, AbortSignal.any(signals));
+      // The timeout begins anew whenever a slow agent says that it is still at work.
+      const response = await open(way, route, input, AbortSignal.any(signals), () =>
+        deadline.extend(deadline.ms),
+      );
       return parseAnswer(way, await readText(response));
     } catch (error) {
       throw connectionError(error, way, route, deadline);

@@ -71,7 +71,11 @@ const copyIn = async (context: Context, from: string, { target, path }: InTask):
   if (!there.found && !(await targetThere(context, target, folder)).found?.isFolder)
     throw new CommandError({ code: 'NOT_FOUND', message: `${target} has no folder ${folder}` });
   const { tar, ended } = packHere(source.path);
-  await copyThere(context, { target, path: folder, action: 'write' }, { stdin: rebase(tar, name) });
+  await copyThere(
+    context,
+    { target, path: folder, action: 'write' },
+    { stdin: rebase(tar, name, source.name) },
+  );
   await ended;
 };
 

@@ -1,7 +1,7 @@
 /** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
 import { resolve } from 'node:path';
 import type { DomainSettings } from '../../protocol/contract/domains.ts';
-import { AUTHORITIES, TESTED_IMAGE } from '../../protocol/shared/domains.ts';
+import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/shared/domains.ts';
 import { familiarImage } from '../../protocol/shared/image-name.ts';
 import { cleanName } from '../../protocol/shared/route.ts';
 import { type Context, show } from '../context.ts';
@@ -67,7 +67,7 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
     context.tell(`note: Let's Encrypt refuses the address ${email}: write one of your own, or --email ''`);
   if (image !== undefined && MOVING_TAG.test(familiarImage(image)))
     context.tell(
-      `note: the tag of ${image} moves, so hosts may run different versions: name a full one, such as ${TESTED_IMAGE}`,
+      `note: the tag of ${image} moves, so hosts may run different versions: name a full one, such as ${DEFAULT_PROXY_IMAGE}`,
     );
 };
 

@@ -48,8 +48,12 @@ const endOf = async (child: ChildProcess, words: () => string): Promise<void> =>
   if (code !== 0) throw badRequest(words().trim().split('\n')[0] || `tar ended with code ${code}`);
 };
 
+/** With COPYFILE_DISABLE the tar of macOS writes no `._NAME` for the attributes of a file. */
 const startTar = (args: string[]) => {
-  const child = spawn('tar', args, { stdio: ['pipe', 'pipe', 'pipe'] });
+  const child = spawn('tar', args, {
+    stdio: ['pipe', 'pipe', 'pipe'],
+    env: { ...process.env, COPYFILE_DISABLE: '1' },
+  });
   let words = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     if (words.length < 2_000) words += text;
@@ -61,7 +65,14 @@ const startTar = (args: string[]) => {
 };
 
 export const packHere = (path: string): { tar: Readable; ended: Promise<void> } => {
-  const { child, ended } = startTar(['-C', dirname(path), '-cf', '-', `./${basename(path)}`]);
+  const { child, ended } = startTar([
+    ...(process.platform === 'darwin' ? ['--no-xattrs'] : []),
+    '-C',
+    dirname(path),
+    '-cf',
+    '-',
+    `./${basename(path)}`,
+  ]);
   child.stdin.end();
   return { tar: child.stdout, ended };
 };

@@ -22,19 +22,26 @@ function readerOf(chunks: AsyncIterator<Buffer>): Take {
   };
 }
 
-async function* renamed(tar: Readable, name: string): AsyncGenerator<Buffer> {
+async function* renamed(tar: Readable, name: string, packed?: string): AsyncGenerator<Buffer> {
   const chunks = tar.iterator({ destroyOnReturn: false });
   const take = readerOf(chunks);
   let root: string | undefined;
   const under = (old: string): string => {
     const path = bare(old);
+    if (root && path !== root && !path.startsWith(`${root}/`))
+      throw new Error(
+        `the tar has the entry ${JSON.stringify(path)}, which is not in ${JSON.stringify(root)}`,
+      );
     const inside = root ? path.slice(root.length + 1) : path;
     return [name, inside].filter((part) => part !== '').join('/');
   };
   for (let entry = await readEntry(take); entry; entry = await readEntry(take)) {
-    root ??= bare(entry.name);
+    // macOS puts the attributes of a file before it, and Docker refuses them in any form.
+    const isAttributes = packed !== undefined && root === undefined && bare(entry.name) === `._${packed}`;
+    if (!isAttributes) root ??= bare(entry.name);
+    const records = new Map([...entry.records].filter(([key]) => !key.includes('.xattr.com.apple.')));
     const link = entry.isHardLink ? under(entry.link) : entry.link;
-    const moved: Entry = { ...entry, name: under(entry.name), link };
+    const moved: Entry = { ...entry, name: isAttributes ? '' : under(entry.name), link, records };
     if (moved.name !== '') yield headersOf(moved);
     for (let left = padded(entry.size); left > 0; ) {
       const content = await take(left);
@@ -47,9 +54,14 @@ async function* renamed(tar: Readable, name: string): AsyncGenerator<Buffer> {
   yield Buffer.alloc(2 * BLOCK);
 }
 
-/** `name`: new name of the first entry; null drops the folder and keeps its contents. Fails when `tar` breaks off. */
-export const rebase = (tar: Readable, name: string | null): Readable => {
+const asBytes = (name: string): string => Buffer.from(name).toString('latin1');
+
+/**
+ * `name`: new name of the first entry; null drops the folder and keeps its contents. `packed`: its present name, if this
+ * machine has packed it. Fails when `tar` breaks off, or has an entry outside the first one.
+ */
+export const rebase = (tar: Readable, name: string | null, packed?: string): Readable => {
   // Begin to read at once: Node drops the unread output of a program that has ended.
   const held = pipeline(tar, new PassThrough(), () => undefined);
-  return Readable.from(renamed(held, Buffer.from(name ?? '').toString('latin1')), { objectMode: false });
+  return Readable.from(renamed(held, asBytes(name ?? ''), packed && asBytes(packed)), { objectMode: false });
 };

@@ -27,12 +27,17 @@ BASHRC=~root/.bashrc
 SSH_MARK='# added by shoal'
 
 say() { echo "shoal: $*"; }
+# `shoal host add` asks for these lines, and shows them while a step lasts.
+step() { [ -z "${SHOAL_STEPS:-}" ] || echo "step: $*"; }
 fail() {
   echo "shoal: $*" >&2
   exit 1
 }
 
 has_systemd() { [ -d /run/systemd/system ]; }
+# Waits until the disk of this path has all that was written, so that a power cut leaves no file half written.
+flush() { sync -f "$1" 2>/dev/null || sync; }
+put_in_place() { flush "$1.new" && mv "$1.new" "$1"; }
 digest_of() { sha256sum "$1" | cut -d ' ' -f 1; }
 value_in() { echo "$2" | sed -n 's/.*"'"$1"'": *"\([0-9A-Za-z.+-]*\)".*/\1/p' | head -n 1; }
 
@@ -113,6 +118,7 @@ is_running() {
 }
 
 start_agent() {
+  step 'starting the agent'
   if has_systemd; then
     systemctl restart shoal.service
   else
@@ -122,6 +128,7 @@ start_agent() {
 }
 
 await_agent() {
+  step 'waiting for the agent to answer'
   tries=0
   until [ "$(label_in "$(agent_answer)")" = "$(label_of "$1")" ]; do
     tries=$((tries + 1))
@@ -133,7 +140,17 @@ await_agent() {
 }
 
 point_to() {
-  ln -sfn "$1" "$OPT/.current" && mv -Tf "$OPT/.current" "$OPT/current"
+  ln -sfn "$1" "$OPT/.current" && mv -Tf "$OPT/.current" "$OPT/current" && flush "$OPT"
+}
+
+# True if the program in this folder is as it was unpacked. One from an installer that kept no checksums is tried.
+is_whole() {
+  step 'checking the installed program'
+  if [ -e "$1/.sums" ]; then
+    (cd "$1" && sha256sum -c .sums)
+  else
+    "$1/node_modules/.bin/node.v24" --version && "$1/cli/shoal" agent --help
+  fi >/dev/null 2>&1
 }
 
 # Prints the name of the folder into which this very package was unpacked before, or nothing.
@@ -148,6 +165,7 @@ unpacked_folder() {
 
 # Unpacks the package and tries its Node and agent, before anything that is in use changes. Sets `folder`.
 unpack() {
+  step 'unpacking the package'
   staged=$OPT/.staged
   rm -rf "$staged" && mkdir -p "$staged"
   trap 'rm -rf "$OPT/.staged"' EXIT
@@ -159,11 +177,14 @@ unpack() {
     fail "the Node in $package does not run on this host ($(uname -m)): $why; nothing was changed"
   why=$(NODE_COMPILE_CACHE= "$program/cli/shoal" agent --help 2>&1) ||
     fail "the agent in $package does not start on this host: $(echo "$why" | tail -n 1); nothing was changed"
-  echo "$digest" >"$program/.package"
+  step 'writing the program to the disk'
+  (cd "$program" && find . -name .cache -prune -o -type f ! -name .sums ! -name .package -exec sha256sum {} + >../sums && mv ../sums .sums) &&
+    echo "$digest" >"$program/.package" && flush "$program" ||
+    fail "$OPT cannot be written: its disk may be full; nothing was changed"
   build=$(value_in build "$(cat "$program/package.json")")
   folder=$version${build:+-$build}
   # Another package of the same name stays, since its agent may be the one that runs.
-  [ ! -e "$OPT/$folder" ] || folder=$folder-$(echo "$digest" | cut -c 1-8)
+  while [ -e "$OPT/$folder" ]; do folder=$folder-$(echo "$digest" | cut -c 1-8); done
   mv -T "$program" "$OPT/$folder"
   rm -rf "$staged"
   # Compile the new version now, while the old agent still runs.
@@ -178,15 +199,16 @@ write_settings() {
       echo '# Settings of the shoal agent: its flags, or a line for each, such as SHOAL_NAME=h1.'
     echo "SHOAL_FLAGS=\"$flags\""
   } >"$SETTINGS.new"
-  mv "$SETTINGS.new" "$SETTINGS"
+  put_in_place "$SETTINGS"
 }
 
 write_unit() {
   has_systemd || return 0
   cp "$OPT/current/cli/install/shoal.service" "$UNIT.new"
-  mv "$UNIT.new" "$UNIT"
+  put_in_place "$UNIT"
   systemctl daemon-reload
   systemctl --quiet enable shoal.service
+  flush "$UNIT"
 }
 
 # A docker command on another machine runs `docker system dial-stdio` here by ssh. This line leads only that command to the agent.
@@ -259,19 +281,29 @@ enter_mesh() {
   fi
 }
 
-# Sets `folder` to that of the package, and unpacks the package if it is new.
+# Sets `folder` to that of the package, and unpacks the package if it is new or its program is damaged.
 find_folder() {
+  step 'reading the package'
   version=$(value_in version "$(tar -xzOf "$package" package/package.json 2>/dev/null)")
   [ -n "$version" ] || fail "$package is no package of shoal, or it is damaged: nothing was changed"
   digest=$(digest_of "$package")
   folder=$(unpacked_folder)
+  if [ -n "$folder" ] && ! is_whole "$OPT/$folder"; then
+    say "the program in $OPT/$folder is damaged, so it is unpacked again"
+    rm -f "$OPT/$folder/.package"
+    folder=
+  fi
   [ -n "$folder" ] || unpack
 }
 
 install() {
   before=$(readlink "$OPT/current" 2>/dev/null || true)
   folder=$before
-  [ -z "$package" ] || find_folder
+  if [ -n "$package" ]; then
+    find_folder
+  else
+    is_whole "$OPT/$folder" || fail "the program in $OPT/$folder is damaged: install a package again"
+  fi
   label=$(label_of "$folder")
   old_flags=$(load_settings && echo "$SHOAL_FLAGS") old_socket=${SHOAL_SOCKET:-}
   (load_settings && note_previous)
@@ -280,6 +312,7 @@ install() {
   point_to "$folder"
   mkdir -p "${LINK%/*}"
   ln -sfn "$OPT/current/cli/shoal" "$LINK"
+  flush "${LINK%/*}"
   write_unit
   [ "$before" = "$folder" ] && say "$label is installed already" || say "installed $label"
   run_agent
@@ -379,7 +412,7 @@ uninstall() {
   if [ -n "$elsewhere" ]; then
     say "the data folder stays: $elsewhere"
   elif [ -z "$stays" ]; then
-    say 'nothing of shoal is left on this host'
+    say "nothing of shoal is left on this host; Docker's volumes and images stay"
   fi
 }
 

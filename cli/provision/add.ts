@@ -21,10 +21,10 @@ import {
   natAddress,
   readFlags,
 } from './flags.ts';
-import { install, restart } from './install.ts';
+import { install, isDamaged, restart } from './install.ts';
 import { type Job, type JobOptions, readTarget, urlOf, withJob } from './job.ts';
 import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
-import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from './needs.ts';
+import { checkChains, checkMachine, checkNeighbours, firewallAdvice, lackOf, runFix } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
@@ -56,17 +56,21 @@ async function supply(host: Addition): Promise<void> {
   const { context, shell, options } = host;
   const flags = mergeFlags(host.facts.flags, host.given);
   if (!host.facts.isInstalled) checkMachine(shell.name, host.facts);
-  if (!host.facts.agent?.mesh) checkNeighbours(shell.name, host.facts, flags);
+  if (!host.facts.agent?.mesh) {
+    checkNeighbours(shell.name, host.facts, flags);
+    await checkChains(shell, host.facts, flags);
+  }
   const lack = lackOf(host.facts, flags, host.encrypts !== undefined);
   if (!lack) return;
   const isForWireGuard = lack.what !== lackOf(host.facts, flags)?.what;
   const { fix } = lack;
   const what = isForWireGuard ? `${lack.what} (WireGuard is needed ${host.encrypts})` : lack.what;
-  if (fix === null) throw badRequest(`${shell.name} ${what}: install that there, and run this again`);
+  if (fix === null)
+    throw badRequest(`${shell.name} ${what}: ${lack.advice ?? 'install that there, and run this again'}`);
   if (!options.installPackages)
     throw badRequest(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
   context.tell(`${shell.name} ${what}: running ${fix}`);
-  const ran = await shell.run(fix);
+  const ran = await runFix(shell, fix);
   if (ran.code !== 0) throw badRequest(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
   if (!host.changes.includes('packages')) host.changes.push('packages');
   host.facts = await readFacts(shell);
@@ -153,14 +157,15 @@ async function installAgent(host: Addition, found: Package): Promise<void> {
   host.facts = await readFacts(host.shell);
 }
 
-/** Starts an installed agent that does not run. If it does not start, only a package that the user names replaces it. */
+/** Starts an installed agent that does not run. Only a damaged program is replaced without a package that the user names. */
 async function revive(host: Addition, packages: Packages): Promise<void> {
   const { shell, facts, options } = host;
   await supply(host);
   try {
     await startAgent(host, flagsFor(host));
   } catch (error) {
-    if (!options.package || !(error instanceof CommandError)) throw error;
+    if (!(error instanceof CommandError && (options.package || isDamaged(error)))) throw error;
+    if (isDamaged(error)) host.context.tell(`${shell.name}: the installed program is damaged`);
     await installAgent(host, await packages.get(checkMachine(shell.name, facts), shell.name));
   }
 }
@@ -199,6 +204,7 @@ async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
   const init = host.encrypts === undefined ? 'init' : 'init --encrypt';
   const command = `shoal ${invite ? 'join -' : init} --json${await natOption(host)}`;
   if (invite) context.tell(`${shell.name}: joining`);
+  shell.doing(invite ? 'joining' : 'making the mesh');
   const ran = await runWithAgent(shell, command, invite ?? '');
   if (ran.code !== 0) {
     tellFirewall(context, host.facts, mesh?.hosts ?? []);
@@ -263,6 +269,7 @@ async function report(
   remembered: string | null,
 ): Promise<number> {
   const { context, shell, facts, changes } = host;
+  shell.doing('checking the network');
   const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out) ?? [];
   const present = all.filter(({ id, state }) => id !== agent.id && state !== 'left');
   const others = present.filter(({ state }) => state === 'alive');

@@ -13,6 +13,14 @@ export interface Facts {
   hostname: string;
   /** `ID` and `ID_LIKE` of /etc/os-release */
   systems: string[];
+  /** `VERSION_ID` of that file, up to its first dot */
+  systemVersion: number;
+  /** `uname -r` */
+  kernel: string;
+  /** the kernel has the matches of iptables that Docker and shoal use */
+  hasMatches: boolean;
+  /** the chain DOCKER-USER of iptables exists */
+  hasDockerChains: boolean;
   /** empty with another C library */
   glibc: string;
   /** those of `PROGRAMS` that the host has */
@@ -23,7 +31,7 @@ export interface Facts {
   hasSystemd: boolean;
   /** the kernel has WireGuard, built in or as a module */
   hasKernelWireGuard: boolean;
-  /** `ufw` or `firewalld` if one is on */
+  /** `ufw` or `firewalld` if one is on, else `iptables` if its rules refuse all that they do not name */
   firewall: string;
   addresses: string[];
   /** the program that listens on the agent's default port; empty if that is free */
@@ -41,7 +49,7 @@ export interface Facts {
   agent: Ping | null;
 }
 
-const PROGRAMS = 'tar gzip ip nft iptables wg wireguard-go dockerd apt-get dnf yum zypper pacman';
+const PROGRAMS = 'tar gzip ip nft iptables wg wireguard-go dockerd docker apt-get dnf yum zypper pacman';
 const PROCESSORS: Readonly<Record<string, Processor>> = { 'Linux x86_64': 'x64', 'Linux aarch64': 'arm64' };
 
 /** Loads the agent's settings. The socket is always named, so that no context of root's applies. */
@@ -54,11 +62,16 @@ const SCRIPT = `${SETTINGS}
 echo "machine=$(uname -sm)"
 echo "hostname=$(uname -n)"
 echo "systems=$(. /etc/os-release && echo $ID $ID_LIKE)"
+echo "release=$(. /etc/os-release && echo $VERSION_ID)"
+echo "kernel=$(uname -r)"
+if grep -qs addrtype /proc/net/ip_tables_matches || modprobe -nq xt_addrtype; then echo matches=yes; fi
+if iptables -w -S DOCKER-USER >/dev/null; then echo chains=yes; fi
 echo "glibc=$(getconf GNU_LIBC_VERSION)"
 echo programs=$(for name in ${PROGRAMS}; do command -v $name >/dev/null && echo $name; done)
 echo docker=$(timeout 30 docker -H unix:///var/run/docker.sock info --format '{{.ServerVersion}} {{.DockerRootDir}}' | grep '^[0-9]')
 [ ! -d /run/systemd/system ] || echo systemd=yes
 if [ -d /sys/module/wireguard ] || modprobe -nq wireguard; then echo wireguard=yes; fi
+if iptables -w -S INPUT | grep -qE '^(-P INPUT DROP|-A INPUT -j (DROP|REJECT))'; then echo firewall=iptables; fi
 if LC_ALL=C ufw status | grep -q '^Status: active'; then echo firewall=ufw; fi
 if firewall-cmd --state >/dev/null; then echo firewall=firewalld; fi
 echo addresses=$(ip -o -4 address | awk '{ sub("/.*", "", $4); print $4 }')
@@ -69,7 +82,7 @@ echo "flags=$SHOAL_FLAGS"
 echo variables=$(sed -n 's/^SHOAL_\\([A-Z_]*\\)=..*/--\\1/p' /etc/default/shoal | tr A-Z_ a-z-)
 pids=$(grep -ls '/opt/shoal/[^/]*/agent/main[.][jt]s' /proc/[0-9]*/cmdline | cut -d / -f 3)
 echo pids=$pids
-for try in 1 2 3 4 5 6 7 8 9 10; do
+for try in $(seq 20); do
   answer=$(shoal version --json)
   case $answer in *'"agent":{'*) break ;; esac
   [ -n "$pids" ] && sleep 1 || break
@@ -89,6 +102,10 @@ export async function readFacts(shell: Shell): Promise<Facts> {
     processor: PROCESSORS[text('machine')],
     hostname: text('hostname'),
     systems: list('systems'),
+    systemVersion: Number.parseInt(text('release'), 10),
+    kernel: text('kernel'),
+    hasMatches: values.has('matches'),
+    hasDockerChains: values.has('chains'),
     glibc: list('glibc')[1] ?? '',
     programs: list('programs'),
     docker,

@@ -19,7 +19,7 @@ type Flags = readonly string[] | null;
 function installerLines(source: string, flags: Flags): string {
   const options = ['--start', ...(flags ? ['--', ...flags] : [])].map(quote).join(' ');
   return `logged=$(stat -c %s /var/log/shoal.log 2>/dev/null || echo 0); since=$(date +%s)
-sh $folder/install.sh ${source} ${options} && exit
+SHOAL_STEPS=1 sh $folder/install.sh ${source} ${options} && exit
 { tail -c +$((logged + 1)) /var/log/shoal.log || true; journalctl -u shoal --since=@$since -o cat; } 2>/dev/null | grep '^shoal agent: '
 exit 1`;
 }
@@ -33,6 +33,7 @@ function check(shell: Shell, ran: Ran): void {
 /** Copies a package to the host, and runs the installer in it. */
 export async function install(context: Context, shell: Shell, found: Package, flags: Flags): Promise<void> {
   context.tell(`${shell.name}: installing ${versionText(found)}, ${bytes(statSync(found.file).size)}`);
+  shell.doing('copying the package');
   const script = `${IN_FOLDER}
 cat >$folder/shoal.tgz
 sha256sum $folder/shoal.tgz | grep -q ^${found.sha256} || { echo 'the package has not arrived whole; nothing was changed' >&2; exit 1; }
@@ -40,6 +41,9 @@ tar -xzOf $folder/shoal.tgz package/cli/install/install.sh >$folder/install.sh
 ${installerLines('$folder/shoal.tgz', flags)}`;
   check(shell, await shell.run(script, createReadStream(found.file)));
 }
+
+/** True if `restart` has failed because files of the installed program have changed. */
+export const isDamaged = ({ message }: Error): boolean => message.includes('is damaged: install');
 
 /** Starts the installed agent, or restarts it with other flags. This program's installer does that, since older ones cannot. */
 export async function restart(context: Context, shell: Shell, flags: Flags): Promise<void> {

@@ -1,4 +1,5 @@
 /** The parts that `host add` and `host upgrade` share during one run: a folder, connections, sudo's password. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,13 +8,14 @@ import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import { readSshAddress, type SshAddress } from '../ssh/address.ts';
+import { type Progress, showProgress } from './progress.ts';
 
 export interface JobOptions {
   package?: string[];
   sudoPasswordStdin?: boolean;
 }
 
-export interface Job {
+export interface Job extends Progress {
   context: Context;
   /** folder for packages and ssh's sockets, which only this user can read */
   work: string;
@@ -45,8 +47,10 @@ export async function withJob<T>(
   const password = isPasswordGiven ? await readPassword(context) : null;
   // The path of a socket has about 100 characters at most, and ssh expands `%` in it.
   const work = mkdtempSync(join(/^[\w/.-]{1,55}$/.test(tmpdir()) ? tmpdir() : '/tmp', 'shoal-'));
-  const job: Job = { context, work, endings: [], password, isPasswordGiven };
+  const job: Job = { context, work, endings: [], password, isPasswordGiven, ...showProgress(context.tell) };
+  job.doing('asking the mesh');
   const end = (): void => {
+    job.doing(null);
     for (const ending of job.endings) ending();
     rmSync(work, { recursive: true, force: true });
   };

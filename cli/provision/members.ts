@@ -35,6 +35,7 @@ export async function readMesh(context: Context): Promise<Mesh> {
 
 export const reach = async (job: Job, address: SshAddress | null): Promise<Reached> => {
   const shell = await openShell(job, address);
+  shell.doing('examining the host');
   return { shell, facts: await readFacts(shell) };
 };
 

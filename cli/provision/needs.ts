@@ -1,15 +1,20 @@
 /** Judges whether a host can run shoal, and names the command that installs what is missing. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NO_CHAIN } from '../../protocol/shared/docker-chains.ts';
 import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
 import type { Facts } from './facts.ts';
 import { isSet } from './flags.ts';
+import { quote, type Ran, type Shell } from './shell.ts';
 
 export interface Lack {
   /** `has no Docker, nft` */
   what: string;
   /** a command for root; null: the system's package manager is unknown */
   fix: string | null;
+  /** what to do if no command helps */
+  advice?: string;
 }
 
 const OLDEST_GLIBC = '2.28';
@@ -62,13 +67,33 @@ export function checkNeighbours(name: string, facts: Facts, flags: readonly stri
     );
 }
 
-function dockerPackage(manager: string, [system = '', ...relatives]: string[]): string {
-  if (manager === 'apt-get') return 'docker.io';
-  if (system === 'fedora') return 'moby-engine';
-  return system !== 'amzn' && relatives.includes('fedora') ? 'docker-ce' : 'docker';
+/** Makes a network and removes it. Docker may keep its rules elsewhere than in the chains that `readFacts` looks for. */
+const TRY_NETWORK =
+  'export DOCKER_HOST=unix:///var/run/docker.sock; made=$(docker network create shoal-trial-$$) && docker network rm $made';
+
+/** Throws CommandError if a reload of the firewall has deleted Docker's chains, without which it makes no network. */
+export async function checkChains(shell: Shell, facts: Facts, flags: readonly string[]): Promise<void> {
+  if (!facts.docker || facts.hasDockerChains || isSet('--engine', flags, facts)) return;
+  if (NO_CHAIN.test((await shell.run(TRY_NETWORK)).words))
+    throw badRequest(
+      `Docker's own firewall chains are gone on ${shell.name}, so it can make no network: run \`sudo systemctl restart docker\` there, which restarts its containers`,
+    );
 }
 
-/** apt would install another kernel beside wireguard-tools on a host whose own is not Debian's. */
+/** Red Hat Enterprise Linux and its rebuilds. */
+const isOfRedHat = ([system = '', ...relatives]: string[]): boolean =>
+  system !== 'amzn' && relatives.includes('fedora');
+
+function dockerPackage(manager: string, systems: string[]): string {
+  if (manager === 'apt-get') return 'docker.io';
+  if (systems[0] === 'fedora') return 'moby-engine';
+  return isOfRedHat(systems) ? 'docker-ce' : 'docker';
+}
+
+/**
+ * Debian's Docker only recommends its command and AppArmor, and some providers turn recommended packages off. Beside
+ * wireguard-tools, apt would install another kernel on a host whose own is not Debian's.
+ */
 const installing = (manager: string, names: readonly string[]): string[] =>
   (manager === 'apt-get'
     ? [names.filter((name) => !isOfWireGuard(name)), names.filter(isOfWireGuard)]
@@ -76,17 +101,33 @@ const installing = (manager: string, names: readonly string[]): string[] =>
   ).flatMap((some, at) =>
     some.length === 0
       ? []
-      : `${INSTALL[manager]} ${at > 0 ? '--no-install-recommends ' : ''}${some.join(' ')}`,
+      : `${INSTALL[manager]} ${manager === 'apt-get' ? `--${at > 0 ? 'no-' : ''}install-recommends ` : ''}${some.join(' ')}`,
   );
 
 const isOfWireGuard = (name: string): boolean => name.startsWith('wireguard-');
+
+const SHOWN: Readonly<Record<string, string>> = {
+  dockerd: 'Docker',
+  docker: 'docker command',
+  xt_addrtype: 'kernel modules for iptables',
+};
 
 export function lackOf(facts: Facts, flags: readonly string[], encrypts = false): Lack | null {
   const has = (program: string): boolean => facts.programs.includes(program);
   const manager = Object.keys(INSTALL).find(has) ?? '';
   const isDockerOff = !facts.docker && !isSet('--engine', flags, facts);
+  const redHat = isOfRedHat(facts.systems) ? facts.systemVersion : 0;
+  if (encrypts && redHat === 8 && !facts.hasKernelWireGuard)
+    return {
+      what: 'has no WireGuard',
+      fix: null,
+      advice: 'use version 9 of its system, or a mesh without encryption',
+    };
   const packages: Record<string, string> = {
+    ...(redHat >= 10 && !facts.hasMatches && { xt_addrtype: quote(`kernel-modules-extra-${facts.kernel}`) }),
     ...(isDockerOff && { dockerd: dockerPackage(manager, facts.systems) }),
+    ...(isDockerOff &&
+      has('dockerd') && { docker: isOfRedHat(facts.systems) ? 'docker-ce-cli' : 'docker-cli' }),
     ip: manager === 'dnf' || manager === 'yum' ? 'iproute' : 'iproute2',
     nft: 'nftables',
     iptables: 'iptables',
@@ -99,8 +140,8 @@ export function lackOf(facts: Facts, flags: readonly string[], encrypts = false)
   if (missing.length === 0 && !isDockerOff) return null;
   const names = missing.map((program) => packages[program] ?? program);
   const what = [
-    missing.length > 0 && `has no ${missing.join(', ').replace('dockerd', 'Docker')}`,
-    isDockerOff && has('dockerd') && 'has a Docker that does not answer',
+    missing.length > 0 && `has no ${missing.map((program) => SHOWN[program] ?? program).join(', ')}`,
+    isDockerOff && has('dockerd') && has('docker') && 'has a Docker that does not answer',
   ];
   const steps = [
     names.includes('docker-ce') && DOCKER_REPOSITORY,
@@ -113,10 +154,25 @@ export function lackOf(facts: Facts, flags: readonly string[], encrypts = false)
   };
 }
 
+/** A new machine often runs apt just after its first boot, and `apt-get update` does not wait for that. */
+const LOCKED = /^E: (?:Could not get lock|Unable to lock|Unable to acquire)/m;
+const LOCKED_MS = 10 * 60_000;
+
+/** Runs the command of a `Lack`, and repeats it while another apt holds a lock. */
+export async function runFix(shell: Shell, fix: string): Promise<Ran> {
+  shell.doing('installing packages');
+  for (const end = performance.now() + LOCKED_MS; ; await sleep(3_000)) {
+    const ran = await shell.run(`export LC_ALL=C; ${fix}`);
+    if (ran.code === 0 || !LOCKED.test(ran.words) || performance.now() > end) return ran;
+    shell.doing('installing packages, once another apt has ended');
+  }
+}
+
 /** Names the command that lets the other hosts through this host's firewall. shoal never opens one itself. */
 export function firewallAdvice({ firewall }: Facts, others: readonly string[]): string | null {
   const commands: Record<string, string[]> = {
     ufw: others.map((address) => `sudo ufw allow from ${address}`),
+    iptables: others.map((address) => `sudo iptables -I INPUT -s ${address} -j ACCEPT`),
     firewalld: [
       ...others.map((address) => `sudo firewall-cmd --permanent --zone=trusted --add-source=${address}`),
       'sudo firewall-cmd --reload',

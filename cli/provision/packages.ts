@@ -30,10 +30,11 @@ async function download(url: string, file: string): Promise<string> {
   return file;
 }
 
-async function readGiven({ context, work }: Job, source: string, index: number): Promise<Package> {
+async function readGiven({ context, work, doing }: Job, source: string, index: number): Promise<Package> {
   const isUrl = /^https?:\/\//.test(source);
   // Leave a login and a signature out of messages.
   const shown = isUrl ? source.replace(/\/\/[^/]*@/, '//').replace(/\?.*/, '') : source;
+  doing(`reading ${shown}`);
   try {
     if (!isUrl) return await readPackage(resolve(context.io.cwd, source));
     if (/^https?:\/\/[^/]*@/.test(source))
@@ -49,6 +50,7 @@ async function readGiven({ context, work }: Job, source: string, index: number):
 
 async function copyFrom(member: Shell, processor: Processor, { context, work }: Job): Promise<Package> {
   context.tell(`copying the program of ${member.name}`);
+  member.doing('sending its program');
   const ran = await member.run('tar -czf - -C /opt/shoal/current/ --exclude=.cache .');
   if (ran.code !== 0) throw badRequest(`the program of ${member.name} cannot be copied: ${reasonOf(ran)}`);
   const archive = join(work, 'member.tgz');
@@ -58,6 +60,7 @@ async function copyFrom(member: Shell, processor: Processor, { context, work }: 
 
 async function make(job: Job, processor: Processor, members: Members): Promise<Package> {
   const { context, work } = job;
+  job.doing(`making the package for linux-${processor}`);
   try {
     const program = await programOf(ROOT, work);
     const fetching = hasMachineCode(program, processor) ? '' : ', with its Node.js from npm';

@@ -3,7 +3,6 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { badRequest } from '../failure.ts';
 import { askHidden } from '../files/read.ts';
@@ -28,11 +27,14 @@ export interface Shell {
   /** the user who logs in */
   user: string;
   needsPassword: boolean;
-  /** Runs a script of `sh` as root. Throws only if ssh fails. */
+  /** Names the step that runs on this host now. */
+  doing(step: string): void;
+  /** Runs a script of `sh` as root. Its lines `step: TEXT` name further steps. Throws only if ssh fails. */
   run(script: string, input?: string | Readable): Promise<Ran>;
 }
 
-type Send = (command: string, ...inputs: (string | Readable)[]) => Promise<Ran>;
+type Input = string | Readable;
+type Send = (command: string, ...inputs: Input[]) => Promise<Ran>;
 
 const SSH_FAILED = 255;
 const NO_SUCH_COMMAND = 127;
@@ -52,9 +54,14 @@ const shellCommand = (script: string): string => `sh -c ${quote(`${PRELUDE}; ${s
 export const reasonOf = ({ code, words }: Ran): string =>
   oneLine(words.trim().split('\n').at(-1) ?? '').replace(/^shoal: /, '') || `exit code ${code}`;
 
-async function execute(argv: string[], env: NodeJS.ProcessEnv, inputs: (string | Readable)[]): Promise<Ran> {
+async function execute({ context, doing }: Job, name: string, argv: string[], inputs: Input[]): Promise<Ran> {
   const [command = '', ...args] = argv;
-  const child = spawn(command, args, { env });
+  const child = spawn(command, args, { env: context.io.env });
+  const chunks: Buffer[] = [];
+  child.stdout.on('data', (chunk: Buffer) => {
+    chunks.push(chunk);
+    for (const [, step] of chunk.toString('latin1').matchAll(/^step: (.*)\n/gm)) doing(`${name}: ${step}`);
+  });
   let words = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     words += text;
@@ -66,7 +73,8 @@ async function execute(argv: string[], env: NodeJS.ProcessEnv, inputs: (string |
     if (typeof input === 'string') child.stdin.write(input);
     else input.on('error', () => child.stdin.end()).pipe(child.stdin);
   if (inputs.every((input) => typeof input === 'string')) child.stdin.end();
-  const [[code], all] = await Promise.all([once(child, 'exit'), buffer(child.stdout)]);
+  const [[code]] = await Promise.all([once(child, 'exit'), once(child.stdout, 'close')]);
+  const all = Buffer.concat(chunks);
   // The shared connection in the background may keep standard error open.
   await Promise.race([isHeard, sleep(LAST_WORDS_MS)]);
   child.stderr.destroy();
@@ -75,14 +83,19 @@ async function execute(argv: string[], env: NodeJS.ProcessEnv, inputs: (string |
 }
 
 /** All scripts for one host share a connection, so that ssh asks for a passphrase or password only once. */
-function sendBySsh({ context: { io }, work, endings }: Job, address: SshAddress): Send {
+function sendBySsh(job: Job, address: SshAddress): Send {
+  const {
+    context: { io },
+    work,
+    endings,
+  } = job;
   const control = ['-S', join(work, `ssh-${endings.length}`)];
   const shared = ['ssh', ...control, '-o', 'ControlMaster=auto', '-o', 'ControlPersist=300'];
   const exit = [...control, '-O', 'exit', '--', address.host];
   endings.push(() => spawnSync('ssh', exit, { env: io.env, stdio: 'ignore', timeout: 5_000 }));
   return async (command, ...inputs) => {
     const argv = [...shared, ...argumentsOf(address, command)];
-    const ran = await execute(argv, io.env, inputs).catch((error) => {
+    const ran = await execute(job, address.name, argv, inputs).catch((error) => {
       throw explainEnd(address, error, '');
     });
     if (ran.code === SSH_FAILED) throw explainEnd(address, ran.code, ran.words);
@@ -116,7 +129,9 @@ export async function openShell(job: Job, address: SshAddress | null): Promise<S
   const name = address?.name ?? 'this machine';
   const send: Send = address
     ? sendBySsh(job, address)
-    : (command, ...inputs) => execute(['/bin/sh', '-c', command], job.context.io.env, inputs);
+    : (command, ...inputs) => execute(job, name, ['/bin/sh', '-c', command], inputs);
+  // On a terminal, ssh and sudo may ask questions.
+  job.doing(job.context.io.stdin?.isTTY ? null : `${name}: logging in`);
   const login = await send(shellCommand('id -un; id -u; [ $(id -u) = 0 ] || LC_ALL=C sudo -k -n sh -c true'));
   const [user = '', id] = String(login.out).split('\n');
   if (id === undefined) throw badRequest(`${name} gets no shell: ${reasonOf(login)}`);
@@ -125,6 +140,7 @@ export async function openShell(job: Job, address: SshAddress | null): Promise<S
     address,
     user,
     needsPassword: first !== '',
+    doing: (step) => job.doing(`${name}: ${step}`),
     run: (script, input = '') => send(`${sudo}${shellCommand(script)}`, first, input),
   });
   if (login.code === 0) return shellBy(id === '0' ? '' : 'sudo -n ');

@@ -150,10 +150,13 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
     const { host, shell, facts, found } = step;
     const wanted = found ?? facts.agent ?? host;
     try {
+      shell.doing('checking the network');
       const expectPaths = found && (await notePaths(step, mesh));
       if (found) await install(context, shell, found, null);
+      shell.doing('waiting until the mesh has the agent back');
       // A host that has the version already may be the one at which an earlier run has stopped.
       if (isAnyOld) await untilBack(context, step, wanted, mesh, ms);
+      shell.doing('checking the network');
       await expectPaths?.();
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;

@@ -49,9 +49,10 @@ export const isPrivate = ({ first, bits }: Range): boolean =>
   first % blocksIn({ first, bits }) === 0 &&
   PRIVATE.some((range) => bits >= range.bits && isInRange(range, first));
 
-/** Ranges for a new mesh, all private. The first ones are hardly ever used by offices, clouds and Docker. */
+/** Ranges for a new mesh, all private. The first ones are hardly ever used by offices, clouds and Docker. The last are Tailscale's. */
 const CANDIDATES = [
   ...[208, 224, 192, 176, 160, 144, 128, 112, 96, 80, 64, 48, 32, 16, 0].map((at) => `10.${at}.0.0/12`),
+  '198.18.0.0/15',
   ...[64, 80, 96, 112].map((at) => `100.${at}.0.0/12`),
 ].map((text) => parseRange(text)!);
 

@@ -60,6 +60,8 @@ export type { EventGap, EventInfo, LogLine } from './streams.ts';
 export type { VolumeInfo } from './volume-info.ts';
 
 export const API_PREFIX = '/shoal/v1';
+/** A request with this header gets `102 Processing` every two seconds until its answer, for half a minute at most. */
+export const AT_WORK_HEADER = 'x-shoal-at-work';
 
 /**
  * All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. Each route needs a comment,

@@ -6,7 +6,7 @@ import type { Command } from '../input.ts';
 import { FILE_TYPES } from '../objects/index.ts';
 import { read } from '../objects/store.ts';
 import type { ValueOf } from '../objects/type.ts';
-import { AUTHORITIES, TESTED_IMAGE } from '../shared/domains.ts';
+import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../shared/domains.ts';
 import type { State } from '../state.ts';
 
 type Document<K extends DomainKind> = ValueOf<(typeof FILE_TYPES)[K]>;
@@ -34,7 +34,7 @@ export function settingsOf(state: State): DomainSettings {
     authority: set?.authority ?? AUTHORITIES.letsencrypt,
     root: set?.root ?? null,
     email: set?.email ?? null,
-    image: set?.image ?? TESTED_IMAGE,
+    image: set?.image ?? DEFAULT_PROXY_IMAGE,
     trustedProxies: set?.trustedProxies ?? [],
   };
 }

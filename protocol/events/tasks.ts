@@ -41,7 +41,11 @@ export function tellClaim(state: State, before: ClaimBody | undefined, entry: Cl
   }
   const isFound = body.reason?.kind === 'adopted';
   const isBegun = body.container !== null && body.container !== before?.container && !isFound;
-  if (isBegun) happened(state, { kind: 'task.started', ...about });
+  const cause =
+    before?.reason?.kind === 'resumed'
+      ? (state.local.bootCause ?? 'the host or its engine has restarted')
+      : null;
+  if (isBegun) happened(state, { kind: 'task.started', ...about, cause });
   if (body.run === RUN.healthy && (isBegun || before?.run !== RUN.healthy || before.finished))
     happened(state, { kind: 'task.healthy', ...about });
 }
@@ -84,10 +88,10 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
   }
   const work = state.local.work.get(claimId(own.row.id, own.row.group));
   const bids = work?.bidders?.length ?? 0;
-  return {
-    kind: 'task.claimed',
-    cause: bids > 1 ? `the best of ${bids} hosts` : 'no other host could take it',
-  };
+  if (bids > 1) return { kind: 'task.claimed', cause: `the best of ${bids} hosts` };
+  // The home of a new volume is chosen at the deploy, among all hosts that suit.
+  const isHome = work?.reasons?.refused.some(({ filter }) => filter === 'data');
+  return { kind: 'task.claimed', cause: isHome ? 'its volume is there' : 'no other host could take it' };
 }
 
 /** Reasons to give up a claim that is no longer wanted. The next holder of the slot starts afresh. */

@@ -31,13 +31,13 @@ const floodOf = ({ floods }: State['gossip'], row: Row): (typeof floods)[number]
 
 /**
  * True while one of `hosts` is a neighbour and has not confirmed this own row. An earlier bid of that
- * neighbour may then still be in transit (rule C15). Times out after the longest bid delay.
+ * neighbour may then still be in transit (rule C15).
  */
 export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
   const linked = hosts.filter((host) => gossip.peers.has(host));
   if (gossip.outbox.get(rowKey(row)) === row) return linked.length > 0;
   const sent = floodOf(gossip, row);
-  if (!sent || now >= sent.at + config.tunables.bidDelayCeilingMs) return false;
+  if (!sent || now >= sent.at + config.tunables.slowHostMs) return false;
   return linked.some((host) => !sent.heard.has(host));
 }
 

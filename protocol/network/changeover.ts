@@ -63,7 +63,7 @@ export function unableText(state: State, hosts: readonly HostId[]): string | nul
       return 'failed and could not encrypt before: start or remove such a host';
     if (!leasesOf(state).of.get(host)?.settled)
       return 'no overlay network yet: start its agent without `--network none`, or see its faults in `shoal doctor`';
-    return `no WireGuard: ${INSTALL_TEXT}`;
+    return leasesOf(state).of.get(host)?.obstacle ?? `no WireGuard: ${INSTALL_TEXT}`;
   };
   const lines = [...new Set(hosts.map(causeOf))].map((cause) => {
     const meant = hosts.filter((host) => causeOf(host) === cause);

@@ -18,8 +18,10 @@ import type { HostId } from '../identity.ts';
 import { publishHost } from '../membership/self.ts';
 import { addressOf, hostBody, knownHosts, liveHosts } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
+import { MOST_OBSTACLE_CHARACTERS } from '../records/lease.ts';
 import { entriesOf, idsOf } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
+import { shorten } from '../shared/shorten.ts';
 import { log, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { encryptionFields } from './plain-with.ts';
@@ -112,7 +114,10 @@ function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
 function keepPath(state: State, own: Lease, config: NetworkConfig): void {
   const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
   const { wireGuard, plainWith } = encryptionFields(state, leasesOf(state), own);
-  const isSame = sameValue(own.wireGuard, wireGuard) && sameValue(own.plainWith, plainWith);
+  const isSame =
+    sameValue(own.wireGuard, wireGuard) &&
+    sameValue(own.plainWith, plainWith) &&
+    own.obstacle === ownObstacle(state);
   if (own.path !== path || own.mtu !== mtu || !isSame) writeLease(state, { ...own, path, mtu });
 }
 
@@ -138,7 +143,13 @@ function claimBlock(state: State, config: NetworkConfig): void {
 function writeLease(state: State, { host, ...body }: Lease): void {
   const leases = leasesOf(state);
   const fields = encryptionFields(state, leases, leases.of.get(host));
-  writeRow(state, 'lease', host, 'block', { ...body, ...fields });
+  writeRow(state, 'lease', host, 'block', { ...body, ...fields, obstacle: ownObstacle(state) });
+}
+
+/** Returns why this host cannot encrypt, unless it only lacks the programs. */
+function ownObstacle({ network: { up, failure } }: State): string | undefined {
+  const why = up ? up.wireGuardFault : (failure ?? undefined) && `no overlay network: ${failure}`;
+  return why && shorten(why, MOST_OBSTACLE_CHARACTERS);
 }
 
 function freeBlock(state: State, config: NetworkConfig, range: Range): Block | undefined {

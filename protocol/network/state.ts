@@ -36,6 +36,8 @@ export interface HostNetwork {
   mtu?: number;
   /** absent: this host cannot encrypt */
   wireGuard?: WireGuardEnd;
+  /** why this host cannot encrypt although it has WireGuard's programs, as the end of `h1 has` */
+  wireGuardFault?: string;
   /** blocks of the hosts with which WireGuard has made a handshake */
   greeted?: Block[];
   /** blocks of the hosts to which the kernel sends only through WireGuard */

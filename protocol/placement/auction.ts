@@ -174,12 +174,18 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
 /**
  * Returns true while this host leaves the slot to the host that is expected to win it (rule C14). The wait is
  * longer while hosts are new to each other: a host that has not heard all other hosts expects to win too
- * often, and the first one to start would take every slot.
+ * often, and the first one to start would take every slot. It is longest if this host would get a further replica,
+ * since the expected host may just be slow.
  */
-function leavesToExpected(state: State, service: Service, { slot, expected }: Nomination): boolean {
+function leavesToExpected(
+  state: State,
+  service: Service,
+  { slot, expected, wouldCrowd }: Nomination,
+): boolean {
   const isForming = !isEverybodyHeard(state);
   if (expected === null || (expected === state.self && !isForming)) return false;
-  const extraWaitMs = isForming || isNew(state, expected) ? state.config.tunables.resumeAloneMs : 0;
+  const { resumeAloneMs, slowHostMs } = state.config.tunables;
+  const extraWaitMs = wouldCrowd ? slowHostMs : isForming || isNew(state, expected) ? resumeAloneMs : 0;
   const until = (state.openSlots.get(slot)?.since ?? 0) + standbyMs(state) + extraWaitMs;
   if (state.now >= until) return false;
   lookAgainAt(state, service.id, until);

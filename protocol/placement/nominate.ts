@@ -14,7 +14,7 @@ import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
 import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
-import { spreadFactors } from './spread.ts';
+import { othersOn, spreadFactors } from './spread.ts';
 import { hostOfOthers } from './together.ts';
 
 /** The winner's claim keeps the parts of this many scores. */
@@ -31,6 +31,8 @@ export interface Nomination {
   ranking: { host: HostId; score: number; parts?: Record<string, number> }[];
   /** the host that wins by the published records; null: no host can take the slot */
   expected: HostId | null;
+  /** this host has more tasks of the service than the expected one, so it would spoil the spread */
+  wouldCrowd: boolean;
   /** only one host can take the slot, so no bid delay is needed */
   alone: boolean;
   refused: { host: string; filter: string; reason: string }[];
@@ -112,6 +114,8 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
       : { host: candidate.host, score },
   );
   const winner = eligible[0]?.candidate;
+  const wouldCrowd =
+    own !== undefined && winner !== undefined && othersOn(own.candidate, item) > othersOn(winner, item);
   if (winner) reserve(winner, item);
   const expected = winner?.host ?? null;
   return {
@@ -121,6 +125,7 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
     score: own?.score ?? 0,
     ranking,
     expected,
+    wouldCrowd,
     alone: eligible.length === 1,
     refused,
     loads,

@@ -54,7 +54,7 @@ const RELEASES = {
    * generation
    */
   'put-back': { to: text(80) },
-  /** two hosts ran the task; the other one had it first and was reached */
+  /** two hosts ran the task; the other one has the better claim and was reached */
   yielded: { to: host },
   /** two hosts took the task at the same moment */
   'too-late': { to: host },

@@ -62,6 +62,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
 function onDown(state: State, reason: string): void {
   const { local } = state;
   const isNews = local.engineDown === '';
+  if (local.engine) local.bootCause = undefined;
   local.engine = null;
   local.engineDown = reason;
   local.hasInventory = false;

@@ -49,6 +49,8 @@ interface Rebalancing {
 export interface LocalState {
   engine: EngineInfo | null;
   engineDown: string;
+  /** how this host has booted, if that is why its tasks start again */
+  bootCause?: string | undefined;
   /** true while the proxy of this host does not run as planned */
   proxyFails: boolean;
   /** an inventory has arrived since the engine came up: no other containers run */

@@ -153,7 +153,7 @@ export function shortenBidDelays(state: State): void {
 function rivalsOf({ membership, config }: State, { bidders = [] }: Work, { current }: SlotView): HostId[] {
   const isAwake = (host: HostId): boolean => {
     const peer = membership.peers.get(host);
-    return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.bidDelayCeilingMs;
+    return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.slowHostMs;
   };
   return [...bidders, ...current.map(({ row }) => row.origin)].filter(isAwake);
 }

@@ -54,6 +54,7 @@ export type WireGuardEnd = ReturnType<typeof wireGuard>;
 
 /** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
 export const MOST_PLAIN = 1_000;
+export const MOST_OBSTACLE_CHARACTERS = 500;
 
 const parse = object({
   block,
@@ -75,11 +76,13 @@ const parse = object({
   guests: optional(list(guest, 253)),
   /** absent: the host cannot encrypt */
   wireGuard: optional(wireGuard),
+  /** why it cannot, as the end of `h1 has`; absent: it lacks WireGuard's programs */
+  obstacle: optional(text(MOST_OBSTACLE_CHARACTERS)),
   /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
   plainWith: optional(list(block, MOST_PLAIN)),
 });
 type Parsed = ReturnType<typeof parse>;
-type Optional = 'guests' | 'wireGuard' | 'plainWith';
+type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith';
 export type LeaseBody = Omit<Parsed, Optional> & Partial<Pick<Parsed, Optional>>;
 
 export const lease: RecordKind<LeaseBody> = {

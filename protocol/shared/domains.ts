@@ -6,9 +6,9 @@ export const AUTHORITIES = {
   staging: 'https://acme-staging-v02.api.letsencrypt.org/directory',
 } as const;
 
-/** The Caddy that the tests run. A mesh gets it with its first domain, and keeps it through upgrades of shoal (rule E9). */
-export const TESTED_CADDY = '2.11.2';
-export const TESTED_IMAGE = `caddy:${TESTED_CADDY}`;
+/** A mesh gets this Caddy with its first domain, and keeps it through upgrades of shoal (rule E9). */
+export const DEFAULT_CADDY = '2.11.3';
+export const DEFAULT_PROXY_IMAGE = `caddy:${DEFAULT_CADDY}`;
 
 /** Returns one line for each fault, prefixed with all names that have this fault. */
 export function faultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {

@@ -1,11 +1,12 @@
 /** `host add` and `host upgrade` without a host: wrong input, and how they judge machines. `npm test long upgrade` has real ones. */
 
 import { spawnSync } from 'node:child_process';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicAddressOf } from '../../cli/provision/encrypt.ts';
 import type { Facts } from '../../cli/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/provision/flags.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/provision/needs.ts';
+import { showProgress } from '../../cli/provision/progress.ts';
 import { quote } from '../../cli/provision/shell.ts';
 import { shoal } from './run.ts';
 
@@ -17,8 +18,16 @@ const facts = (over: Partial<Facts>): Facts => ({
     hostname: 'h1',
     systems: ['ubuntu', 'debian'],
     glibc: '2.39',
+    systemVersion: 24,
+    kernel: '6.12.0-55.el10',
+    hasMatches: true,
+    hasDockerChains: true,
   },
-  ...{ programs: [...TOOLS, 'dockerd', 'apt-get'], docker: '28.5.2', dockerRoot: '/var/lib/docker' },
+  ...{
+    programs: [...TOOLS, 'dockerd', 'docker', 'apt-get'],
+    docker: '28.5.2',
+    dockerRoot: '/var/lib/docker',
+  },
   ...{
     hasSystemd: true,
     hasKernelWireGuard: true,
@@ -58,7 +67,11 @@ describe('a machine', () => {
   });
 
   it.each([
-    ['apt-get', ['ubuntu', 'debian'], /install -y docker\.io && systemctl enable --now docker$/],
+    [
+      'apt-get',
+      ['ubuntu', 'debian'],
+      /install -y --install-recommends docker\.io && systemctl enable --now docker$/,
+    ],
     ['dnf', ['fedora'], /^dnf install -y moby-engine &&/],
     ['dnf', ['amzn', 'fedora'], /^dnf install -y docker &&/],
     ['dnf', ['rocky', 'rhel', 'centos', 'fedora'], /docker-ce\.repo && dnf install -y docker-ce &&/],
@@ -78,6 +91,23 @@ describe('a machine', () => {
     expect(publicAddressOf(facts({}), [], '203.0.113.9')).toBe('203.0.113.9');
     expect(publicAddressOf(open, [])).toBe('203.0.113.7');
     expect(publicAddressOf(open, ['--advertise', '10.0.0.5'])).toBeUndefined();
+  });
+
+  it('whose Docker runs without its command gets that, and is not taken for dead', () => {
+    expect(lackOf(facts({ docker: '', programs: [...TOOLS, 'dockerd', 'apt-get'] }), [])).toEqual({
+      what: 'has no docker command',
+      fix: expect.stringContaining('docker-cli'),
+    });
+  });
+
+  it("of Red Hat's family gets the modules of its kernel in version 10, and no WireGuard in version 8", () => {
+    const rocky = { systems: ['rocky', 'rhel', 'fedora'], programs: [...TOOLS, 'dnf'] };
+    expect(lackOf(facts({ ...rocky, systemVersion: 10, hasMatches: false, docker: '' }), [])?.fix).toContain(
+      "dnf install -y 'kernel-modules-extra-6.12.0-55.el10' docker-ce &&",
+    );
+    const old = facts({ ...rocky, systemVersion: 8, hasKernelWireGuard: false });
+    expect(lackOf(old, [], true)).toMatchObject({ fix: null, advice: expect.stringContaining('version 9') });
+    expect(lackOf(old, [])).toBeNull();
   });
 
   it('whose Docker is off only needs it started', () => {
@@ -106,7 +136,10 @@ describe('a machine', () => {
     ]);
   });
 
-  it('with ufw is told how to let the others in', () => {
+  it('with a firewall is told how to let the others in', () => {
+    expect(firewallAdvice(facts({ firewall: 'iptables' }), ['10.0.0.6'])).toBe(
+      'sudo iptables -I INPUT -s 10.0.0.6 -j ACCEPT',
+    );
     expect(firewallAdvice(facts({ firewall: 'ufw' }), ['10.0.0.6'])).toBe('sudo ufw allow from 10.0.0.6');
   });
 });
@@ -120,4 +153,18 @@ it('given flags replace only their own kind, and equal ones change nothing', () 
 it('a quoted word passes a shell unchanged', () => {
   const word = `it's \\ "$HOME" \`x\`\n`;
   expect(String(spawnSync('sh', ['-c', `printf %s ${quote(word)}`]).stdout)).toBe(word);
+});
+
+it('a long step and many short ones are never silent for ten seconds', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const lines: string[] = [];
+  const { doing } = showProgress((line) => lines.push(line));
+  for (const step of ['copying', 'unpacking', 'starting', 'starting', 'starting', 'starting']) {
+    doing(step);
+    vi.advanceTimersByTime(5_000);
+  }
+  doing(null);
+  vi.advanceTimersByTime(60_000);
+  expect(lines).toEqual(['unpacking (3 s)', 'starting (6 s)', 'starting (14 s)']);
 });

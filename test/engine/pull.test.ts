@@ -237,3 +237,15 @@ test('pull_policy: `always` pulls an image that is there, `never` pulls none', a
   );
   expect(pulls).toBe(1);
 });
+
+test('a public image is pulled although the login has expired, and a private one names that login', async () => {
+  configure({ auths: { 'registry.test': auth('me:expired') } });
+  answerPull = ({ headers, url }, answer) => {
+    isPulled = headers['x-registry-auth'] === undefined && String(url).includes('public');
+    if (isPulled) answer.end('{"status":"Download complete"}\n');
+    else answer.writeHead(500).end('{"message":"unauthorized: token has expired"}');
+  };
+  await expect(fetchImage('registry.test/private')).rejects.toThrow('with the login for registry.test');
+  await fetchImage('registry.test/public');
+  expect(isPulled).toBe(true);
+});

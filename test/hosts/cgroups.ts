@@ -1,5 +1,5 @@
 // The control groups of a bed's containers, which the kernel keeps after a host was killed.
-import { existsSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HEAL_MS, until } from './run.ts';
 
@@ -46,4 +46,15 @@ function directoriesIn(path: string): string[] {
   return readdirSync(path, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map((entry) => entry.name);
+}
+
+/** Gives a process, and the children that it starts from now on, this share of one core. */
+export function throttle(bedName: string, index: number, pid: number, share: number): void {
+  const isFirstVersion = existsSync(join(ROOT, 'cpu', 'cpu.cfs_quota_us'));
+  const group = join(ROOT, isFirstVersion ? 'cpu' : '', cgroupOf(bedName, index), 'throttled');
+  mkdirSync(group, { recursive: true });
+  // The kernel's period is 100 ms.
+  const micros = Math.round(share * 100_000);
+  writeFileSync(join(group, isFirstVersion ? 'cpu.cfs_quota_us' : 'cpu.max'), `${micros}`);
+  writeFileSync(join(group, 'cgroup.procs'), `${pid}`);
 }

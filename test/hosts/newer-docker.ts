@@ -22,7 +22,7 @@ export async function fetchNewerDocker(): Promise<void> {
   mkdirSync(BEDS_DIR, { recursive: true });
   const work = mkdtempSync(`${CACHE}-`);
   try {
-    await unpackPackages(work);
+    await unpackPackages(work, ['install', '--download-only', '--no-install-recommends', ...PACKAGES]);
     renameSync(join(work, 'root'), CACHE);
   } catch (error) {
     // Another run may have been faster.
@@ -44,7 +44,8 @@ export async function newerAvailable(): Promise<Availability> {
   }
 }
 
-async function unpackPackages(work: string): Promise<void> {
+/** Lets apt fetch packages of Debian's unstable release with these words, and unpacks them into `work`/root. */
+export async function unpackPackages(work: string, words: string[]): Promise<void> {
   const archive = await debianArchive();
   for (const dir of ['state/lists/partial', 'archives/partial'])
     mkdirSync(join(work, dir), { recursive: true });
@@ -54,8 +55,7 @@ async function unpackPackages(work: string): Promise<void> {
   writeFileSync(join(work, 'status'), '');
   const apt = ['apt-get', '--config-file', join(work, 'apt.conf'), '--yes'];
   await must([...apt, 'update'], { timeoutMs: DOWNLOAD_MS });
-  const install = ['install', '--download-only', '--no-install-recommends', ...PACKAGES];
-  await must([...apt, ...install], { timeoutMs: DOWNLOAD_MS });
+  await must(['env', '-C', join(work, 'archives'), ...apt, ...words], { timeoutMs: DOWNLOAD_MS });
   const unpack =
     'for package in "$0"/archives/*.deb; do dpkg-deb --extract "$package" "$0/root" || exit; done';
   await must(['sh', '-c', unpack, work], { timeoutMs: DOWNLOAD_MS });

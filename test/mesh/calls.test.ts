@@ -37,7 +37,12 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
   domains: () => expect.unreachable('no proxy may be asked'),
   images: { list: () => expect.unreachable(), prune: () => expect.unreachable() },
   network: null,
-  firewall: { known: () => [], look: async () => [], close: async () => undefined },
+  firewall: {
+    known: () => [],
+    look: async () => [],
+    chainsFault: async () => null,
+    close: async () => undefined,
+  },
   engine: {
     exec,
     checkLogin: async () => ({}),
@@ -192,7 +197,12 @@ test.each([
 test('a checkup passes on whole commands, however long', async () => {
   const { call, served } = await pairOfCalls();
   const fault = `let it pass: ${'nft insert rule inet filter input udp dport 7948 accept && '.repeat(20)}`;
-  const firewall = { known: () => [], look: async () => [fault], close: async () => undefined };
+  const firewall = {
+    known: () => [],
+    look: async () => [fault],
+    chainsFault: async () => null,
+    close: async () => undefined,
+  };
   void serveCall({ ...context(), firewall }, 'caller', served);
   expect((await remoteCheckup(call, PEER)).faults).toEqual([fault]);
 });

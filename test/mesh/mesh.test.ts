@@ -158,6 +158,7 @@ async function createIntruder(mesh: string): Promise<Libp2p> {
   const gossip = createGossip(() => Promise.reject(new Error('not here')));
   const node = await createNode({
     expected: new Map(),
+    lives: () => false,
     seed,
     mesh,
     listen: { address: '127.0.0.1', port: 0 },

@@ -41,3 +41,21 @@ describe.each(['gnu', 'pax'])('a tar of the format %s', (format) => {
     expect(String(await list.stdout.toArray())).toMatch(/ 9663676416 .* copy\n/);
   });
 });
+
+describe('a tar as that of macOS writes it', () => {
+  sh('mkdir -p mac/site && cd mac && echo new >site/index.html && echo attributes >._site');
+  const mac = sh(
+    'tar -C mac --format=pax --pax-option=SCHILY.xattr.com.apple.provenance:=x -c ./._site ./site',
+  );
+  const renamed = async (packed?: string) =>
+    Buffer.concat(await rebase(Readable.from([mac]), null, packed).toArray());
+
+  it('keeps its names, and loses its attributes', async () => {
+    const input = await renamed('site');
+    expect(String(execFileSync('tar', ['-t'], { input }))).toBe('index.html\n');
+    expect([mac, input].map((tar) => tar.includes('com.apple'))).toEqual([true, false]);
+  });
+
+  it('is refused where an entry lies outside the first one', () =>
+    expect(renamed()).rejects.toThrow('"site", which is not in "._site"'));
+});

@@ -14,10 +14,10 @@ export interface Opening {
   /** the match in the words of `iptables -S`, without comment and target */
   match: string;
   /**
-   * returns how many of the chain's rules of other programs stand before this one, or null to leave it out; default: the rule is
+   * returns how many of the chain's rules of other programs stand before this one, or null to leave it out; undefined: the rule is
    * inserted first, and later ones may get ahead of it
    */
-  place?: (rules: readonly string[]) => number | null;
+  place?: (rules: readonly string[]) => number | null | undefined;
 }
 
 export const USER_CHAIN = 'DOCKER-USER';
@@ -69,6 +69,8 @@ const toPort = (protocol: 'udp' | 'tcp', port: number | string, match: string): 
   table: 'filter',
   chain: 'INPUT',
   match: `${match} -p ${protocol} -m ${protocol} --dport ${port}`,
+  // Tailscale drops senders in 100.64.0.0/10, where the range of a mesh may lie, and puts its chain first at each start.
+  place: (rules) => (rules.includes('-j ts-input') ? 0 : undefined),
 });
 
 /** Accepts packets that DOCKER-USER has let pass, just before Docker's own rules would drop them. */

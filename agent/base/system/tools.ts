@@ -1,6 +1,8 @@
 /** Runs the programs that configure the kernel. They get whole lists on standard input, and no shell is used. */
+
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { statSync } from 'node:fs';
+import { doubled } from '../waiting.ts';
 
 /** Each program with the name of its package in Debian and its relatives. */
 const PACKAGES = {
@@ -20,13 +22,19 @@ const PACKAGES = {
 
 export type Tool = keyof typeof PACKAGES;
 
-const DEADLINE_MS = 10_000;
+/** The limit doubles each time that it runs out, since the host may just be slow. */
+const LIMIT_MS = { first: 10_000, longest: 40_000 };
+let timeouts = 0;
+
+/** The program was ended at its limit, which says nothing about what this host has. */
+export class TimedOut extends Error {}
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
 export function run(tool: Tool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const timeout = doubled(LIMIT_MS.first, LIMIT_MS.longest, timeouts);
   // The streams are missing when this process has no free descriptors.
-  const child: ChildProcess = spawn(tool, args, { ...options, timeout: DEADLINE_MS, killSignal: 'SIGKILL' });
+  const child: ChildProcess = spawn(tool, args, { ...options, timeout, killSignal: 'SIGKILL' });
   child.on('error', (error) => reject(new Error(whyNot(tool, error))));
   const printed: Record<'out' | 'err', string> = { out: '', err: '' };
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -36,11 +44,12 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
     printed.err += text;
   });
   child.on('close', (code, signal) => {
+    const command = `${tool} ${args.join(' ')}`;
     if (code === 0) resolve(printed.out);
-    else
-      reject(
-        new Error(`${tool} ${args.join(' ')}: ${firstLine(printed.err) || `ended with ${signal ?? code}`}`),
-      );
+    else if (child.killed) {
+      timeouts += 1;
+      reject(new TimedOut(`${command} did not end within ${timeout / 1000} s: this host may be very busy`));
+    } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `ended with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.
   child.stdin?.on('error', () => undefined).end(input);
@@ -57,7 +66,16 @@ function whyNot(tool: Tool, error: Error): string {
   return isMissing ? `${tool} is not installed: install ${PACKAGES[tool]}` : `${tool}: ${error.message}`;
 }
 
-const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
+/** Returns the first line that is no mere warning, such as nft prints for each table of iptables. */
+export function reasonIn(said: string): string | undefined {
+  const line = said
+    .split('\n')
+    .find((one) => one.trim() !== '' && !/^(?:# )?Warning: /.test(one))
+    ?.trim();
+  return /missing kernel module|Couldn't load match/.test(said)
+    ? `${line ?? said.trim()} (the kernel lacks a module: on Red Hat's systems install kernel-modules-extra)`
+    : line;
+}
 
 /** Rejects with one line if a program or the right to change the kernel's networks is missing. */
 export async function checkTools(): Promise<void> {

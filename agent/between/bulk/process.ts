@@ -1,8 +1,10 @@
 /** Starts and ends the child process of a channel. */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { unspared } from '../../base/system/oom.ts';
 import { connectCalls, type Message, type Remote } from './remote.ts';
 import type { Secret } from './tls.ts';
 
@@ -47,7 +49,7 @@ export function startChild<T>(program: URL, agent: object, { socket, secret, cli
     stdio: ['ignore', 'ignore', 'pipe', 'ipc', socket ?? 'pipe', client ?? 'ignore'],
   }).on('error', () => undefined);
   socket?.destroy();
-  const { pid } = child;
+  const { pid } = unspared(child);
   if (pid === undefined)
     throw new Error('cannot start a process for the copy: check the limits of the agent');
   const send = (message: Message | Start): void => void child.send(message, () => undefined);

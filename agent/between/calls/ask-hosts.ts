@@ -1,10 +1,11 @@
 /** Sends the same request to many hosts at once. */
+
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import { textOf } from '../../base/system/error-text.ts';
-import { noAnswer, within } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Peer } from './opening.ts';
+import { inTime } from './patience.ts';
 import { peerOf, type Reaching, reach } from './reach.ts';
 
 /** The answer of a host, or the reason why there is none. */
@@ -27,7 +28,7 @@ export const answersOf = <T>(asked: readonly Asked<T>[]) => asked.filter((one) =
 export const presentHosts = (member: Pick<Asking, 'loop'>): HostId[] =>
   member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 
-/** Resolves after `ms` at the latest. Hosts that have failed are not asked. */
+/** Resolves after `ms` at the latest, unless a host is known to be slow. Hosts that have failed are not asked. */
 export const askHosts = <T>(
   member: Asking,
   hosts: HostId[],
@@ -38,12 +39,18 @@ export const askHosts = <T>(
 async function ask<T>(member: Asking, host: HostId, ms: number, { here, there }: Ways<T>): Promise<Asked<T>> {
   if (member.loop.read((state) => hostState(state, host)) === 'failed')
     return { host, reason: 'it has failed' };
-  const late = AbortSignal.timeout(ms);
-  const remote = async (): Promise<T> => there(await reach(member, host, late), peerOf(member, host));
+  const over = new AbortController();
+  const answer = async (): Promise<T> =>
+    host === member.identity.host
+      ? here()
+      : there(await reach(member, host, over.signal), peerOf(member, host));
   try {
-    const answer = host === member.identity.host ? here() : remote();
-    return { host, answer: await within(answer, late, () => noAnswer(ms)) };
+    return { host, answer: await inTime(member, host, ms, answer) };
   } catch (error) {
+    over.abort();
     return { host, reason: textOf(error) };
+  } finally {
+    // The call ends in any case, but its last messages get some time.
+    setTimeout(() => over.abort(), ms).unref();
   }
 }

@@ -2,11 +2,20 @@
 
 import type { HostId } from '../../../protocol/identity.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { integer, list, nullable, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import {
+  flag,
+  integer,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  text,
+} from '../../../protocol/wire/shape.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type Checkup, openCheckup, type Target } from '../../drivers/network/checkup.ts';
+import { type Checkup, openCheckup, type Reached, type Target } from '../../drivers/network/checkup.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import type { Network } from '../../drivers/network/network.ts';
 import { accept, begin, type Peer, receive } from './opening.ts';
@@ -28,11 +37,23 @@ const reached = object({
     object({
       host: text(40),
       underlayMicros: nullable(micros),
-      overlay: nullable(object({ micros: optional(micros), fault: optional(oneOf('closed', 'lost')) })),
+      overlay: nullable(
+        object({
+          micros: optional(micros),
+          fault: optional(oneOf('closed', 'lost')),
+          isSilent: optional(flag),
+        }),
+      ),
     }),
     MOST,
   ),
 });
+
+/** Agents before 0.4 refuse the fault `silent`. */
+const forWire = (one: Reached) =>
+  one.overlay && 'fault' in one.overlay && one.overlay.fault === 'silent'
+    ? { ...one, overlay: { fault: 'lost', isSilent: true } }
+    : one;
 
 export interface CheckupContext {
   engine: Engine;
@@ -60,7 +81,7 @@ export async function serveCheckup(
     if (!next) return;
     const { targets } = wanted(decode(next), 'checkup');
     const known = targets.flatMap(({ host, echo }) => targetOf(host, echo?.port ?? null) ?? []);
-    await stream.write(encode({ reached: await checkup.reach(known) }));
+    await stream.write(encode({ reached: (await checkup.reach(known)).map(forWire) }));
     // Keep the ports open until the caller ends the stream: other hosts may still be trying them.
     await stream.read();
   } finally {
@@ -84,7 +105,9 @@ export async function remoteCheckup(stream: CallStream, peer: Peer): Promise<Che
         ...rest,
         overlay:
           overlay &&
-          (overlay.micros === undefined ? { fault: overlay.fault ?? 'closed' } : { micros: overlay.micros }),
+          (overlay.micros === undefined
+            ? { fault: overlay.isSilent ? 'silent' : (overlay.fault ?? 'closed') }
+            : { micros: overlay.micros }),
       }));
     },
     close: () => void stream.end(),

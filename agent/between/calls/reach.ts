@@ -1,10 +1,11 @@
 /** Opens a call to another host, or throws one line with the reason. */
+
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostBody, hostName, hostState } from '../../../protocol/membership/view.ts';
-import { noAnswer, within } from '../../base/waiting.ts';
 import type { CallStream, Mesh } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Peer } from './opening.ts';
+import { inTime } from './patience.ts';
 
 /** The parts of a member that calls to other hosts use. */
 export interface Reaching {
@@ -18,24 +19,13 @@ const REACH_MS = 2_000;
  * Opens the call. The timeout covers only the opening; the call itself lasts until `signal` aborts, which may take
  * days.
  */
-export async function reach(
+export const reach = (
   member: Reaching,
   host: HostId,
   signal: AbortSignal,
   ms = REACH_MS,
-): Promise<CallStream> {
-  const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), ms);
-  try {
-    const opening = member.mesh.call(host, AbortSignal.any([signal, late.signal]));
-    // A dial in progress ignores the signal.
-    return await within(opening, late.signal);
-  } catch (error) {
-    throw late.signal.aborted ? noAnswer(ms) : error;
-  } finally {
-    clearTimeout(timer);
-  }
-}
+): Promise<CallStream> =>
+  inTime(member, host, ms, (late) => member.mesh.call(host, AbortSignal.any([signal, late])));
 
 export const peerOf = (member: Pick<Reaching, 'loop'>, host: HostId): Peer =>
   member.loop.read((state) => ({

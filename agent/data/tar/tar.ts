@@ -1,6 +1,8 @@
 /** The host's own `tar` packs and unpacks volumes, with owners, modes and attributes. */
+
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { oneLine } from '../../base/system/error-text.ts';
+import { unspared } from '../../base/system/oom.ts';
 
 const KEPT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'];
 /** `tar` otherwise reads and writes 10 KiB at a time. */
@@ -27,7 +29,7 @@ export const unpackInto = (folder: string): Running =>
 export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;
 
 function run(program: string, args: string[], highestCode = 0): Running {
-  const child = spawn(program, args, { env: { ...process.env, LC_ALL: 'C' } });
+  const child = unspared(spawn(program, args, { env: { ...process.env, LC_ALL: 'C' } }));
   // `done` reports why the program stopped reading.
   child.stdin.on('error', () => undefined);
   let said = '';

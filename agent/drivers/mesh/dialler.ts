@@ -1,9 +1,11 @@
 /** Keeps connections to the ring neighbours, and connects to other hosts on demand. */
+
 import type { Connection, Stream } from '@libp2p/interface';
 import type { LinkTarget } from '../../../protocol/effect.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { doubled } from '../../base/waiting.ts';
+import { FIRST_MS, LONGEST_MS } from './limits.ts';
 import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from './links.ts';
 
 export interface Dialler {
@@ -17,6 +19,8 @@ export interface Dialler {
   readonly onDemand: Map<HostId, Promise<Link>>;
   /** members that did not answer, each with the monotonic time until which it is not dialled on demand */
   readonly quietUntil: Map<HostId, number>;
+  /** hosts whose last dials have run out of time, each with the number of those dials */
+  readonly late: Map<HostId, number>;
   stopped: boolean;
 }
 
@@ -27,7 +31,6 @@ interface Neighbour {
   timer?: NodeJS.Timeout;
 }
 
-const DIAL_MS = 3_000;
 const FIRST_RETRY_MS = 200;
 const LAST_RETRY_MS = 5_000;
 /** Delay for the host with the higher id, so that two neighbours seldom dial each other at once. */
@@ -40,6 +43,7 @@ export const createDialler = (options: Pick<Dialler, 'table' | 'ownHost' | 'conn
   known: new Map(),
   onDemand: new Map(),
   quietUntil: new Map(),
+  late: new Map(),
   stopped: false,
 });
 
@@ -180,13 +184,23 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
   }
 }
 
-/** Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. */
-function dialAndWait(dialler: Dialler, target: LinkTarget): Promise<Link> {
-  const signal = AbortSignal.timeout(DIAL_MS);
-  const waiting = waitForLink(dialler.table, target.host, signal);
-  const dialled = dialler
-    .connect(target, signal)
-    .then((connection) => hostBehind(dialler.table, connection))
+/**
+ * Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. A host that lives
+ * gets twice the time after each dial that has run out.
+ */
+async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget): Promise<Link> {
+  const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
+  const signal = AbortSignal.timeout(doubled(FIRST_MS, LONGEST_MS, lateDials));
+  const waiting = waitForLink(table, target.host, signal);
+  const dialled = connect(target, signal)
+    .then((connection) => hostBehind(table, connection))
     .then(() => waiting);
-  return Promise.race([waiting, dialled]);
+  try {
+    const link = await Promise.race([waiting, dialled]);
+    late.delete(target.host);
+    return link;
+  } catch (error) {
+    if (signal.aborted) late.set(target.host, lateDials + 1);
+    throw error;
+  }
 }

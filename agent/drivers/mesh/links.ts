@@ -2,10 +2,12 @@
  * Tracks which connections belong to members, and which connection is in use for each host. `linkOf` blocks every
  * stream until its connection has passed the greeting (the certificate handshake).
  */
+
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/identity.ts';
 import type { Certificate } from '../../../protocol/trust/certificate.ts';
 import type { Outcome } from './greeting.ts';
+import { handshakeMs, type Lives } from './limits.ts';
 
 /** The connection in use between this host and a member. */
 export interface Link {
@@ -49,10 +51,9 @@ export interface LinkTable {
   readonly active: Map<HostId, Link>;
   readonly waiting: Map<HostId, Set<(link: Link) => void>>;
   readonly events: LinkEvents;
+  readonly lives: Lives;
 }
 
-/** Timeout for the greeting. A connection that has not passed it by then is closed. */
-export const GREETING_MS = 3_000;
 /** Most streams that may wait for the greeting. Each stream may buffer up to one window of data. */
 const MOST_WAITING = 16;
 /**
@@ -61,12 +62,13 @@ const MOST_WAITING = 16;
  */
 const CROSSING_MS = 1_000;
 
-export const createLinkTable = (events: LinkEvents): LinkTable => ({
+export const createLinkTable = (events: LinkEvents, lives: Lives): LinkTable => ({
   guests: new Set(),
   seen: new WeakMap(),
   active: new Map(),
   waiting: new Map(),
   events,
+  lives,
 });
 
 export const activeLink = (table: LinkTable, host: HostId): Link | undefined => table.active.get(host);
@@ -92,7 +94,7 @@ export function guestOf(table: LinkTable, connection: Connection): Guest {
     connection,
     link: Promise.withResolvers(),
     greeted: Promise.withResolvers(),
-    deadline: setTimeout(late, GREETING_MS),
+    deadline: setTimeout(late, handshakeMs(table.lives, connection)),
     chain: [],
     greeting: false,
     waiting: 0,

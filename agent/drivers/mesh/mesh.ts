@@ -12,6 +12,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { boundUnread, countedCall } from './call-streams.ts';
 import { type Cutoff, checkNewLink, endRevoked, ofMember, type Standing } from './cutoff.ts';
+import { addressDialler } from './dial-address.ts';
 import {
   createDialler,
   type Dialler,
@@ -35,16 +36,15 @@ import {
   startFlood,
 } from './gossip.ts';
 import { GREETING_PROTOCOL } from './greeting.ts';
+import type { Lives } from './limits.ts';
 import {
   activeLink,
   connectionClosed,
   createLinkTable,
   dropHost,
-  hostBehind,
   type Link,
   type LinkTable,
   linkOf,
-  waitForLink,
 } from './links.ts';
 import { createNode, listeningPort, startNode } from './node.ts';
 import { createOutbox, FRAMES_PROTOCOL, forgetStream, type Outbox, post } from './outbox.ts';
@@ -110,6 +110,7 @@ export interface MeshOptions {
   admitter?: Welcoming['admitter'];
   /** asked for each call, and for all connections once a second and when the members change */
   standing?: (chain: Certificate[]) => Standing;
+  lives?: Lives;
   /** Unix ms */
   wall?: () => number;
   /** idle timeout of on-demand links */
@@ -120,7 +121,7 @@ export interface MeshOptions {
 export const CALL_PROTOCOL = '/shoal/call/1';
 
 const IDLE_MS = 30_000;
-const SEED_MS = 5_000;
+const VISIT_MS = 5_000;
 const OPEN_STREAM_MS = 10_000;
 const MAX_CALLS_PER_LINK = 256;
 /** Time for which a host that sent far too much is refused. */
@@ -150,8 +151,8 @@ export function createMesh(options: MeshOptions): Mesh {
     start: () => start(parts),
     setLinks: (targets) => setLinks(parts, targets),
     know: (targets) => setKnown(parts.dialler, targets),
-    dial: (address, port) => dialSeed(parts, address, port),
-    visit: (target) => void parts.dialler.connect(target, AbortSignal.timeout(SEED_MS)).catch(() => {}),
+    dial: addressDialler(parts.table, (address, signal) => dialNode(parts, address, signal)),
+    visit: (target) => void parts.dialler.connect(target, AbortSignal.timeout(VISIT_MS)).catch(() => {}),
     send: (host, bytes) => post(parts.outbox, host, bytes),
     broadcast: (bytes) => {
       flood(parts.gossip, bytes).catch((error) =>
@@ -172,11 +173,14 @@ export function createMesh(options: MeshOptions): Mesh {
 function assemble(options: MeshOptions): Parts {
   const log = options.log ?? (() => {});
   const ownHost = options.identity.host;
-  const table = createLinkTable({
-    up: (link) => linkUp(parts, link),
-    replaced: (old, link) => linkReplaced(parts, old, link),
-    down: (link) => linkDown(parts, link),
-  });
+  const table = createLinkTable(
+    {
+      up: (link) => linkUp(parts, link),
+      replaced: (old, link) => linkReplaced(parts, old, link),
+      down: (link) => linkDown(parts, link),
+    },
+    options.lives ?? (() => false),
+  );
   const cutoff: Cutoff = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
   const gossip = createGossip(async (connection) => ofMember(cutoff, await linkOf(table, connection)));
   const connect = (target: LinkTarget, signal: AbortSignal): Promise<Connection> =>
@@ -216,7 +220,14 @@ function assemble(options: MeshOptions): Parts {
 async function start(parts: Parts): Promise<void> {
   const { options, gossip, welcoming, table, expected } = parts;
   const { seed } = options.identity.signing;
-  const node = await createNode({ seed, mesh: options.mesh, listen: options.listen, gossip, expected });
+  const node = await createNode({
+    seed,
+    mesh: options.mesh,
+    listen: options.listen,
+    gossip,
+    expected,
+    lives: table.lives,
+  });
   parts.node = node;
   node.addEventListener('connection:open', (event) => welcome(welcoming, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
@@ -322,28 +333,6 @@ async function dialNode(
 ): Promise<Connection> {
   if (!parts.node) throw new Error('the mesh is not started');
   return parts.node.dial(address, { signal });
-}
-
-async function dialSeed(parts: Parts, address: string, port: number): Promise<HostId> {
-  const signal = AbortSignal.timeout(SEED_MS);
-  try {
-    const connection = await dialNode(parts, toMultiaddr(address, port), signal);
-    const host = await hostBehind(parts.table, connection);
-    await waitForLink(parts.table, host, signal);
-    return host;
-  } catch (error) {
-    throw new Error(`${address}:${port}: ${seedFault(error, signal)}`);
-  }
-}
-
-function seedFault(error: unknown, signal: AbortSignal): string {
-  if (signal.aborted) return 'no answer: check that the agent runs there and that its port is open';
-  const why = error instanceof Error ? `${error.name} ${error.message}` : String(error);
-  if (why.includes('ECONNREFUSED')) return 'nothing listens there: check that the agent runs';
-  if (why.includes('dial self'))
-    return 'this is the address of this host itself (if it should be another host, start its agent with --advertise ADDRESS)';
-  if (why.includes('EncryptionFailed')) return 'the program that answers there is not an agent of this mesh';
-  return error instanceof Error ? error.message : why;
 }
 
 async function receiveFrames(parts: Parts, stream: Stream, connection: Connection): Promise<void> {

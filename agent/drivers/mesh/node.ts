@@ -1,4 +1,5 @@
 /** Builds the libp2p node: TCP, Noise, yamux and gossipsub, without libp2p's own discovery and monitoring. */
+
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import type { Libp2p } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
@@ -6,10 +7,10 @@ import { createLibp2p } from 'libp2p';
 import type { Address, MeshId } from '../../../protocol/identity.ts';
 import { toMultiaddr } from './address.ts';
 import { type Gossip, introduction } from './gossip.ts';
+import { type Lives, LONGEST_MS, limitHandshakes } from './limits.ts';
 import { guardConnections, guardedNoise, guardedYamux } from './negotiation.ts';
 import { type Expected, SOCKET_OPTIONS, sharePort } from './second-connection.ts';
 
-const HANDSHAKE_MS = 3_000;
 const DIALS_MAX = 100_000;
 /**
  * Limits above which new connections are refused: open connections, pending handshakes, and new connections per
@@ -31,6 +32,7 @@ export async function createNode(options: {
   listen: Address;
   gossip: Gossip;
   expected: Expected;
+  lives: Lives;
 }): Promise<Libp2p> {
   const transport = tcp({
     // Keep idle links open: an idle mesh sends nothing over TCP, and membership detects dead peers.
@@ -59,10 +61,12 @@ export async function createNode(options: {
         streamOptions: { maxStreamWindowSize: WINDOW_BYTES, maxReadBufferLength: 4 * WINDOW_BYTES },
       }),
     ],
+    connectionGater: limitHandshakes(options.lives),
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,
       maxDialQueueLength: DIALS_MAX,
-      inboundUpgradeTimeout: HANDSHAKE_MS,
+      inboundUpgradeTimeout: LONGEST_MS,
+      addressDialTimeout: LONGEST_MS,
       // Rate limit, so that a non-member cannot use up all connections. Refused hosts behind one address simply
       // retry.
       inboundConnectionThreshold: ADDRESS_PER_SECOND,

@@ -13,7 +13,8 @@ export function probeTcp(address: string, port: number, timeoutMs: number): Prom
       socket.destroy();
       resolve(result);
     };
-    const timer = setTimeout(() => done('timeout'), timeoutMs);
+    // On a busy host the answer may wait unread when the timer fires.
+    const timer = setTimeout(() => setImmediate(done, 'timeout'), timeoutMs);
     socket.once('connect', () => done('open'));
     socket.on('error', (error: NodeJS.ErrnoException) => done(verdictOf(error.code)));
   });

@@ -1,6 +1,8 @@
 /** Answers the mesh's questions about peers from the core's rows, and looks for the hosts that this host has removed (rule T2). */
+
 import { removedTargets } from '../../../protocol/gossip/removed.ts';
 import { isRevoked, restsOnRevoked } from '../../../protocol/membership/revoked.ts';
+import { addressOf, hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import { removedHosts } from '../../../protocol/records/merge.ts';
 import type { ReadState, State } from '../../../protocol/state.ts';
 import type { Certificate } from '../../../protocol/trust/certificate.ts';
@@ -23,3 +25,12 @@ export const keepVisitingRemoved = (mesh: Mesh, read: ReadState): (() => void) =
   everySeconds(VISIT_EVERY_S, () => {
     for (const target of read(removedTargets)) mesh.visit(target);
   });
+
+/** True if the heartbeats of a member with this address arrive, here or at its observers. */
+export const livesAt = (state: State, address: string): boolean =>
+  knownHosts(state).some(
+    (host) =>
+      host !== state.self &&
+      addressOf(state, host)?.address === address &&
+      ['alive', 'suspect', 'stalled'].includes(hostState(state, host)),
+  );

@@ -1,4 +1,5 @@
 /** Runs the handshake on every new connection and checks the peer's certificate. */
+
 import type { Connection, Stream } from '@libp2p/interface';
 import { type Budget, spend } from '../../../protocol/budget.ts';
 import type { HostId, MeshId } from '../../../protocol/identity.ts';
@@ -12,15 +13,8 @@ import {
 import type { Crypto } from '../../../protocol/trust/crypto.ts';
 import { createCallStream } from './frame-stream.ts';
 import { GREETING_PROTOCOL, type Greeting, greetAsDialer, greetAsListener, type Judge } from './greeting.ts';
-import {
-  GREETING_MS,
-  type Guest,
-  guestOf,
-  type LinkTable,
-  rejectGuest,
-  settleGuest,
-  wantsConnection,
-} from './links.ts';
+import { handshakeMs } from './limits.ts';
+import { type Guest, guestOf, type LinkTable, rejectGuest, settleGuest, wantsConnection } from './links.ts';
 
 /** Decides about hosts whose certificates are valid. */
 export interface Admitter {
@@ -60,7 +54,7 @@ const GREETING_BYTES = 96 * 1024;
 export function welcome(welcoming: Welcoming, connection: Connection): void {
   const guest = guestOf(welcoming.table, connection);
   if (connection.direction === 'inbound') return;
-  const signal = AbortSignal.timeout(GREETING_MS);
+  const signal = AbortSignal.timeout(handshakeMs(welcoming.table.lives, connection));
   const run = async (): Promise<void> => {
     const stream = await connection.newStream([GREETING_PROTOCOL], { signal });
     await greet(welcoming, guest, stream, greetAsDialer);

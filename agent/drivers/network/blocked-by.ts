@@ -27,9 +27,9 @@ export async function lineToOpen(passage: Passage): Promise<string> {
     return [...passage.firewalld.map((words) => `--permanent ${words}`), '--reload']
       .map((words) => `firewall-cmd ${words}`)
       .join(' && ');
-  // Chains that drop by their policy are the likeliest cause. Others may still drop by a rule.
+  // Chains that drop by their policy are the likeliest cause. Others may still drop by a rule, if they have one.
   const dropping = here.filter(({ isDropping }) => isDropping);
-  return (dropping.length > 0 ? dropping : here)
+  return (dropping.length > 0 ? dropping : here.filter(({ rules }) => rules.length > 0))
     .flatMap(({ name, rules }) =>
       passage.nft
         .map((match) => `${match} accept`)

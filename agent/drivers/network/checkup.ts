@@ -91,13 +91,17 @@ function faultsOf(network: Network): string[] {
   return faults;
 }
 
+/** Tries both networks, and a failed one once more: one missed answer shows no cause. */
 async function reach({ host, address, port, echo }: Target, isFlat: boolean): Promise<Reached> {
-  const started = performance.now();
-  const outcome = await probeTcp(address, port, REACH_MS);
-  const underlayMicros = outcome === 'open' ? Math.round((performance.now() - started) * 1000) : null;
-  return {
-    host,
-    underlayMicros,
-    overlay: isFlat && echo ? await askEcho(echo.address, echo.port, REACH_MS) : null,
+  const direct = async (): Promise<number | null> => {
+    const started = performance.now();
+    const outcome = await probeTcp(address, port, REACH_MS);
+    return outcome === 'open' ? Math.round((performance.now() - started) * 1000) : null;
   };
+  const inside = async () => (isFlat && echo ? askEcho(echo.address, echo.port, REACH_MS) : null);
+  const [underlayMicros, overlay] = await Promise.all([
+    direct().then((micros) => micros ?? direct()),
+    inside().then((first) => (first && 'fault' in first ? inside() : first)),
+  ]);
+  return { host, underlayMicros, overlay };
 }

@@ -4,12 +4,12 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
-import { run, type Tool } from '../../base/system/tools.ts';
+import { run, TimedOut, type Tool } from '../../base/system/tools.ts';
 import { type Connection, field, text } from '../engine/docker/connection.ts';
 
 const ASK_MS = 2_000;
 
-/** Names the table in which packets no longer lead to Docker's chains. Null: all chains are there. */
+/** Names the table in which packets no longer lead to Docker's chains. Null: all chains are there. Rejects if iptables is too slow. */
 export async function missingChains(): Promise<string | null> {
   const tools: Tool[] = hasLegacyTables() ? ['iptables', 'iptables-nft', 'iptables-legacy'] : ['iptables'];
   const found = await Promise.all(tools.map(missingOf));
@@ -21,7 +21,9 @@ const LEADS = { nat: /^-A PREROUTING .*-j DOCKER$/m, filter: /^-A FORWARD -j DOC
 
 async function missingOf(tool: Tool): Promise<string | null> {
   for (const [table, lead] of Object.entries(LEADS)) {
-    const listed = await run(tool, ['-w', '-t', table, '-S']).catch(() => '');
+    const listed = await run(tool, ['-w', '-t', table, '-S']).catch((error) =>
+      error instanceof TimedOut ? Promise.reject(error) : '',
+    );
     if (!lead.test(listed)) return table;
   }
   return null;

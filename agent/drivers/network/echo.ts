@@ -39,8 +39,8 @@ export async function openEcho(address: string, port = ECHO_PORTS.first): Promis
   };
 }
 
-/** The result. `lost`: the connection opened, but large packets did not get through. */
-export type Echoed = { micros: number } | { fault: 'closed' | 'lost' };
+/** The result. `silent`: the connection opened, but not even one byte came back. `lost`: only large packets did not get through. */
+export type Echoed = { micros: number } | { fault: 'closed' | 'silent' | 'lost' };
 
 export function askEcho(address: string, port: number, timeoutMs: number): Promise<Echoed> {
   const { promise, resolve } = Promise.withResolvers<Echoed>();
@@ -52,17 +52,22 @@ export function askEcho(address: string, port: number, timeoutMs: number): Promi
     clearTimeout(timer);
     socket.destroy();
     if (micros === null) resolve({ fault: 'closed' });
-    else resolve(back >= BYTES ? { micros } : { fault: 'lost' });
+    else resolve(back > BYTES ? { micros } : { fault: back === 0 ? 'silent' : 'lost' });
   };
-  const timer = setTimeout(end, timeoutMs);
+  // On a busy host the answer may wait unread when the timer fires.
+  const timer = setTimeout(() => setImmediate(end), timeoutMs);
   socket.on('error', end).on('close', end);
   socket.on('connect', () => {
     micros = Math.round((performance.now() - started) * 1000);
-    socket.write(Buffer.alloc(BYTES));
+    socket.write(Buffer.alloc(1));
   });
   socket.on('data', (bytes) => {
+    if (back === 0) {
+      timer.refresh();
+      socket.write(Buffer.alloc(BYTES));
+    }
     back += bytes.length;
-    if (back >= BYTES) end();
+    if (back > BYTES) end();
   });
   return promise;
 }

@@ -30,6 +30,8 @@ const LOOK_AGAIN_MS = 30_000;
 const PAUSE_MS = 10_000;
 /** Longest wait for a check: hosts have five seconds for their whole part in a check of the network. */
 const TIMEOUT_MS = 4_000;
+const ANSWER_MS = 1_000;
+const LONGEST_ANSWER_MS = 20_000;
 /** Other hosts to ask. More than one, since one may be about to stop. */
 const NEIGHBOURS = 2;
 
@@ -38,6 +40,8 @@ export interface FirewallCheck {
   known(): string[];
   /** checks again, and returns the known faults after a few seconds at most */
   look(): Promise<string[]>;
+  /** one line if Docker's chains are gone, however long it takes to find that out */
+  chainsFault(): Promise<string | null>;
   close(): Promise<void>;
 }
 
@@ -57,7 +61,12 @@ export function openFirewallCheck(options: Omit<Options, 'port'> & { settings: S
   const docker = localDocker(settings.engine);
   if (docker && process.getuid?.() === 0)
     return watchFirewall(docker, { ...options, port: settings.listen.port });
-  return { known: () => [], look: async () => [], close: async () => undefined };
+  return {
+    known: () => [],
+    look: async () => [],
+    chainsFault: async () => null,
+    close: async () => undefined,
+  };
 }
 
 function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
@@ -123,6 +132,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   void watch().catch(() => undefined);
   return {
     known: () => faults,
+    chainsFault: async () => (await chainsFault().catch(() => []))[0] ?? null,
     look: async () => {
       await Promise.race([look(), sleep(TIMEOUT_MS, undefined, { ref: false })]);
       return faults;
@@ -148,11 +158,9 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   const own = plan ? [resolver, addressIn(plan.block, 1)] : [resolver];
   const peers = (plan?.peers ?? []).filter(({ block }) => !lost.includes(block)).slice(0, NEIGHBOURS);
   const others = peers.map(({ block }) => addressIn(block, 1));
-  const [answered, heard] = await Promise.all([
-    askFromContainer(bridge, [...own, ...others]),
-    answering([...own, ...others]),
-  ]);
-  if (answered === null) return [];
+  const tried = await tryResolvers(bridge, [...own, ...others]);
+  if (tried === null) return [];
+  const { answered, heard } = tried;
   const isBlocked = (address: string): boolean => heard.includes(address) && !answered.includes(address);
   const isReached = others.some((address) => answered.includes(address));
   const isOut = !isReached && others.some(isBlocked);
@@ -166,6 +174,28 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   }
   if (isOut) found.push(`${WHAT.ways}; ${await opened(forwardOf(bridge))}`);
   return found;
+}
+
+/**
+ * Returns the resolvers that have `answered` a container, and those that this host itself has `heard`. A missed answer is
+ * asked for again, and for longer the slower this host is. Null: no question could be asked.
+ */
+async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
+  const since = performance.now();
+  const [first, heard] = await Promise.all([
+    askFromContainer(bridge, resolvers, ANSWER_MS),
+    answering(resolvers),
+  ]);
+  const missed = heard.filter((address) => !first?.includes(address));
+  if (first === null || missed.length === 0) return first && { answered: first, heard };
+  const slownessMs = performance.now() - since - ANSWER_MS;
+  const second = await askFromContainer(
+    bridge,
+    missed,
+    Math.min(LONGEST_ANSWER_MS, ANSWER_MS + 4 * slownessMs),
+  );
+  // The agent there may have stopped meanwhile.
+  return second && { answered: [...first, ...second], heard: await answering(heard) };
 }
 
 /** Returns the resolvers that answer this host itself. */

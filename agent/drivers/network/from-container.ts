@@ -7,15 +7,14 @@ import { PROBE_LINK } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
 import { addressAfter, type BridgeAddress } from './bridge-address.ts';
 
-const ANSWER_MS = 2_000;
 /** A program may take long to start on a busy host. */
-const START_MS = 15_000;
+const START_MS = 30_000;
 
 /** Asks for the root's name servers until any answer comes, and prints each address that answered. */
 const SCRIPT = `
 const { createSocket } = require('node:dgram');
 const question = Buffer.from('0001000000010000000000000000020001', 'hex');
-process.stdin.once('end', () => process.exit()).once('data', () => {
+process.stdin.once('end', () => process.exit()).once('data', (ms) => {
   const waiting = new Set(process.argv.slice(1));
   for (const address of waiting) {
     const socket = createSocket('udp4');
@@ -25,9 +24,9 @@ process.stdin.once('end', () => process.exit()).once('data', () => {
     });
     const ask = () => socket.send(question, 53, address, () => {});
     ask();
-    setInterval(ask, 500);
+    setInterval(ask, 250);
   }
-  setTimeout(() => process.exit(), ${ANSWER_MS});
+  setTimeout(() => setImmediate(() => process.exit()), Number(ms));
 });
 console.log('ready');
 `;
@@ -36,10 +35,11 @@ console.log('ready');
 export async function askFromContainer(
   bridge: BridgeAddress,
   resolvers: readonly string[],
+  answerMs: number,
 ): Promise<string[] | null> {
   const child = spawn('unshare', ['--net', process.execPath, '-e', SCRIPT, ...resolvers], {
     stdio: ['pipe', 'pipe', 'ignore'],
-    timeout: START_MS,
+    timeout: Math.ceil(START_MS + answerMs),
     killSignal: 'SIGKILL',
   });
   try {
@@ -47,10 +47,10 @@ export async function askFromContainer(
     const { value } = await lines.next();
     if (value !== 'ready') return null;
     await attach(child, bridge);
-    child.stdin.write('ask\n');
+    child.stdin.write(`${answerMs}\n`);
     const answered: string[] = [];
     for await (const address of lines) answered.push(address);
-    return answered;
+    return child.killed ? null : answered;
   } catch {
     return null;
   } finally {

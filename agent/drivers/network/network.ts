@@ -2,6 +2,7 @@
  * This host's part of the overlay network: brings the kernel and Docker to the core's plan. It checks them every few
  * seconds, since restarts of Docker and reloads of firewalls undo the changes.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Block, blockText } from '../../../protocol/addresses/range.ts';
 import { type NetworkPeer, type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
@@ -12,6 +13,7 @@ import { bringOpenings, MARK } from '../../base/system/firewall-openings.ts';
 import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
+import { chainsGone } from '../engine/docker/chains-gone.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
 import { hasIpv6 } from './ipv6.ts';
@@ -34,13 +36,14 @@ const GATHER_MS = 50;
 
 const PATH_NEWS: Record<PathNews, string> = {
   reached: 'can be reached again',
+  silent: 'do not answer',
   blocked: `can be reached by published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
   routed: 'can be reached by published ports only: this host has another route to those addresses',
 };
 
 const ENCRYPTED_PATH_NEWS: Record<PathNews, string> = {
-  reached: PATH_NEWS.reached,
-  blocked: `cannot be reached: allow UDP ${WIREGUARD_PORT} between the hosts, and install WireGuard on both`,
+  ...PATH_NEWS,
+  blocked: `cannot be reached: allow UDP ${WIREGUARD_PORT} between the hosts, and see \`shoal doctor\``,
   routed: 'cannot be reached: this host has another route to those addresses',
 };
 
@@ -54,8 +57,8 @@ export interface Network {
   program(plan: NetworkPlan): void;
   /** checks at once, after something that may have undone the plan */
   look(): void;
-  /** true if this host has WireGuard's programs now */
-  canEncrypt(): Promise<boolean>;
+  /** configures a trial device of WireGuard; resolves with one line if that fails */
+  tryWireGuard(): Promise<string | null>;
   /**
    * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
    * does not work here, and for WireGuard if it does not; `hindrance`: why the fast path is off
@@ -169,7 +172,9 @@ export function openNetwork(options: NetworkOptions): Network {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
     const mtu = underlay.mtu() - TUNNEL_BYTES - (isEncrypted ? WIREGUARD_BYTES : 0);
-    const found = await ensureBridge(connection, block, mtu);
+    const found = await ensureBridge(connection, block, mtu).catch(async (error) => {
+      throw await chainsGone(connection, error);
+    });
     isBridgeSure = true;
     return found;
   };
@@ -232,7 +237,7 @@ export function openNetwork(options: NetworkOptions): Network {
       isBridgeSure = false;
       look();
     },
-    canEncrypt: wireGuard.isInstalled,
+    tryWireGuard: wireGuard.tryOut,
     status: () => ({
       plan: plan?.whole ?? null,
       trouble,

@@ -45,7 +45,7 @@ const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
-    canEncrypt: async () => false,
+    tryWireGuard: async () => `no overlay network: ${why}`,
     status: () => ({
       plan: null,
       trouble: `no overlay network: ${why}`,

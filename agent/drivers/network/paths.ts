@@ -15,9 +15,11 @@ const REACHED_MS = 60_000;
 const LOST_MS = 5_000;
 /** Failures before a host counts as lost: one packet may be lost, or the host may be about to fail. */
 const MISSES = 2;
+/** Further failures, each while the host's agent has its port open, before a cause is named. That host may just have booted. */
+const MISSES_TO_BLAME = 8;
 
-/** A change of a path. `routed`: this host already had another route there, which stays. */
-export type PathNews = 'reached' | 'blocked' | 'routed';
+/** A change of a path. `silent`: the cause is not known yet. `routed`: this host already had another route there, which stays. */
+export type PathNews = 'reached' | 'silent' | 'blocked' | 'routed';
 
 export interface Paths {
   /** sets the hosts to watch; new ones count as reached until a check fails */
@@ -45,12 +47,15 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
   const watch = async (key: string, peer: NetworkPeer, signal: AbortSignal): Promise<void> => {
     const pause = (ms: number) => sleep(ms, undefined, { signal, ref: false });
     await pause(FIRST_MS);
-    for (let misses = 0; ; ) {
+    for (let misses = 0, blamed = 0; ; ) {
       const outcome = await probeTcp(addressIn(peer.block, 1), peer.port, ANSWER_MS);
       if (signal.aborted) return;
       misses = outcome === 'open' || outcome === 'refused' ? 0 : misses + 1;
       if (misses === 0 && lost.delete(key)) changed(peer, 'reached');
-      if (misses === MISSES) lose(key, peer, 'blocked');
+      if (misses === MISSES) lose(key, peer, 'silent');
+      const isUp = misses > MISSES && (await probeTcp(peer.address, peer.port, ANSWER_MS)) === 'open';
+      blamed = isUp ? blamed + 1 : 0;
+      if (blamed === MISSES_TO_BLAME && !signal.aborted) changed(peer, 'blocked');
       await pause(misses === 0 ? REACHED_MS : misses < MISSES ? AGAIN_MS : LOST_MS);
     }
   };

@@ -1,5 +1,5 @@
 /** Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets travel in an encrypted network. */
-import { rm, writeFile } from 'node:fs/promises';
+
 import { z } from 'zod';
 import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
 import { type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
@@ -14,33 +14,32 @@ import { batch } from './links.ts';
 import type { Underlay } from './underlay.ts';
 import { configOf, heldIn, type KeyedPeer, type Keys, keyedPeers } from './wireguard-config.ts';
 import {
-  type Driver,
   driverFinder,
+  type Found,
   hasDevice,
   makeDevice,
   removeDevice,
   watchProcess,
 } from './wireguard-device.ts';
+import { configureDevice } from './wireguard-file.ts';
 
 /** After a change, handshakes are looked for this often and this many times. Later ones are found by the usual checks. */
 const HANDSHAKE = { everyMs: 250, looks: 24 };
 /** Pause before `wireguard-go` is started again, in which the kernel deletes its device. */
 const RESTART_MS = 200;
 
-const MISSING =
-  'WireGuard is missing on this host: install wireguard-tools, and wireguard-go if the kernel has no WireGuard';
-
 export interface WireGuardOptions {
   keys: Keys;
-  /** the folder where the configuration lies while `wg` reads it */
+  /** the folder for the configuration while `wg` reads it, if /etc cannot be written */
   runDir: string;
 }
 
 export interface WireGuard {
   /** Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down (rule X3). */
   program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
-  isInstalled(): Promise<boolean>;
-  news(): Pick<HostNetwork, 'wireGuard' | 'greeted'>;
+  /** Configures a trial device, unless that has worked before. Resolves with what this host lacks, or null. */
+  tryOut(): Promise<string | null>;
+  news(): Pick<HostNetwork, 'wireGuard' | 'wireGuardFault' | 'greeted'>;
   /** one line if this host cannot encrypt although it should */
   faults(): string[];
   close(): void;
@@ -53,8 +52,8 @@ export function openWireGuard(
   log: Log,
   look: () => void,
 ): WireGuard {
-  const findDriver = driverFinder();
-  let driver: Driver | null = null;
+  const findDriver = driverFinder(options.runDir);
+  let found: Found | undefined;
   /** what the device was last brought to; '': unknown */
   let programmed = '';
   let greeted: Block[] = [];
@@ -67,8 +66,9 @@ export function openWireGuard(
     timer = setTimeout(look, ms).unref();
   };
 
-  const bring = async (plan: NetworkPlan, isTouched: boolean): Promise<void> => {
-    if (!driver) throw new Error(MISSING);
+  const bring = async (able: Found, plan: NetworkPlan, isTouched: boolean): Promise<void> => {
+    if ('lack' in able) throw new Error(`this host has ${lackHere(able)}`);
+    const { driver } = able;
     const peers = keyedPeers(plan);
     const wanted = JSON.stringify([plan.block, underlay.mtu(), peers]);
     const isNew = wanted !== programmed || !hasDevice();
@@ -92,8 +92,8 @@ export function openWireGuard(
   return {
     program: async (plan, isTouched) => {
       try {
-        driver = await findDriver();
-        await (usesWireGuard(plan) ? bring(plan, isTouched) : takeDown());
+        found = await findDriver();
+        await (usesWireGuard(plan) ? bring(found, plan, isTouched) : takeDown());
         if (trouble !== '' && usesWireGuard(plan)) log('info', 'WireGuard works again');
         trouble = '';
       } catch (error) {
@@ -102,9 +102,9 @@ export function openWireGuard(
         trouble = line;
       }
     },
-    isInstalled: async () => (await findDriver()) !== null,
+    tryOut: () => findDriver(true).then((now) => ('lack' in now ? lackHere(now) : null)),
     news: () => ({
-      ...(driver && { wireGuard: { key: options.keys.key, isKernel: driver === 'kernel' } }),
+      ...(found && newsOf(found, options.keys)),
       ...(greeted.length > 0 && { greeted }),
     }),
     faults: () => (trouble === '' ? [] : [trouble]),
@@ -113,6 +113,13 @@ export function openWireGuard(
       clearTimeout(timer);
     },
   };
+}
+
+const lackHere = ({ lack }: { lack: string }): string => lack.replace(' there,', ',');
+
+function newsOf(found: Found, { key }: Keys): Pick<HostNetwork, 'wireGuard' | 'wireGuardFault'> {
+  if ('driver' in found) return { wireGuard: { key, isKernel: found.driver === 'kernel' } };
+  return found.isMissing ? {} : { wireGuardFault: found.lack };
 }
 
 const causeOf = (error: unknown): string =>
@@ -129,16 +136,7 @@ async function configure(
   const read = async () => heldIn(await run('wg', ['show', WIREGUARD, 'dump']), keys, peers);
   const held = isNew ? null : await read();
   if (held?.isRight) return held.greeted;
-  // `wg` opens its input by name, which fails for the socket that Node gives a child as standard input.
-  const file = `${runDir}/wireguard.conf`;
-  try {
-    await rm(file, { force: true });
-    await writeFile(file, configOf(keys, peers), { mode: 0o600, flag: 'wx' });
-    // This keeps the sessions of peers that stay.
-    await run('wg', ['syncconf', WIREGUARD, file]);
-  } finally {
-    await rm(file, { force: true });
-  }
+  await configureDevice(WIREGUARD, configOf(keys, peers), runDir);
   return (await read()).greeted;
 }
 

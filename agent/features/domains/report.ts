@@ -13,7 +13,7 @@ import {
 } from '../../../protocol/membership/view.ts';
 import { listDomains } from '../../../protocol/queries/domains.ts';
 import { entryTargets } from '../../../protocol/queries/entry.ts';
-import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
 import { INGRESS_LABEL } from '../../../protocol/shared/labels.ts';
 import type { State } from '../../../protocol/state.ts';
 import type { Core } from '../../loop/core.ts';
@@ -80,10 +80,10 @@ function olderProxyFaults(state: State): string[] {
 /** Names the proxies that keep the image of an earlier version of shoal (rule E9). */
 const imageNotes = (proxies: readonly { host: string; image: string | undefined }[]): string[] =>
   [...Map.groupBy(proxies, ({ image }) => image)]
-    .filter(([image]) => image !== undefined && image !== TESTED_IMAGE)
+    .filter(([image]) => image !== undefined && image !== DEFAULT_PROXY_IMAGE)
     .map(
       ([image, all]) =>
-        `${image} still runs on ${all.map(({ host }) => host).join(', ')}: \`shoal domains set --image ${TESTED_IMAGE}\` gives all hosts the tested version, and restarts those proxies`,
+        `${image} still runs on ${all.map(({ host }) => host).join(', ')}: \`shoal domains set --image ${DEFAULT_PROXY_IMAGE}\` gives all hosts the default version, and restarts those proxies`,
     );
 
 function surroundingsOf(state: State): Surroundings {

@@ -2,21 +2,21 @@
 
 import { isEncrypted } from '../../../protocol/network/encrypted.ts';
 import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
-import { INSTALL_TEXT } from '../../../protocol/shared/encryption.ts';
+import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import type { Network } from '../../drivers/network/network.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
 
 export interface Encrypting extends Core {
   network: Network | null;
+  firewall: Pick<FirewallCheck, 'chainsFault'>;
 }
 
 /** Returns why this host cannot encrypt, or null. */
-async function lackOf({ loop, network }: Encrypting): Promise<string | null> {
-  if (loop.read((state) => state.config.network))
-    return (await network?.canEncrypt())
-      ? null
-      : `this host has no WireGuard: ${INSTALL_TEXT.replace(' there', '')}`;
-  return `this host has ${network?.status().trouble ?? 'no overlay network, which needs Docker on this machine'}`;
+async function lackOf({ network, firewall }: Encrypting): Promise<string | null> {
+  const lack = network
+    ? await network.tryWireGuard()
+    : 'no overlay network, which needs Docker on this machine';
+  return lack === null ? firewall.chainsFault() : `this host has ${lack}`;
 }
 
 /** Returns one line if the mesh is encrypted and this host's containers would be cut off. */

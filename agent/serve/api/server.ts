@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { API_PREFIX, type Routes } from '../../../protocol/contract/api.ts';
+import { API_PREFIX, AT_WORK_HEADER, type Routes } from '../../../protocol/contract/api.ts';
 import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { Caller, Right } from '../../../protocol/contract/rights.ts';
 import { ROUTE_TABLE, type RouteKind, type RouteWith } from '../../../protocol/contract/routes.ts';
@@ -125,9 +125,22 @@ async function clearSocket(socket: string): Promise<void> {
   unlinkSync(socket);
 }
 
+const AT_WORK = { everyMs: 2_000, times: 15 };
+
+/** Lets a client tell a slow agent from one that hangs. */
+function sayAtWork(response: ServerResponse): void {
+  let left = AT_WORK.times;
+  const timer = setInterval(() => {
+    if (response.headersSent || left-- === 0) clearInterval(timer);
+    else response.writeProcessing();
+  }, AT_WORK.everyMs);
+  response.once('close', () => clearInterval(timer));
+}
+
 async function serve(context: Context, message: IncomingMessage, response: ServerResponse): Promise<void> {
   const { host, log } = context;
   if (!isOwn(context, message)) return serveDocker(context, message, response);
+  if (message.headers[AT_WORK_HEADER]) sayAtWork(response);
   try {
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);

@@ -1,4 +1,4 @@
-/** Passes requests to an engine, and asks it questions. The version is the client's or the engine's, whichever is lower. */
+/** Passes requests to an engine, and asks it questions. The version is the client's, or the nearest that the engine takes. */
 import {
   type ClientRequest,
   type IncomingMessage,
@@ -20,8 +20,8 @@ async function begin(
   path: string,
   headers: OutgoingHttpHeaders,
 ): Promise<ClientRequest> {
-  const { socket, version } = await caller.engine(caller.gone);
-  const versioned = `/v1.${Math.min(version, caller.version)}${path}`;
+  const { socket, version, oldest = 0 } = await caller.engine(caller.gone);
+  const versioned = `/v1.${Math.min(version, Math.max(oldest, caller.version))}${path}`;
   return send({ method, path: versioned, headers, createConnection: () => socket });
 }
 

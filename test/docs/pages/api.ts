@@ -120,7 +120,9 @@ const rights = (): Blocks => [
       ],
     ],
   ),
-  'Agents of 0.2 ignore both headers. A proxy that relies on the first must also refuse the routes that need `admin` itself.',
+  'A request with `x-shoal-at-work: yes` gets `102 Processing` every two seconds until its answer, for half a minute at most. So a client can tell a slow agent from one that hangs.',
+  '',
+  'Agents of 0.2 ignore these headers. A proxy that relies on the first must also refuse the routes that need `admin` itself.',
 ];
 
 const operations = (): Blocks => [

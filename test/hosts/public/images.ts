@@ -1,14 +1,14 @@
 // Makes images of programs of this machine, with their libraries, and with busybox for health checks.
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { TESTED_CADDY } from '../../../protocol/shared/domains.ts';
 import { type Hosts, ok } from '../bed.ts';
 import { condaProgram } from '../conda.ts';
 import { must, run } from '../run.ts';
 
 export const CADDY_IMAGE = 'shoal/caddy:test';
-export const testedCaddy = condaProgram('caddy', TESTED_CADDY);
-/** The version that meshes get, unless SHOAL_TEST_CADDY names another program. */
+/** conda-forge's build that is nearest to the version that meshes get */
+export const testedCaddy = condaProgram('caddy', '2.11.2');
+/** That Caddy, unless SHOAL_TEST_CADDY names another program. */
 export const CADDY = process.env.SHOAL_TEST_CADDY ?? testedCaddy.path;
 /** Debian's Caddy, the oldest that shoal supports. */
 export const OLD_CADDY = '/usr/bin/caddy';

@@ -1,6 +1,6 @@
 // Domains behind a stand-in for Cloudflare, with real Caddy and a real ACME server. Each test goes on where the last one ended.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
@@ -41,7 +41,7 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
     authority = await startAuthority(bed);
     cdn = await startCdn(bed, authority.root);
     await preparePublicImages(bed);
-    for (const index of [1, 2]) ok(await bed.docker(index, 'tag', CADDY_IMAGE, TESTED_IMAGE));
+    for (const index of [1, 2]) ok(await bed.docker(index, 'tag', CADDY_IMAGE, DEFAULT_PROXY_IMAGE));
     await shoal('domains', 'set', ...authority.flags);
     await deploy(bed, 1, 'shop', SHOP);
     dns.records.set(NAME, cdn.address);
@@ -64,12 +64,12 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
 
   it('is served by the tested Caddy, whose image the mesh stores', async () => {
     expect(ok(await bed.docker(2, 'ps', '--filter', 'label=shoal.proxy', '--format', '{{.Image}}'))).toBe(
-      TESTED_IMAGE,
+      DEFAULT_PROXY_IMAGE,
     );
     await until('the settings have the image', HEAL_MS, async () => {
       const [, content = ''] =
         /"kind": ?"settings".*?"content": ?"([^"]+)"/s.exec(await shoal('backup', '-')) ?? [];
-      return Buffer.from(content, 'base64').includes(TESTED_IMAGE);
+      return Buffer.from(content, 'base64').includes(DEFAULT_PROXY_IMAGE);
     });
   });
 

@@ -1,6 +1,6 @@
 // The proxy of a host of release 0.2 through an upgrade. Debian's Caddy 2.6 stands for that release's image (rule E9).
 import { expect, it, onTestFinished } from 'vitest';
-import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
 import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';
@@ -20,7 +20,7 @@ it.skipIf(!released.ok)(
     const host = bed.host(1);
     await prepareImages(bed);
     await prepareCaddyImage(bed, FORMER_IMAGE, OLD_CADDY);
-    await prepareCaddyImage(bed, TESTED_IMAGE);
+    await prepareCaddyImage(bed, DEFAULT_PROXY_IMAGE);
     const proxy = async () =>
       ok(await bed.docker(1, 'ps', '--filter', 'label=shoal.proxy', '--format', '{{.ID}} {{.Image}}')).split(
         ' ',
@@ -45,7 +45,7 @@ it.skipIf(!released.ok)(
     await tell(host, 'expose', '--detach', 'shop_web', 'b.test', '--http');
     await untilDomain(host, 'b.test', ({ state }) => state === 'ready');
     expect(await tell(host, 'domains')).toContain(
-      `${FORMER_IMAGE} still runs on h1: \`shoal domains set --image ${TESTED_IMAGE}\``,
+      `${FORMER_IMAGE} still runs on h1: \`shoal domains set --image ${DEFAULT_PROXY_IMAGE}\``,
     );
     expect(await proxy()).toEqual([id, FORMER_IMAGE]);
 
@@ -55,8 +55,8 @@ it.skipIf(!released.ok)(
     await untilAnswer('/');
     expect((await proxy())[1]).toBe(FORMER_IMAGE);
 
-    await tell(host, 'domains', 'set', '--image', TESTED_IMAGE);
-    await until('the tested Caddy runs', HEAL_MS, async () => (await proxy())[1] === TESTED_IMAGE);
+    await tell(host, 'domains', 'set', '--image', DEFAULT_PROXY_IMAGE);
+    await until('the tested Caddy runs', HEAL_MS, async () => (await proxy())[1] === DEFAULT_PROXY_IMAGE);
     await untilAnswer('/');
     expect(await tell(host, 'domains')).not.toContain('still runs');
   },

@@ -46,6 +46,15 @@ describe.skipIf(!available().ok)('two hosts, of which one has no wg at first', (
   });
   afterAll(() => bed?.down());
 
+  it("make no encrypted mesh while Docker's chains are gone, and name that", async () => {
+    await sh(1, 'for table in filter nat; do iptables -t $table -F; iptables -t $table -X; done');
+    expect(await shoal(1, 'init', '--encrypt')).toEqual(
+      failing('no mesh was made: .*systemctl restart docker'),
+    );
+    await bed.stopEngine(1);
+    await bed.startEngine(1);
+  });
+
   it('only the host with wg makes an encrypted mesh, and the other joins it only by force', async () => {
     expect(await shoal(2, 'init', '--encrypt')).toEqual(
       failing('no mesh was made: .*install wireguard-tools'),
@@ -66,9 +75,19 @@ describe.skipIf(!available().ok)('two hosts, of which one has no wg at first', (
     expect((await create()).stderr).toContain('`shoal network encrypt on`');
   });
 
+  it('refuse `on` while wg may not read its configuration, and name that', async () => {
+    writeFileSync(file('confined'), '#!/bin/sh\necho fopen: Permission denied >&2; exit 1\n', {
+      mode: 0o755,
+    });
+    await sh(2, `umount /usr/bin/wg; mount --bind ${file('confined')} /usr/bin/wg`);
+    await poll(() => shoal(1, 'network', 'encrypt', 'on')).toEqual(
+      failing('h2 has a WireGuard that fails: .*Permission denied'),
+    );
+  });
+
   it('name the pair while its port is blocked, and change over once it is open', async () => {
     await sh(2, `umount /usr/bin/wg; ${BLOCK}`);
-    expect(await shoal(1, 'network', 'encrypt', 'on', '--timeout', '3s')).toEqual(
+    await poll(() => shoal(1, 'network', 'encrypt', 'on', '--timeout', '3s')).toEqual(
       failing('h1 <-> h2 is not'),
     );
     expect(await shoal(1, 'doctor')).toEqual(failing('changing over.*allow UDP 7949'));

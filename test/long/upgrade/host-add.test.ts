@@ -25,12 +25,13 @@ const NEWER = 'abcdef01';
 const WITH_PASSWORD = { input: `${PASSWORD}\n` };
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
-/** Hides Docker, and plays the two programs that bring it back. */
+/** Hides Docker, and plays the two programs that bring it back. Another apt has the lock at the first call. */
 const WITHOUT_DOCKER = `set -e
 dockerd=$(command -v dockerd)
 mount --bind /dev/null $dockerd
 mv /run/docker.sock /run/hidden.sock
-printf '#!/bin/sh\\ncase "$*" in *install*docker.io) umount %s ;; esac\\n' $dockerd >/usr/local/bin/fake-apt
+locked='[ -e /run/waited ] || { touch /run/waited; echo E: Could not get lock /var/lib/apt/lists/lock >&2; exit 100; }'
+printf '#!/bin/sh\\n%s\\ncase "$*" in *install*docker.io) umount %s ;; esac\\n' "$locked" $dockerd >/usr/local/bin/fake-apt
 printf '#!/bin/sh\\nmv /run/hidden.sock /run/docker.sock\\n' >/usr/local/bin/fake-service
 chmod +x /usr/local/bin/fake-*
 mount --bind /usr/local/bin/fake-apt /usr/bin/apt-get
@@ -96,7 +97,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
   it('name what is missing with its fix, and nothing is installed', async () => {
     expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject(
       failure(
-        /has no Docker: add --install-packages, or run there: sudo .*install -y docker\.io && service docker start'\n$/,
+        /has no Docker: add --install-packages, or run there: sudo .*install -y --install-recommends docker\.io && service docker start'\n$/,
       ),
     );
     expect(await shoal(['host', 'add', at('admin', 2)])).toMatchObject(failure('add --sudo-password-stdin'));
@@ -104,6 +105,16 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
       await shoal(['host', 'add', at('admin', 2), '--sudo-password-stdin'], { input: 'no\n' }),
     ).toMatchObject(failure('sudo does not accept the password'));
     for (const index of [2, 3]) expect(await inside(index, 'ls /opt')).toBe('');
+  });
+
+  it("name Docker's missing chains before anything is installed", async () => {
+    await inside(1, 'for table in filter nat; do iptables -t $table -F; iptables -t $table -X; done');
+    expect(await shoal(['host', 'add', at('ubuntu', 1), '--encrypt'])).toMatchObject(
+      failure(/chains are gone on .*systemctl restart docker/),
+    );
+    expect(await inside(1, 'ls /opt')).toBe('');
+    await bed.stopEngine(1);
+    await bed.startEngine(1);
   });
 
   it('become a mesh with the shop on HTTPS by five commands', async () => {
@@ -148,6 +159,14 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
     expect(await inside(3, 'cat /etc/default/shoal')).toContain(
       '"--name third --label disk=ssd --label zone=a"',
     );
+  });
+
+  it('get a damaged program again', async () => {
+    await inside(3, `kill $(pgrep -f 'agent/mai[n].js'); sleep 3; : >/opt/shoal/current/agent/main.js`);
+    expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('the installed program is damaged'),
+    });
   });
 
   it('are upgraded from a URL up to the first host whose agent does not start', async () => {

@@ -111,6 +111,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     timeout: PACK_MS,
   }, async () => {
     await installsItselfOnce();
+    await unpacksADamagedProgramAgain();
     await becomesAnImage();
     await keepsTheOldVersionWhereTheNewOneFails();
     await upgradesByTheSameLine();
@@ -131,6 +132,23 @@ describe.skipIf(!ready.ok)('a package', () => {
     ]);
     expect(await agentAt(first)).toEqual(agent);
     expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
+  }
+
+  /** Cuts the file of Node short, as a power cut before the disk has it all would. */
+  async function unpacksADamagedProgramAgain(): Promise<void> {
+    const agent = await agentAt(first);
+    const damage = `${LOAD_INSTALLER}; stop_agent; truncate -s 80M /opt/shoal/current/node_modules/.bin/node.v24`;
+    const failure = { code: 1, stderr: expect.stringContaining('is damaged') };
+    // The second time the program gets its former folder back.
+    for (let times = 0; times < 2; times++) {
+      ok(await inside(first, `${damage}; rm -r /opt/shoal/current/node_modules/.cache`, [pack]));
+      expect(await inside(first, 'shoal version')).toMatchObject(failure);
+      expect(await install(pack, '--start')).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('unpacked again'),
+      });
+      expect(await agentAt(first)).toEqual(agent);
+    }
   }
 
   /** Runs the agent from an image: it joins, runs tasks, adopts them after a restart, and does not touch its own container. */
@@ -214,7 +232,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(await traces(bed, first.index)).toEqual([]);
     expect((await running(bed, 'shop_web')).map(({ host }) => host)).toEqual([second.index]);
     const again = ok(await inside(first, LINE.replace('"$@"', '--uninstall'), [pack]));
-    expect(again).toBe('shoal: nothing of shoal is left on this host');
+    expect(again).toBe("shoal: nothing of shoal is left on this host; Docker's volumes and images stay");
     const hosts = ok(await inside(second, 'docker exec shoal shoal hosts --json'));
     expect(JSON.parse(hosts).data.find(({ name }: { name: string }) => name === first.name).state).toBe(
       'left',
@@ -262,6 +280,8 @@ describe.skipIf(!ready.ok)('a package', () => {
     const calls = async (): Promise<string[]> => ok(await inside(first, 'cat /run/calls')).split('\n');
     expect(await calls()).toEqual(['daemon-reload', '--quiet enable shoal.service', 'restart shoal.service']);
     expect(ok(await inside(first, `cat ${UNIT}`))).toContain('KillMode=process');
+    ok(await inside(first, `${LOAD_INSTALLER}; has_systemd() { false; }; stop_agent`, [pack]));
+    expect((await inside(first, 'shoal ps')).stderr).toContain('see `systemctl status shoal`');
     ok(await inside(first, 'shoal uninstall --yes'));
     expect((await calls()).slice(3)).toEqual([
       'stop shoal.service',

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
@@ -74,7 +74,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.2', () => {
   beforeAll(async () => {
     bed = await raiseBed({ name: `objects-${process.pid}`, hosts: 3 });
     await prepareImages(bed);
-    for (const image of ['caddy:2.11', TESTED_IMAGE]) await prepareCaddyImage(bed, image, OLD_CADDY);
+    for (const image of ['caddy:2.11', DEFAULT_PROXY_IMAGE]) await prepareCaddyImage(bed, image, OLD_CADDY);
     tree = await treeWithWebhooks(join(bed.host(TODAY).dir, '..', 'webhooks'));
     await Promise.all([bed.startAgent(TODAY, { tree }), startReleasedAgent(bed, RELEASED)]);
     await shoal(RELEASED, ['init']);

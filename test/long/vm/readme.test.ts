@@ -1,6 +1,8 @@
 // The README's path on two virtual machines, and what then happens to any server. Each test goes on where the last has ended.
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { quote } from '../../../cli/provision/shell.ts';
 import { REPO } from '../../hosts/agent.ts';
@@ -17,6 +19,7 @@ import { type Machines, raiseMachines, SLOW_MS, setUpMachines, USER } from '../.
 import { postgresOn } from '../data/postgres.ts';
 import { npmEnv, packageOf, prepareRelease } from '../upgrade/released.ts';
 import { databaseAt, MEMORY_BYTES, pageAt, SECRET, SHOP_APPS, writeShop } from './shop.ts';
+import { HOG, LAZY_DISK, NO_RECOMMENDS, NO_THRASHING, wgProfile } from './troubles.ts';
 
 let ready = await setUpMachines(console.warn);
 if (ready.ok) ready = await setUp(console.warn, PUBLIC_TOOLS);
@@ -30,7 +33,7 @@ const README =
 /** The third host is added like the second, and two cores bear no third machine. */
 const [SET_UP = '', ADD_FIRST = '', ADD_SECOND = '', , DEPLOY = '', EXPOSE = ''] = README;
 const DOMAIN = 'shop.example.com';
-const OUTLASTED = /shoal keeps trying|does not answer: run this again|did not answer GET /;
+const OUTLASTED = /shoal keeps trying|did not answer GET /;
 
 /** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
 const TRACES = `ls -d /opt/shoal /var/lib/shoal /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
@@ -95,6 +98,21 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       stdout: expect.stringMatching(/h1 <-> h2 +encrypted +kernel, kernel/),
     });
 
+  /** Returns the cause of the last start of a host's agent. */
+  async function lastStart(index: number): Promise<string | undefined> {
+    const lines = (await bed.shoal(index, 'events', '--since', '3h', '--json')).stdout.split('\n');
+    const events = lines.filter((line) => line.includes('"agent.started"')).map((line) => JSON.parse(line));
+    return events.findLast(({ host }) => host === `h${index}`)?.detail;
+  }
+
+  /** Cuts the power of h2, whose kernel has written nothing by itself. Its program must be whole, and start. */
+  async function survivesPowerCut(): Promise<void> {
+    await bed.kill(2);
+    await bed.raise(2);
+    await inside(2, 'cd /opt/shoal/current && sha256sum --check --quiet .sums');
+    await poll(() => lastStart(2)).toBe('power-cut');
+  }
+
   beforeAll(async () => {
     bed = await raiseMachines(`vm-${process.pid}`, 2);
     dns = await startPublicDns(bed);
@@ -139,18 +157,19 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     expect(await done('command -v shoal')).toBe(join(clone, 'cli/shoal'));
   });
 
-  it.each([
-    { index: 1, line: ADD_FIRST, says: /^h1 is (the first host|a member) of the mesh/ },
-    {
-      index: 2,
-      line: ADD_SECOND,
-      says: /^h2 (has joined|is a member) .*\nthe paths to and from 1 other host are ok/,
-    },
-  ])('give h$index Docker, and an agent that systemd runs', async ({ index, line, says }) => {
-    expect(await done(line)).toMatch(says);
-    expect(await inside(index, 'systemctl is-enabled shoal; systemctl is-active shoal')).toBe(
-      'enabled\nactive',
+  it('give h1 Docker, and an agent that systemd runs', async () => {
+    expect(await done(ADD_FIRST)).toMatch(/^h1 is (the first host|a member) of the mesh/);
+    expect(await inside(1, 'systemctl is-enabled shoal; systemctl is-active shoal')).toBe('enabled\nactive');
+  });
+
+  it('give h2 the same although its apt leaves out recommended packages, and its power is cut then', async () => {
+    await inside(2, `${NO_RECOMMENDS}; ${LAZY_DISK}`);
+    expect(await done(ADD_SECOND)).toMatch(
+      /^h2 (has joined|is a member) .*\nthe paths to and from 1 other host are ok/,
     );
+    expect(told.join('\n')).toMatch(/: (unpacking the package|waiting for the agent to answer) \(\d+ s\)$/m);
+    await survivesPowerCut();
+    await poll(() => typed('shoal doctor')).toMatchObject({ code: 0 });
   });
 
   it('serve a stack on both hosts, with its secret', async () => {
@@ -181,10 +200,20 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilHttps();
   });
 
-  it("encrypt their network with the kernel's WireGuard", async () => {
+  it("encrypt their network with the kernel's WireGuard, under Ubuntu's AppArmor profile", async () => {
     const install = /`(apt install .*wireguard-tools)`/.exec(textOf('docs/guides/encryption.md'))?.[1];
-    await Promise.all(bed.hosts().map(({ index }) => inside(index, `${install} --yes`)));
-    expect(await done('shoal network encrypt on --timeout 20m')).toContain('all 2 hosts is encrypted');
+    const confine = `echo ${quote(await wgProfile())} >/etc/apparmor.d/wg; apparmor_parser --replace /etc/apparmor.d/wg`;
+    await Promise.all(bed.hosts().map(({ index }) => inside(index, `${confine} && ${install} --yes`)));
+    expect(
+      await inside(
+        1,
+        'touch /run/shoal/wg.conf; wg setconf none /run/shoal/wg.conf 2>&1; rm /run/shoal/wg.conf',
+      ),
+    ).toContain('Permission denied');
+    // The agents find the program within seconds.
+    await poll(async () => (await typed('shoal network encrypt on --timeout 20m')).stdout).toContain(
+      'all 2 hosts is encrypted',
+    );
     await untilSound();
     const received = async () => Number((await inside(1, 'wg show shoalwg transfer')).split('\t')[1]);
     const before = await received();
@@ -193,21 +222,67 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     expect(await inside(1, 'ip -details link show shoalwg')).toMatch(/^ +wireguard /m);
   });
 
-  it('come through a reboot without a command', async () => {
-    await bed.reboot(2);
+  it('keep the agent while a container uses up the memory', async () => {
+    const agent = () => inside(2, 'systemctl show --property MainPID --value shoal');
+    const before = await agent();
+    expect(await inside(2, `cat /proc/${before}/comm /proc/${before}/oom_score_adj`)).toBe('shoal\n-500');
+    await inside(2, NO_THRASHING);
+    await done(`echo ${quote(HOG)} | shoal deploy --detach -f - hog`);
+    await poll(() => inside(2, 'journalctl --dmesg --grep "Killed process" --quiet || true')).toContain(
+      '(dd)',
+    );
+    await done('shoal rm --stack hog');
+    await poll(() => running(bed, 'hog_workers')).toEqual([]);
+    await inside(2, 'echo 0 >/sys/kernel/mm/lru_gen/min_ttl_ms');
+    expect(await agent()).toBe(before);
+    await untilServed();
+  });
+
+  it.each(['systemd-networkd', 'nftables', 'docker'])(
+    'answer across hosts after a restart of %s',
+    async (unit) => {
+      const answers: string[] = [];
+      let isAsking = true;
+      const asking = (async () => {
+        for (; isAsking; await sleep(500)) answers.push(await databaseAt(bed.host(2)));
+      })();
+      try {
+        await inside(2, `systemctl restart ${unit}`);
+        const since = answers.length;
+        await poll(async () => answers.slice(since).slice(-10)).toEqual(Array(10).fill('answers'));
+      } finally {
+        isAsking = false;
+        await asking;
+      }
+      console.info(
+        `${unit}: ${answers.filter((one) => one !== 'answers').length} of ${answers.length} questions failed`,
+      );
+      await untilServed();
+      if (unit !== 'nftables') await untilSound();
+      else
+        await poll(async () => (await typed('shoal doctor')).stdout).toMatch(
+          /^h2: .*chains are gone.*the restart can wait/m,
+        );
+    },
+  );
+
+  it('come through a reboot of both without a command, and start each task once', async () => {
+    const since = new Date().toISOString();
+    await Promise.all([bed.reboot(1), bed.reboot(2)]);
     await untilServed();
     await untilHttps();
     await untilSound();
+    expect([await lastStart(1), await lastStart(2)]).toEqual(['reboot', 'reboot']);
+    const started = (await done(`shoal events --since ${since}`)).match(/shop_\S+ started on .*/g) ?? [];
+    expect(started).toEqual(Array(3).fill(expect.stringContaining('booted after an orderly shutdown')));
   });
 
   it('lose no acknowledged row or command when the power of both is cut', async () => {
-    // Otherwise the kernel would write everything back by itself within 30 s, which hides a missing sync.
-    const lazy = 'sync; sysctl vm.dirty_writeback_centisecs=0 vm.dirty_expire_centisecs=360000';
     const db = postgresOn(bed, 'shop');
     await db.prepare();
     const load = db.load({ rate: 1 });
     try {
-      for (const { index } of bed.hosts()) await inside(index, lazy);
+      for (const { index } of bed.hosts()) await inside(index, LAZY_DISK);
       await load.more(20);
       await done('echo kept | shoal config set last-word -');
       await inside(1, 'echo lost >~/unsynced');
@@ -221,8 +296,23 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilServed();
     await untilHttps();
     await poll(() => db.check(load.rows)).toBeUndefined();
+    expect([await lastStart(1), await lastStart(2)]).toEqual(['power-cut', 'power-cut']);
     expect(await done('shoal config ls')).toContain('last-word');
     await untilSound();
+  });
+
+  it.each([
+    ['a firewall', 'firewall of this host'],
+    ['a blocked port', 'allow UDP'],
+    ['a stranger', 'not an agent of this mesh'],
+    ['a missing package', 'no WireGuard'],
+    ['a dead agent', 'does not answer: run this again'],
+  ])('have never taken their slowness for %s', async (_, words) => {
+    const logs = await Promise.all(
+      bed.hosts().map(({ index }) => inside(index, 'journalctl --unit shoal --output cat')),
+    );
+    const lines = [...told, ...logs.join('\n').split('\n')];
+    expect(lines.filter((line) => line.includes(words))).toEqual([]);
   });
 
   it('keep nothing of shoal after `shoal uninstall`', async () => {
@@ -232,7 +322,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilServed([bed.host(1)]);
   });
 
-  it('take a host of 0.3.0, and upgrade it without replacing a container', async () => {
+  it('take a host of 0.3.0, and upgrade it without replacing a container, just before a power cut', async () => {
     expect(await done(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
       'with shoal 0.3.0 (8504f90f)',
     );
@@ -241,22 +331,13 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     const containers = () =>
       Promise.all([1, 2].map((index) => inside(index, 'docker ps --quiet --no-trunc')));
     const before = await containers();
+    await inside(2, LAZY_DISK);
     expect(await done('shoal host upgrade --all --timeout 20m')).toContain(`h2 is back with ${VERSION}`);
     expect(await containers()).toEqual(before);
     expect(await inside(2, 'ls /opt/shoal')).toMatch(new RegExp(`^${VERSION}\\S+\\ncurrent$`));
+    expect(await lastStart(2)).toBe('upgrade');
+    await survivesPowerCut();
     await untilServed();
     await untilSound();
-  });
-
-  it.for([
-    ['a firewall', 'firewall of this host'],
-    ['a dead agent', 'does not answer: run this again'],
-    ['a hanging agent', 'did not answer GET '],
-  ])('have never taken their slowness for %s', async ([, words = ''], { skip }) => {
-    const logs = await Promise.all(bed.hosts().map(({ index }) => inside(index, 'journalctl --unit shoal')));
-    const wrong = [...told, ...logs.join('\n').split('\n')].filter((line) => line.includes(words));
-    // The probes of shoal have fixed limits. `it.fails` would itself fail on machines that are fast enough for them.
-    skip(wrong.length > 0, `expected failure on slow hosts: ${wrong[0]?.slice(0, 200)}`);
-    expect(wrong).toEqual([]);
   });
 });

@@ -1,24 +1,54 @@
+/** Says who is affected when a reload of the firewall has deleted Docker's iptables chains. */
+
+import { NO_CHAIN } from '../../../../protocol/shared/docker-chains.ts';
+import { fewOf } from '../../../../protocol/shared/few-of.ts';
 import { CallFailed, type Connection, field } from './connection.ts';
 
-/** Timeout for asking Docker whether live restore is on. Kept short, so that the next start attempt is not delayed. */
+/** Timeout for each question to Docker. Kept short, so that the next start attempt is not delayed. */
 const ASK_MS = 2_000;
 
-/**
- * Says that Docker's iptables chains are gone, that a restart of Docker restores them, and whether that restarts
- * containers.
- */
-export async function chainsGoneText(connection: Connection): Promise<string> {
+const GONE = "Docker's own firewall chains are gone";
+/** The agent keeps the rules of the overlay network itself, and the other two need none. */
+const WITHOUT_CHAINS = /^(?:shoal(?:-[\d.]+)?|host|none)$/;
+
+/** Names the containers of Docker's list that need its chains: those on its own bridges, and those whose ports it publishes. */
+export function affectedIn(listed: unknown): string[] {
+  const needsChains = (container: unknown): boolean =>
+    Object.keys(Object(field(field(container, 'NetworkSettings'), 'Networks'))).some(
+      (name) => !WITHOUT_CHAINS.test(name),
+    ) || [field(container, 'Ports')].flat().some((port) => field(port, 'PublicPort'));
+  return [listed]
+    .flat()
+    .filter(needsChains)
+    .map((one) => String([field(one, 'Names')].flat()[0]).slice(1))
+    .sort();
+}
+
+async function remedyOf(connection: Connection): Promise<string> {
   const info = await connection
     .call('tell about itself', ASK_MS, (docker) => docker.info())
     .catch(() => null);
   const cost = field(info, 'LiveRestoreEnabled')
     ? 'containers run on meanwhile'
     : "all of the host's containers start anew then";
-  return `Docker's own firewall chains are gone, so no port can be published: systemctl restart docker brings them back (${cost})`;
+  return `systemctl restart docker brings them back (${cost})`;
 }
 
-/** Explains a start that failed because the chains are gone. Docker itself prints a whole command and no advice. */
+export async function chainsGoneText(connection: Connection): Promise<string> {
+  const affected = await connection
+    .call('list containers', ASK_MS, (docker) => docker.listContainers())
+    .then(affectedIn, () => null);
+  const harm =
+    affected?.length === 0
+      ? 'no running container needs them, so the restart can wait until Docker must make a network or publish a port itself'
+      : `${affected ? fewOf(affected) : 'containers outside the overlay network'} may not reach other machines or be reached by the ports that Docker publishes, while the overlay network and its ports need no such chain`;
+  return `${GONE}; ${harm}: ${await remedyOf(connection)}`;
+}
+
+/** Explains a start or a new network that failed because the chains are gone. Docker itself prints a whole command and no advice. */
 export async function chainsGone(connection: Connection, err: unknown): Promise<unknown> {
-  const said = err instanceof CallFailed && /No chain\/target\/match by that name/.exec(err.message)?.[0];
-  return said ? new CallFailed(`${await chainsGoneText(connection)}: ${said}`, err.status) : err;
+  const said = err instanceof CallFailed && NO_CHAIN.exec(err.message)?.[0];
+  if (!said) return err;
+  const text = `${GONE}, so it can publish no port and make no network: ${await remedyOf(connection)}: ${said}`;
+  return new CallFailed(text, err.status);
 }

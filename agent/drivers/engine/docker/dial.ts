@@ -3,19 +3,30 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
-import { connectDocker, type DockerTarget, toCallFailed } from './connection.ts';
+import { type Connection, connectDocker, type DockerTarget, field, toCallFailed } from './connection.ts';
 import { readCertificates } from './tls.ts';
 
 export interface EngineLine {
   socket: Duplex;
   /** newest minor version of the engine's API: 41 for 1.41 */
   version: number;
+  /** oldest one that the engine takes; absent: it takes all that the agent serves */
+  oldest?: number | undefined;
 }
 
 /** Rejects with one line. `signal` ends the connection at any time. */
 export type Dial = (signal: AbortSignal) => Promise<EngineLine>;
 
 const PING_MS = 10_000;
+/** Versions of the API of Docker 29.0, the first engine that refuses old clients. */
+const DOCKER_29 = { newest: 52, oldest: 44 };
+
+const minorOf = (version: unknown): number => Number(/^1\.(\d+)$/.exec(String(version))?.[1]);
+
+async function oldestOf(connection: Connection): Promise<number> {
+  const said = await connection.call('tell its version', PING_MS, (docker) => docker.version());
+  return minorOf(field(said, 'MinAPIVersion')) || DOCKER_29.oldest;
+}
 
 /** Asks for the version with each connection, since the engine may have been replaced. */
 export const dialDocker =
@@ -26,15 +37,14 @@ export const dialDocker =
     const connection = connectDocker(target);
     try {
       const answer = await connection.open('answer', PING_MS, signal, (docker) => docker.ping());
-      const version = Number(
-        /^1\.(\d+)$/.exec(String(answer.on('error', ignore).resume().headers['api-version']))?.[1],
-      );
+      const version = minorOf(answer.on('error', ignore).resume().headers['api-version']);
       if (Number.isNaN(version)) throw new Error(`the engine at ${target.url} names no API version`);
+      const oldest = version < DOCKER_29.newest ? undefined : await oldestOf(connection);
       const socket =
         certificates === undefined ? connect(at) : connectTls({ ...at, ...readCertificates(certificates) });
       addAbortSignal(signal, socket).on('error', ignore);
       await once(socket, certificates === undefined ? 'connect' : 'secureConnect');
-      return { socket, version };
+      return { socket, version, oldest };
     } catch (error) {
       throw toCallFailed(error, target);
     } finally {

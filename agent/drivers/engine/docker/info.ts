@@ -23,6 +23,10 @@ export async function readInfo(connection: Connection, callMs: number): Promise<
     memoryBytes: Number(field(info, 'MemTotal') ?? 0),
     nanoCpus: Number(field(info, 'NCPU') ?? 0) * 1e9,
     root: text(info, 'DockerRootDir') ?? '',
+    // containerd keeps its store there, whatever Docker's `data-root` says.
+    ...(String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter') && {
+      imagesRoot: '/var/lib/containerd',
+    }),
     ...confinementIn(info),
     ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
   };

@@ -4,7 +4,7 @@ import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
 import { askRegistry } from './registry.ts';
-import { isDenied, loginFor, type StoredLogins } from './registry-login.ts';
+import { isDenied, loginFor, orWithoutLogin, type Search, type StoredLogins } from './registry-login.ts';
 
 /** How far an image has come. */
 export interface Transfer {
@@ -42,8 +42,12 @@ export function puller(
    */
   let moves = 0;
 
-  const pull = async (image: string, platform?: string, count?: Count): Promise<void> => {
-    const { login, note } = await loginFor(image, logins);
+  const pullWith = async (
+    { login, note }: Search,
+    image: string,
+    platform?: string,
+    count?: Count,
+  ): Promise<void> => {
     const abort = new AbortController();
     const progress = progressReader(count);
     const watch = watchSilence(
@@ -70,6 +74,8 @@ export function puller(
       watch.end();
     }
   };
+  const pull = async (image: string, platform?: string, count?: Count): Promise<void> =>
+    orWithoutLogin(await loginFor(image, logins), (search) => pullWith(search, image, platform, count));
   if (!watchArrival) return pull;
   return (image, platform) => watchArrival(image, 'pulled', (count) => pull(image, platform, count));
 }

@@ -26,7 +26,8 @@ export interface Search {
 }
 
 /** Words that registries use if a login is missing or not sufficient. */
-const DENIED = /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth/i;
+const DENIED =
+  /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth|incorrect username or password/i;
 
 export const isDenied = (err: unknown): boolean => DENIED.test(textOf(err));
 
@@ -49,6 +50,16 @@ export async function loginFor(image: string, stored: StoredLogins = () => null)
   if (text === null) return { ...own, note: `${own.note}, and none by \`shoal login ${name}\`` };
   const login = { ...(JSON.parse(text) as Omit<Login, 'serveraddress'>), serveraddress: registry };
   return { login, note: `with the login of \`shoal login ${name}\`, which may have expired` };
+}
+
+/** Tries a refused request once more without the login: registries refuse even public images to one that has expired. */
+export async function orWithoutLogin<T>(search: Search, ask: (search: Search) => Promise<T>): Promise<T> {
+  try {
+    return await ask(search);
+  } catch (refusal) {
+    if (!search.login || !isDenied(refusal)) throw refusal;
+    return ask({ ...search, login: null }).catch(() => Promise.reject(refusal));
+  }
 }
 
 async function ownLogin(image: string): Promise<Search> {

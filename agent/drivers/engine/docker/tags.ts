@@ -11,7 +11,7 @@ import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
 import { askRegistry, type Described } from './registry.ts';
 import { headDigest, serverOf } from './registry-head.ts';
-import { loginFor, registryOf, type Search, type StoredLogins } from './registry-login.ts';
+import { loginFor, orWithoutLogin, registryOf, type Search, type StoredLogins } from './registry-login.ts';
 import { type Router, router } from './registry-route.ts';
 
 /** Origin of this host's image of a tag. The containerd image store does not tell `pulled` from `local`. */
@@ -75,7 +75,7 @@ export function tagReader(
         : loginFor(image, logins);
     try {
       if (!isNeeded && mayBeLocal(origin) && isResting(reader, server)) throw new CallFailed(RESTING);
-      const asked = search().then((found) => ask(reader, lookup, found));
+      const asked = search().then((found) => orWithoutLogin(found, (one) => ask(reader, lookup, one)));
       const found = await inTime(reader, lookup, asked);
       return found.digest === known ? { digest: known } : found;
     } catch (error) {

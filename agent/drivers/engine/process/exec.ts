@@ -1,5 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
+import { UNSPARE } from '../../../base/system/oom.ts';
 import type { ExecOptions, ExecOutput, ExecSession } from '../exec.ts';
 import { roomIn } from '../writing.ts';
 import { signalExitCode, signalGroup } from './group.ts';
@@ -7,7 +8,7 @@ import { identityOf } from './spawn.ts';
 import type { Supervised } from './supervise.ts';
 
 /** Looks the command up in its own PATH. Like a shell it ends with 127 if there is none, and with 126 if it is no program. */
-const BEGIN = ['-c', 'exec "$@"', 'sh'];
+const BEGIN = ['-c', `${UNSPARE}; exec "$@"`, 'sh'];
 
 /**
  * Runs a command with the environment, folder and user of a container's process. The command and its children are killed when

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
+import { unspared } from '../../../base/system/oom.ts';
 import { delay, LONGEST_TIMER_MS, settledWithin } from '../../../base/waiting.ts';
 import { probeText } from '../last-words.ts';
 import { signalGroup } from './group.ts';
@@ -86,6 +87,7 @@ function probe(
       ...(uid === undefined ? {} : { uid }),
       ...(gid === undefined ? {} : { gid }),
     });
+    unspared(child);
     let output = '';
     let isLate = false;
     for (const stream of [child.stdout, child.stderr])

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, resolve } from 'node:path';
 import type { ContainerPlan, PortPlan } from '../../../../protocol/engine.ts';
+import { UNSPARE } from '../../../base/system/oom.ts';
 import { filesOf, type Stored } from './state.ts';
 
 /**
@@ -11,6 +12,7 @@ import { filesOf, type Stored } from './state.ts';
  * ("Terminated") are kept out of the container's output.
  */
 const WRAPPER = [
+  UNSPARE,
   'trap : HUP INT QUIT USR1 USR2 PIPE ALRM TERM',
   'echo "$$" >&3',
   'exec 4>&2 2>/dev/null',

@@ -22,7 +22,7 @@ import type { Command } from '../../../../protocol/input.ts';
 import { isExposed } from '../../../../protocol/objects/exposed.ts';
 import { MOST_FAULT } from '../../../../protocol/objects/types/order.ts';
 import { faultText } from '../../../../protocol/queries/domains.ts';
-import { TESTED_IMAGE } from '../../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/shared/domains.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { oneLine, oneLineOf, textOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
@@ -90,11 +90,11 @@ async function doWhatIsDue(orderer: Orderer): Promise<void> {
 async function pinImage(orderer: Orderer): Promise<void> {
   const { read } = orderer.loop;
   const images = (await orderer.proxies()).map((proxy) => proxy?.image);
-  const isSame = images.length > 0 && images.every((image) => image === TESTED_IMAGE);
+  const isSame = images.length > 0 && images.every((image) => image === DEFAULT_PROXY_IMAGE);
   if (isSame && read(mayPinImage))
     await carryOut(
       orderer,
-      read((state) => changingSettings(state, { image: TESTED_IMAGE })),
+      read((state) => changingSettings(state, { image: DEFAULT_PROXY_IMAGE })),
     );
 }
 

@@ -2,6 +2,7 @@
 
 import { blockText, rangeText } from '../../../../protocol/addresses/range.ts';
 import type { NetworkInfo } from '../../../../protocol/contract/api.ts';
+import { oldProxyText } from '../../../../protocol/domains/old-proxy.ts';
 import { disputeTexts } from '../../../../protocol/gossip/removed.ts';
 import type { HostId } from '../../../../protocol/identity.ts';
 import { overuseTexts } from '../../../../protocol/invites/list.ts';
@@ -20,9 +21,9 @@ import { slowText, WIREGUARD_PORT } from '../../../../protocol/shared/encryption
 import type { State } from '../../../../protocol/state.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
-import { within } from '../../../base/waiting.ts';
 import type { Asking } from '../../../between/calls/ask-hosts.ts';
 import { type CheckupContext, remoteCheckup } from '../../../between/calls/checkup.ts';
+import { inTime } from '../../../between/calls/patience.ts';
 import { peerOf, reach } from '../../../between/calls/reach.ts';
 import {
   type Checkup,
@@ -59,7 +60,7 @@ async function examine(member: Parts): Promise<NetworkInfo> {
     const targets = member.loop.read((state) =>
       parts.flatMap(({ host, checkup }) => targetOf(state, host, checkup?.echo?.port ?? null) ?? []),
     );
-    await Promise.all(parts.map((part) => tryAll(part, targets)));
+    await Promise.all(parts.map((part) => tryAll(member, part, targets)));
     parts.find(({ host }) => host === member.identity.host)?.faults.push(...member.loop.read(disputeTexts));
     return member.loop.read((state) => infoOf(state, parts));
   } finally {
@@ -75,7 +76,7 @@ async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<P
       host === member.identity.host
         ? openCheckup(member.network, member.firewall, member.engine.faults?.())
         : reach(member, host, signal).then((stream) => remoteCheckup(stream, peerOf(member, host)));
-    part.checkup = await within(opening, PART_MS);
+    part.checkup = await inTime(member, host, PART_MS, () => opening);
     part.faults = [...part.checkup.faults];
   } catch (error) {
     part.faults.push(`its agent did not take part in the check: ${textOf(error)}`);
@@ -83,12 +84,12 @@ async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<P
   return part;
 }
 
-async function tryAll(part: Part, targets: Target[]): Promise<void> {
-  if (!part.checkup) return;
+async function tryAll(member: Parts, part: Part, targets: Target[]): Promise<void> {
+  const { host: own, checkup } = part;
+  if (!checkup) return;
   try {
-    part.reached = await within(
-      part.checkup.reach(targets.filter(({ host }) => host !== part.host)),
-      PART_MS,
+    part.reached = await inTime(member, own, PART_MS, () =>
+      checkup.reach(targets.filter(({ host }) => host !== own)),
     );
   } catch (error) {
     part.faults.push(`its agent did not finish the check: ${textOf(error)}`);
@@ -126,6 +127,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
       discoveryText(state),
       unencryptedText(state),
       slowHostsText(state),
+      oldProxyText(state),
       ...overuseTexts(state),
       ...levelAdvice(state),
       ...parts.map((part) => slowPathText(state, part)),
@@ -189,6 +191,8 @@ function faultOf(to: string, isReached: boolean, overlay: Reached['overlay']): s
   if (!isReached)
     return `the agent of ${to} cannot be reached by TCP: check firewalls and routes between the hosts`;
   if (!overlay || 'micros' in overlay) return null;
+  if (overlay.fault === 'silent')
+    return `the agent of ${to} did not answer the check in time: its host may be very busy, so try again`;
   return overlay.fault === 'closed'
     ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with host-gw also the containers' own packets`
     : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts, as with \`shoal agent --mtu 1400\``;

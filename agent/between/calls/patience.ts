@@ -1,0 +1,33 @@
+/** Gives a slow host more time for its answers: the limits double once one has run out while the host was alive. */
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostState } from '../../../protocol/membership/view.ts';
+import { noAnswer, within } from '../../base/waiting.ts';
+import type { Loop } from '../../loop/loop.ts';
+
+const MOST_FACTOR = 4;
+const FORGET_MS = 10 * 60_000;
+
+type Asker = { loop: Pick<Loop, 'read'> };
+/** by the agent's loop, since tests run many agents in one process */
+const slowHosts = new WeakMap<object, Map<HostId, { factor: number; at: number }>>();
+
+/** Rejects once `usualMs`, or the longer limit of a slow host, have passed. `late` aborts then. */
+export async function inTime<T>(
+  { loop }: Asker,
+  host: HostId,
+  usualMs: number,
+  ask: (late: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const slow = slowHosts.get(loop) ?? new Map();
+  slowHosts.set(loop, slow);
+  const isAlive = (): boolean => loop.read((state) => hostState(state, host)) === 'alive';
+  const known = slow.get(host);
+  const factor = known && performance.now() - known.at < FORGET_MS && isAlive() ? known.factor : 1;
+  const late = new AbortController();
+  return within(ask(late.signal), usualMs * factor, () => {
+    if (isAlive()) slow.set(host, { factor: Math.min(MOST_FACTOR, 2 * factor), at: performance.now() });
+    // The error of the aborted work must not come first.
+    queueMicrotask(() => late.abort());
+    return noAnswer(usualMs * factor);
+  });
+}

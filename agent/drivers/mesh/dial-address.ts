@@ -1,0 +1,52 @@
+/** Dials a member whose id is not known yet, as that of an invite, and says in one line why that has failed. */
+import type { Connection } from '@libp2p/interface';
+import type { HostId } from '../../../protocol/identity.ts';
+import { doubled } from '../../base/waiting.ts';
+import { toMultiaddr } from './address.ts';
+import { FIRST_MS, LONGEST_MS } from './limits.ts';
+import { hostBehind, type LinkTable, waitForLink } from './links.ts';
+import { probeTcp } from './probe.ts';
+
+const DIAL_MS = 5_000;
+
+type Connect = (address: ReturnType<typeof toMultiaddr>, signal: AbortSignal) => Promise<Connection>;
+
+/** The returned function gives an address twice the time after each dial that has run out while its port was open. */
+export function addressDialler(table: LinkTable, connect: Connect) {
+  const late = new Map<string, number>();
+  return async (address: string, port: number): Promise<HostId> => {
+    const [where, since] = [`${address}:${port}`, performance.now()];
+    const lateDials = late.get(where) ?? 0;
+    const signal = AbortSignal.timeout(doubled(DIAL_MS, LONGEST_MS, lateDials));
+    late.delete(where);
+    try {
+      const host = await hostBehind(table, await connect(toMultiaddr(address, port), signal));
+      await waitForLink(table, host, signal);
+      return host;
+    } catch (error) {
+      // The other end may have given up first.
+      const isLate = performance.now() - since >= FIRST_MS;
+      if (!isLate) throw new Error(`${where}: ${faultOf(error)}`);
+      // The kernel of a slow host still accepts a connection at once.
+      if ((await probeTcp(address, port, 500)) !== 'open')
+        throw new Error(`${where}: ${signal.aborted ? NO_ANSWER : faultOf(error)}`);
+      late.set(where, lateDials + 1);
+      throw new Error(
+        `${where}: no answer in time, though the port is open: a host is very busy, or no agent has that port`,
+      );
+    }
+  };
+}
+
+const NO_ANSWER = 'no answer: check that the agent runs there and that its port is open';
+
+function faultOf(error: unknown): string {
+  const why = error instanceof Error ? `${error.name} ${error.message}` : String(error);
+  if (why.includes('ECONNREFUSED')) return 'nothing listens there: check that the agent runs';
+  if (why.includes('dial self'))
+    return 'this is the address of this host itself (if it should be another host, start its agent with --advertise ADDRESS)';
+  if (!why.includes('EncryptionFailed')) return error instanceof Error ? error.message : why;
+  return /EOF|closed|reset/i.test(why)
+    ? 'the handshake broke off: the agent there is starting or stopping, or it is another program'
+    : 'the program that answers there is not an agent of this mesh';
+}
