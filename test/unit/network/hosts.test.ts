@@ -191,7 +191,7 @@ describe('the way to another host', () => {
     const paths = watchPaths((...changed) => resolve(changed));
     onTestFinished(() => paths.close());
     paths.follow([there, lost], []);
-    expect(await news).toEqual([lost, 'blocked']);
+    expect(await news).toEqual([lost, 'silent']);
     expect(paths.lost()).toEqual([NOWHERE]);
     paths.follow([there], []);
     expect(paths.lost()).toEqual([]);
