@@ -147,7 +147,7 @@ export function createLoop(
 
 function post(runner: Runner, event: Event): void {
   if (runner.stopped) return;
-  if (event.kind === 'start') return begin(runner);
+  if (event.kind === 'start') return begin(runner, event);
   remember(runner, event);
   runner.queue.push(event);
   if (runner.begun && !runner.busy && runner.queue.length === 1) runner.drivers.soon(() => turn(runner));
@@ -157,9 +157,9 @@ function post(runner: Runner, event: Event): void {
  * Starts the turns. Messages that came before wait until then: otherwise the host would answer with the state of its
  * last run.
  */
-function begin(runner: Runner): void {
+function begin(runner: Runner, start: Event): void {
   runner.begun = true;
-  runner.queue.unshift({ kind: 'start' });
+  runner.queue.unshift(start);
   runner.drivers.soon(() => turn(runner));
 }
 

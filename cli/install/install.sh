@@ -149,7 +149,8 @@ is_whole() {
   if [ -e "$1/.sums" ]; then
     (cd "$1" && sha256sum -c .sums)
   else
-    "$1/node_modules/.bin/node.v24" --version && "$1/cli/shoal" agent --help
+    # The shell would run an empty file with success.
+    "$1/cli/shoal" agent --help | grep -q .
   fi >/dev/null 2>&1
 }
 
@@ -403,6 +404,7 @@ uninstall() {
     systemctl daemon-reload
   fi
   case $(readlink "$LINK" 2>/dev/null || true) in "$OPT"/*) rm -f "$LINK" ;; esac
+  rm -f /etc/wireguard/.shoal-*
   for path in "$OPT" /run/shoal /var/lib/shoal "$SETTINGS" "$LOG"; do
     # A mounted folder cannot be deleted, but it can be emptied.
     rm -rf "$path" 2>/dev/null || [ -z "$(ls -A "$path")" ] || fail "$path cannot be deleted"

@@ -7,7 +7,7 @@ import { readContexts, rememberHost } from '../contexts/store.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output/output.ts';
-import { versionText } from '../process/own-version.ts';
+import { OWN, versionText } from '../process/own-version.ts';
 import { readEncryption } from '../wait/encryption.ts';
 import { confirmWorker } from './confirm.ts';
 import { encryptionAt, publicAddressOf } from './encrypt.ts';
@@ -21,10 +21,18 @@ import {
   natAddress,
   readFlags,
 } from './flags.ts';
-import { install, isDamaged, restart } from './install.ts';
+import { damagedVersion, install, restart } from './install.ts';
 import { type Job, type JobOptions, readTarget, urlOf, withJob } from './job.ts';
 import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
-import { checkChains, checkMachine, checkNeighbours, firewallAdvice, lackOf, runFix } from './needs.ts';
+import {
+  checkChains,
+  checkMachine,
+  checkNeighbours,
+  firewallAdvice,
+  isOlder,
+  lackOf,
+  runFix,
+} from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
@@ -157,15 +165,17 @@ async function installAgent(host: Addition, found: Package): Promise<void> {
   host.facts = await readFacts(host.shell);
 }
 
-/** Starts an installed agent that does not run. Only a damaged program is replaced without a package that the user names. */
+/** Starts an installed agent that does not run. Without `--package` only a damaged program is replaced, and never by an older one. */
 async function revive(host: Addition, packages: Packages): Promise<void> {
   const { shell, facts, options } = host;
   await supply(host);
   try {
     await startAgent(host, flagsFor(host));
   } catch (error) {
-    if (!(error instanceof CommandError && (options.package || isDamaged(error)))) throw error;
-    if (isDamaged(error)) host.context.tell(`${shell.name}: the installed program is damaged`);
+    if (!(error instanceof CommandError)) throw error;
+    const damaged = damagedVersion(error);
+    if (!options.package && (!damaged || isOlder(OWN.version, damaged))) throw error;
+    if (damaged) host.context.tell(`${shell.name}: the installed program is damaged`);
     await installAgent(host, await packages.get(checkMachine(shell.name, facts), shell.name));
   }
 }

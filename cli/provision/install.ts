@@ -42,8 +42,9 @@ ${installerLines('$folder/shoal.tgz', flags)}`;
   check(shell, await shell.run(script, createReadStream(found.file)));
 }
 
-/** True if `restart` has failed because files of the installed program have changed. */
-export const isDamaged = ({ message }: Error): boolean => message.includes('is damaged: install');
+/** Returns the installed version if `restart` has failed because files of its program have changed. */
+export const damagedVersion = ({ message }: Error): string | undefined =>
+  /\/opt\/shoal\/([\d.]+)\S* is damaged: install/.exec(message)?.[1];
 
 /** Starts the installed agent, or restarts it with other flags. This program's installer does that, since older ones cannot. */
 export async function restart(context: Context, shell: Shell, flags: Flags): Promise<void> {

@@ -12,9 +12,9 @@ import type { Millis } from '../time.ts';
 const FLOOD_TIMER = 'flood';
 /**
  * Number of floods remembered for timing. One flood leaves per batch, so this covers more than the longest
- * bid delay.
+ * wait for a slow host.
  */
-const FLOODS_REMEMBERED = 64;
+const FLOODS_REMEMBERED = 160;
 
 /** Floods the waiting rows, or starts the timer of the batch. Called at the end of each step. */
 export function spread(state: State): void {

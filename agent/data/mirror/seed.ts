@@ -1,6 +1,8 @@
 /** Gives a new mirror a head start, on file systems with reflinks. */
+
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, statfsSync } from 'node:fs';
+import { UNSPARE } from '../../base/system/oom.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { dataIn } from './home.ts';
 import { homeOf, type Purpose, type Store } from './store.ts';
@@ -23,6 +25,8 @@ export async function seed(engine: Engine, store: Store, volume: string, purpose
   if ((await engine.volumes([volume], false)).length > 0)
     from = await engine.volumeFolder(volume).catch(() => null);
   if (from === null || !existsSync(from)) return false;
-  await new Promise((resolve) => execFile('sh', ['-c', REFLINK, 'sh', `${from}/.`, folder], resolve));
+  await new Promise((resolve) =>
+    execFile('sh', ['-c', `${UNSPARE}; ${REFLINK}`, 'sh', `${from}/.`, folder], resolve),
+  );
   return true;
 }

@@ -24,8 +24,9 @@ export function addressDialler(table: LinkTable, connect: Connect) {
       await waitForLink(table, host, signal);
       return host;
     } catch (error) {
-      // The other end may have given up first.
-      const isLate = performance.now() - since >= FIRST_MS;
+      // The other end may have given up first. A refusal is an answer, however late.
+      const isLate =
+        performance.now() - since >= FIRST_MS && !/the peer (?:refused|is not a)/.test(String(error));
       if (!isLate) throw new Error(`${where}: ${faultOf(error)}`);
       // The kernel of a slow host still accepts a connection at once.
       if ((await probeTcp(address, port, 500)) !== 'open')

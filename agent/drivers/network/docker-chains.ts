@@ -29,6 +29,12 @@ async function missingOf(tool: Tool): Promise<string | null> {
   return null;
 }
 
+/** True after `iptables -F`, which keeps the policy that Docker has set. The agent accepts nothing without Docker's rules. */
+export async function dropsForwarded(): Promise<boolean> {
+  const listed = await run('iptables', ['-w', '-S', 'FORWARD']);
+  return listed.includes('-P FORWARD DROP') && !LEADS.filter.test(listed);
+}
+
 /** True if Docker uses iptables. Docker 28 and later say so; for older ones its command line and settings file do. */
 export async function usesIptables(connection: Connection): Promise<boolean> {
   const info = await connection.call('tell about itself', ASK_MS, (docker) => docker.info());

@@ -2,6 +2,7 @@
  * Finds what this host's firewall blocks, by asking questions from a container's place: at the start, after changes of
  * the firewall, and now and then. Each fault is one line with the command that fixes it.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/plan.ts';
@@ -10,13 +11,14 @@ import type { Settings } from '../../base/settings.ts';
 import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
 import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
+import { TimedOut } from '../../base/system/tools.ts';
 import { answersAtAll } from '../dns/ask.ts';
-import { chainsGoneText } from '../engine/docker/chains-gone.ts';
+import { chainsGoneText, noChainsText } from '../engine/docker/chains-gone.ts';
 import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
 import { lineToOpen, type Passage } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';
-import { missingChains, usesIptables } from './docker-chains.ts';
+import { dropsForwarded, missingChains, usesIptables } from './docker-chains.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { askFromContainer } from './from-container.ts';
 import type { Network } from './network.ts';
@@ -74,25 +76,33 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   const connection = connectDocker(docker);
   const over = new AbortController();
   let faults: string[] = [];
+  let parts: string[][] = [];
+  let isUnsure = false;
   let hadChains = false;
   let looking: Promise<void> | null = null;
   let isDue = false;
   let lookedAt = Number.NEGATIVE_INFINITY;
 
-  /** Reports missing Docker chains, but not while Docker starts and makes them, nor if Docker leaves iptables alone. */
-  const chainsFault = async (): Promise<string[]> => {
+  /** Looks for Docker's chains, which are not gone while Docker starts and makes them, nor if Docker leaves iptables alone. */
+  const areChainsGone = async (): Promise<boolean> => {
     if ((await missingChains()) === null) {
       hadChains = true;
-      return [];
+      return false;
     }
-    const makesThem = await usesIptables(connection);
-    const isGone = (makesThem || hadChains) && (await missingChains()) !== null;
-    return isGone ? [await chainsGoneText(connection)] : [];
+    return ((await usesIptables(connection)) || hadChains) && (await missingChains()) !== null;
   };
+  const chainsFaults = async (): Promise<string[]> =>
+    (await areChainsGone()) ? [await chainsGoneText(connection, await dropsForwarded())] : [];
   const lookOnce = async (): Promise<void> => {
     lookedAt = performance.now();
-    const parts = await Promise.all(
-      [chainsFault(), blockedFaults(options)].map((part) => part.catch(() => [])),
+    isUnsure = false;
+    // A part that has run out of time keeps its last result.
+    const orFormer = (at: number) => (error: unknown) => {
+      isUnsure ||= error instanceof TimedOut;
+      return (error instanceof TimedOut && parts[at]) || [];
+    };
+    parts = await Promise.all(
+      [chainsFaults(), blockedFaults(options)].map((part, at) => part.catch(orFormer(at))),
     );
     const found = parts.flat();
     if (over.signal.aborted) return;
@@ -116,7 +126,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
     for (;;) {
       await look();
       const usual = hasLegacyTables() ? LOOK_AT_LEGACY_MS : LOOK_EVERY_MS;
-      await sleep(faults.length > 0 ? LOOK_AGAIN_MS : usual, undefined, { signal: over.signal });
+      await sleep(faults.length > 0 || isUnsure ? LOOK_AGAIN_MS : usual, undefined, { signal: over.signal });
     }
   };
   let soon: NodeJS.Timeout | undefined;
@@ -132,7 +142,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   void watch().catch(() => undefined);
   return {
     known: () => faults,
-    chainsFault: async () => (await chainsFault().catch(() => []))[0] ?? null,
+    chainsFault: async () => ((await areChainsGone().catch(() => false)) ? noChainsText(connection) : null),
     look: async () => {
       await Promise.race([look(), sleep(TIMEOUT_MS, undefined, { ref: false })]);
       return faults;

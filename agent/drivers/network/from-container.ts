@@ -2,9 +2,11 @@
  * Asks DNS questions as containers do: from a network namespace on Docker's bridge. The host itself cannot see what a
  * firewall does to containers, since its own packets pass other rules.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { PROBE_LINK } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
+import { unspared } from '../../base/system/oom.ts';
+import { run, TimedOut } from '../../base/system/tools.ts';
 import { addressAfter, type BridgeAddress } from './bridge-address.ts';
 
 /** A program may take long to start on a busy host. */
@@ -31,7 +33,7 @@ process.stdin.once('end', () => process.exit()).once('data', (ms) => {
 console.log('ready');
 `;
 
-/** Returns the resolvers that answered a container's question. Null: the question could not be asked. */
+/** Returns the resolvers that answered a container's question. Null: the question could not be asked. Rejects with TimedOut on a host that is too slow. */
 export async function askFromContainer(
   bridge: BridgeAddress,
   resolvers: readonly string[],
@@ -43,15 +45,17 @@ export async function askFromContainer(
     killSignal: 'SIGKILL',
   });
   try {
-    const lines = linesOf(child);
+    const lines = linesOf(unspared(child));
     const { value } = await lines.next();
-    if (value !== 'ready') return null;
+    if (value !== 'ready') throw new Error('the program has not started');
     await attach(child, bridge);
     child.stdin.write(`${answerMs}\n`);
     const answered: string[] = [];
     for await (const address of lines) answered.push(address);
-    return child.killed ? null : answered;
-  } catch {
+    if (child.killed) throw new TimedOut();
+    return answered;
+  } catch (error) {
+    if (child.killed || error instanceof TimedOut) throw new TimedOut('the questions took too long');
     return null;
   } finally {
     // The namespace and its link end with the process.

@@ -26,8 +26,9 @@ import { removeTables } from './tables.ts';
 import { followTcpFlows } from './tcp-flows.ts';
 import type { Touched } from './touched.ts';
 import type { Underlay } from './underlay.ts';
-import { openWireGuard, type WireGuardOptions } from './wireguard.ts';
+import { openWireGuard } from './wireguard.ts';
 import { removeDevice } from './wireguard-device.ts';
+import type { WireGuardOptions } from './wireguard-file.ts';
 
 /** The documentation promises repair within five seconds. */
 const LOOK_EVERY_S = 4;

@@ -7,7 +7,7 @@ import { INSTALL_TEXT } from '../../../protocol/shared/encryption.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { WIREGUARD } from '../../base/system/link-names.ts';
 import { isInstalled, run, TimedOut } from '../../base/system/tools.ts';
-import { configureDevice } from './wireguard-file.ts';
+import { configureDevice, type WireGuardOptions } from './wireguard-file.ts';
 
 const FOLDER = `/sys/class/net/${WIREGUARD}`;
 /** A device that exists for a moment, since only an attempt loads the kernel's module. */
@@ -28,7 +28,7 @@ const AGAIN_MS = 15_000;
  * Returns a function that finds the driver by configuring a trial device. A success is kept. A failure is kept for a while,
  * unless the caller asks for a `fresh` try.
  */
-export function driverFinder(runDir: string): (fresh?: boolean) => Promise<Found> {
+export function driverFinder(options: WireGuardOptions): (fresh?: boolean) => Promise<Found> {
   let last: Promise<Found> | undefined;
   let tried = { at: Number.NEGATIVE_INFINITY, hadGo: false };
   const next = async (before: Found | undefined, fresh: boolean): Promise<Found> => {
@@ -40,7 +40,7 @@ export function driverFinder(runDir: string): (fresh?: boolean) => Promise<Found
       before === MISSING ? tried.at < 0 || hadGo !== tried.hadGo : performance.now() - tried.at > AGAIN_MS;
     if (before && !fresh && !isDue) return before;
     tried = { at: performance.now(), hadGo };
-    return tryOut(runDir).catch((error) => ({ lack: `a WireGuard that fails: ${textOf(error)}` }));
+    return tryOut(options).catch((error) => ({ lack: `a WireGuard that fails: ${textOf(error)}` }));
   };
   // One trial runs at a time, since all have one device.
   return (fresh = false) => {
@@ -49,7 +49,7 @@ export function driverFinder(runDir: string): (fresh?: boolean) => Promise<Found
   };
 }
 
-async function tryOut(runDir: string): Promise<Found> {
+async function tryOut(options: WireGuardOptions): Promise<Found> {
   // The device of an earlier agent stays what it is.
   if (hasDevice()) return { driver: existsSync(`${FOLDER}/tun_flags`) ? 'wireguard-go' : 'kernel' };
   // The trial device is there already if an agent has died in this function.
@@ -57,7 +57,11 @@ async function tryOut(runDir: string): Promise<Found> {
   try {
     const driver = await makeTrial();
     if (!driver) return MISSING;
-    await configureDevice(TRIAL, `[Interface]\nPrivateKey = ${randomBytes(32).toString('base64')}\n`, runDir);
+    await configureDevice(
+      TRIAL,
+      `[Interface]\nPrivateKey = ${randomBytes(32).toString('base64')}\n`,
+      options,
+    );
     return { driver };
   } finally {
     await removeDevice(TRIAL);

@@ -1,15 +1,23 @@
 /** Gives a configuration to `wg`. It opens its input by name, which fails for the socket that Node gives a child as standard input. */
-import { randomUUID } from 'node:crypto';
+
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { run } from '../../base/system/tools.ts';
+import type { Keys } from './wireguard-config.ts';
 
 /** Ubuntu's AppArmor profile lets `wg` read no other folder. */
 const FOLDER = '/etc/wireguard';
 
-async function writeIn(folder: string, text: string): Promise<string> {
-  // `wg-quick` takes names that end with `.conf` for its own.
-  const file = `${folder}/.shoal-${randomUUID()}`;
+export interface WireGuardOptions {
+  keys: Keys;
+  /** the folder for the configuration while `wg` reads it, if /etc cannot be written */
+  runDir: string;
+}
+
+async function writeIn(folder: string, name: string, text: string): Promise<string> {
+  const file = `${folder}/${name}`;
   await mkdir(folder, { recursive: true, mode: 0o700 });
+  // An agent that was killed may have left the file.
+  await rm(file, { force: true });
   await writeFile(file, text, { mode: 0o600, flag: 'wx' }).catch(async (error) => {
     await rm(file, { force: true });
     throw error;
@@ -17,15 +25,17 @@ async function writeIn(folder: string, text: string): Promise<string> {
   return file;
 }
 
-/** Keeps the sessions of peers that stay. `runDir` serves where /etc is full or read-only. */
-export async function configureDevice(device: string, text: string, runDir: string): Promise<void> {
-  const file = await writeIn(FOLDER, text).catch(() => writeIn(runDir, text));
+/** Keeps the sessions of peers that stay. */
+export async function configureDevice(
+  device: string,
+  text: string,
+  { keys: { key }, runDir }: WireGuardOptions,
+): Promise<void> {
+  // Agents of one machine may share /etc. `wg-quick` takes names that end with `.conf` for its own.
+  const name = `.shoal-${device}-${key.replace(/\W/g, '').slice(0, 8)}`;
+  const file = await writeIn(FOLDER, name, text).catch(() => writeIn(runDir, name, text));
   try {
     await run('wg', ['syncconf', device, file]);
-  } catch (error) {
-    // Each try has another file, and the same fault should read the same.
-    if (error instanceof Error) error.message = error.message.replace(` ${file}`, '');
-    throw error;
   } finally {
     await rm(file, { force: true });
   }

@@ -21,18 +21,12 @@ import {
   removeDevice,
   watchProcess,
 } from './wireguard-device.ts';
-import { configureDevice } from './wireguard-file.ts';
+import { configureDevice, type WireGuardOptions } from './wireguard-file.ts';
 
 /** After a change, handshakes are looked for this often and this many times. Later ones are found by the usual checks. */
 const HANDSHAKE = { everyMs: 250, looks: 24 };
 /** Pause before `wireguard-go` is started again, in which the kernel deletes its device. */
 const RESTART_MS = 200;
-
-export interface WireGuardOptions {
-  keys: Keys;
-  /** the folder for the configuration while `wg` reads it, if /etc cannot be written */
-  runDir: string;
-}
 
 export interface WireGuard {
   /** Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down (rule X3). */
@@ -52,7 +46,7 @@ export function openWireGuard(
   log: Log,
   look: () => void,
 ): WireGuard {
-  const findDriver = driverFinder(options.runDir);
+  const findDriver = driverFinder(options);
   let found: Found | undefined;
   /** what the device was last brought to; '': unknown */
   let programmed = '';
@@ -128,15 +122,12 @@ const causeOf = (error: unknown): string =>
     : textOf(error);
 
 /** Writes the configuration if it is new or the device holds another one. Returns the peers that have made a handshake. */
-async function configure(
-  { keys, runDir }: WireGuardOptions,
-  peers: KeyedPeer[],
-  isNew: boolean,
-): Promise<Block[]> {
+async function configure(options: WireGuardOptions, peers: KeyedPeer[], isNew: boolean): Promise<Block[]> {
+  const { keys } = options;
   const read = async () => heldIn(await run('wg', ['show', WIREGUARD, 'dump']), keys, peers);
   const held = isNew ? null : await read();
   if (held?.isRight) return held.greeted;
-  await configureDevice(WIREGUARD, configOf(keys, peers), runDir);
+  await configureDevice(WIREGUARD, configOf(keys, peers), options);
   return (await read()).greeted;
 }
 

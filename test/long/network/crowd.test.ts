@@ -15,7 +15,9 @@ afterAll(endAll);
 
 async function started(name: string): Promise<Host> {
   const host = await createHost(name);
-  await startAgent(host, ['--socket', host.socket, '--engine', 'none']);
+  const agent = await startAgent(host, ['--socket', host.socket, '--engine', 'none']);
+  // An agent that crashes says why only here.
+  agent.stderr?.on('data', (text) => console.warn(`${name}: ${text}`));
   return host;
 }
 

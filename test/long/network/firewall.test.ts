@@ -76,6 +76,11 @@ describe.skipIf(!ready.ok)('a firewall of the host', () => {
     );
     const { stdout } = await bed.shoal(1, 'doctor');
     expect(stdout).toMatch(new RegExp(`^h2: .*chains are gone.*${mend}`, 'm'));
+    expect(stdout).toContain('the restart can wait');
+    ok(await bed.exec(2, ['iptables', '-P', 'FORWARD', 'DROP']));
+    await until('a policy that drops is named', scene.HEAL_MS, async () =>
+      (await bed.shoal(1, 'doctor')).stdout.includes('its policy still drops'),
+    );
     await bed.stopEngine(2);
     await bed.startEngine(2);
     await until('the task runs', scene.HEAL_MS, async () => (await running(bed, 'gate_gate')).length === 1);

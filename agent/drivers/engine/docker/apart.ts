@@ -1,7 +1,9 @@
 /** Starts a program so that it outlives the agent: as a process, or as a container if the agent runs in one. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { unspared } from '../../../base/system/oom.ts';
 import { type Connection, nullIfMissing } from './connection.ts';
 import { createOwn } from './log-limit.ts';
 
@@ -15,7 +17,7 @@ export async function launchApart(
   const own = await ownContainer(connection, ms);
   if (!own) {
     const child = spawn(process.execPath, args, { detached: true, stdio: 'ignore', cwd: '/' });
-    child.unref();
+    unspared(child).unref();
     await once(child, 'spawn');
     return;
   }

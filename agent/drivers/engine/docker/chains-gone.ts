@@ -34,7 +34,14 @@ async function remedyOf(connection: Connection): Promise<string> {
   return `systemctl restart docker brings them back (${cost})`;
 }
 
-export async function chainsGoneText(connection: Connection): Promise<string> {
+/** Says why nothing new can be set up. */
+export const noChainsText = async (connection: Connection): Promise<string> =>
+  `${GONE}, so it can publish no port and make no network: ${await remedyOf(connection)}`;
+
+/** Says what is broken now. `isDropping`: Docker's policy to drop forwarded packets has outlasted its chains. */
+export async function chainsGoneText(connection: Connection, isDropping: boolean): Promise<string> {
+  if (isDropping)
+    return `${GONE}; its policy still drops forwarded packets, so no container here can be relied on to reach or be reached: ${await remedyOf(connection)}`;
   const affected = await connection
     .call('list containers', ASK_MS, (docker) => docker.listContainers())
     .then(affectedIn, () => null);
@@ -49,6 +56,5 @@ export async function chainsGoneText(connection: Connection): Promise<string> {
 export async function chainsGone(connection: Connection, err: unknown): Promise<unknown> {
   const said = err instanceof CallFailed && NO_CHAIN.exec(err.message)?.[0];
   if (!said) return err;
-  const text = `${GONE}, so it can publish no port and make no network: ${await remedyOf(connection)}: ${said}`;
-  return new CallFailed(text, err.status);
+  return new CallFailed(`${await noChainsText(connection)}: ${said}`, err.status);
 }
