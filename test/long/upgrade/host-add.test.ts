@@ -162,7 +162,10 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
   });
 
   it('get a damaged program again', async () => {
-    await inside(3, `kill $(pgrep -f 'agent/mai[n].js'); sleep 3; : >/opt/shoal/current/agent/main.js`);
+    await inside(
+      3,
+      `kill $(pgrep -f 'agent/mai[n].js'); sleep 3; truncate -s 0 /opt/shoal/current/agent/mai[n].js`,
+    );
     expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject({
       code: 0,
       stderr: expect.stringContaining('the installed program is damaged'),
