@@ -55,7 +55,7 @@ const FIREWALL = [
 it('uninstall removes the overlay network and its firewall', () => {
   expect(uninstall('')).toEqual({
     status: 0,
-    said: ['shoal: nothing of shoal is left on this host'],
+    said: ["shoal: nothing of shoal is left on this host; Docker's volumes and images stay"],
     done: FIREWALL.map((call) => `done: ${call}`),
   });
 });
