@@ -1,5 +1,4 @@
 // The power of one virtual machine: its process of QEMU. When that is killed, the machine loses what it has not synced.
-import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { linkOf, macOf } from '../network.ts';
 import { marker } from '../power.ts';
@@ -9,15 +8,13 @@ import { diskOf, SYSTEM } from './disk.ts';
 
 export const QEMU = 'qemu-system-x86_64';
 
-/** Without KVM, an old processor is the quickest to emulate that runs Node.js. */
-function processor(): string[] {
-  try {
-    accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
-    return ['-accel', 'kvm', '-cpu', 'host'];
-  } catch {
-    return ['-accel', 'tcg', '-cpu', 'Nehalem'];
-  }
-}
+/**
+ * KVM must be asked for: on a machine that is virtual itself, /dev/kvm may open and its guests never boot.
+ * An old processor is the quickest to emulate that runs Node.js.
+ */
+const PROCESSOR = process.env['SHOAL_TEST_KVM']
+  ? ['-accel', 'kvm', '-cpu', 'host']
+  : ['-accel', 'tcg', '-cpu', 'Nehalem'];
 
 /** The file with what a machine has printed on its console since it got power. */
 export const consoleOf = (state: BedState, index: number): string =>
@@ -28,7 +25,7 @@ export async function startQemu(state: BedState, index: number): Promise<void> {
   const { name, subnet } = state;
   await must([
     ...[QEMU, '-name', marker(name, index), '-daemonize', '-nodefaults', '-display', 'none'],
-    ...['-machine', 'q35', ...processor(), '-smp', '1', '-m', '2048', '-device', 'virtio-rng-pci'],
+    ...['-machine', 'q35', ...PROCESSOR, '-smp', '1', '-m', '2048', '-device', 'virtio-rng-pci'],
     ...['-kernel', join(SYSTEM, 'kernel'), '-initrd', join(SYSTEM, 'initrd')],
     // With random addresses the emulator would translate each program again at each start.
     ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps'],
