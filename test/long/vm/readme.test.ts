@@ -323,6 +323,8 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it('take a host of 0.3.0, and upgrade it without replacing a container, just before a power cut', async () => {
+    // The profile forbids the file that 0.3.0 gives to wg.
+    await inside(2, 'apparmor_parser --remove /etc/apparmor.d/wg');
     expect(await done(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
       'with shoal 0.3.0 (8504f90f)',
     );
@@ -331,7 +333,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     const containers = () =>
       Promise.all([1, 2].map((index) => inside(index, 'docker ps --quiet --no-trunc')));
     const before = await containers();
-    await inside(2, LAZY_DISK);
+    await inside(2, `apparmor_parser --replace /etc/apparmor.d/wg; ${LAZY_DISK}`);
     expect(await done('shoal host upgrade --all --timeout 20m')).toContain(`h2 is back with ${VERSION}`);
     expect(await containers()).toEqual(before);
     expect(await inside(2, 'ls /opt/shoal')).toMatch(new RegExp(`^${VERSION}\\S+\\ncurrent$`));
