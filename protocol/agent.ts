@@ -9,7 +9,7 @@ import { onCommand } from './commands/execute.ts';
 import { createCommands } from './commands/state.ts';
 import type { Config } from './config.ts';
 import { onActionEnded } from './data/standby/actions.ts';
-import { createStandbys } from './data/standby/state.ts';
+import { createStandbys, type Leases } from './data/standby/state.ts';
 import { onOutcome } from './duties/run.ts';
 import { createDuties } from './duties/state.ts';
 import type { Effect, Meta } from './effect.ts';
@@ -71,6 +71,8 @@ export interface Restored {
    * for some seconds
    */
   alive?: readonly HostId[];
+  /** those of the previous core, since a full disk must neither renew nor forget a lease */
+  leases?: Leases;
 }
 
 /** Returns the state of a new core, without any effect. Its first input must be `start`. */
@@ -109,7 +111,7 @@ export function createAgent(
     workDueAt: Number.POSITIVE_INFINITY,
     commands: createCommands(),
     duties: createDuties(),
-    standbys: createStandbys(),
+    standbys: createStandbys(restored.leases),
     dirty: { services: new Set(), slots: new Set(), objects: [], all: true, view: true, works: true },
     timers: new Map(),
     unneeded: new Set(),
@@ -156,6 +158,7 @@ export function step(state: State, input: Input): Effect[] {
   noteStall(state, input.now);
   state.now = input.now;
   state.wall = input.wall;
+  state.standbys.leases.since ??= input.now;
   if (state.membership.twin.isOut) return refuseAfterLeaving(input);
   if (state.commands.readOnly !== null) {
     stepReadOnly(state, input);

@@ -27,9 +27,12 @@ export type EngineOp =
   | { op: 'start'; container: ContainerPlan }
   /**
    * stop, kill after the grace, remove; answers `gone`; may be repeated, and the engine retries until it is done.
-   * `keep`: do not remove the container, so that its output can still be read; `changed` then reports how it ended
+   * `keep`: do not remove the container, so that its output can still be read; `changed` then reports how it ended;
+   * `kill`: it is frozen, and must not run for another moment
    */
-  | { op: 'stop'; name: string; claim: ClaimId; graceMs: number; keep?: boolean }
+  | { op: 'stop'; name: string; claim: ClaimId; graceMs: number; keep?: boolean; kill?: boolean }
+  /** freeze a container or let it go on, whatever else is under way; no answer, and the engine retries until it is done (rule F8) */
+  | { op: 'fence'; name: string; isFrozen: boolean }
   /** list every container of ours again; answers `inventory` */
   | { op: 'inventory' };
 
@@ -69,6 +72,8 @@ export interface UnnamedVolume {
   path: string;
   volume: string;
   isKept: boolean;
+  /** `aof`: an append-only file of Redis or Valkey; absent: the agent cannot see the files */
+  holds?: 'nothing' | 'files' | 'aof' | undefined;
 }
 
 export interface UnnamedPlan {
@@ -188,6 +193,9 @@ export interface ObservedContainer {
   oomKilled?: boolean;
   /** the agent has stopped the container to copy its volume, so its task has neither failed nor finished (rule D14) */
   isHalted?: true;
+  /** it is paused, and not by this agent */
+  isPaused?: true;
+  hostname?: string;
   /** when it ended: Unix ms by the host's clock */
   endedAt?: Millis;
   /** last line of output of an ended container; absent if there is none or the engine cannot read it */

@@ -238,9 +238,25 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} is to keep a standby copy of volume ${it.detail}`,
   },
   'volume.taken-over': {
-    when: '`shoal volume use` or `failover: auto` has made a standby copy the data. `cause` says which writes that gives up.',
+    when: '`shoal volume use` or `failover` has made a standby copy the data. `cause` says which writes that gives up.',
     words: (it) =>
       `${it.host} takes over volume ${it.detail}${it.from ? ` from ${it.from}` : ''} with its standby copy`,
+  },
+  'volume.reverted': {
+    when: '`shoal volume revert` has made a set-aside volume the data again. `cause` names that volume.',
+    words: (it) => `volume ${it.detail} goes back to the data that ${it.host} had set aside`,
+  },
+  'backup.deleted': {
+    when: 'A backup on the schedule has deleted older ones by `keep`. `cause` names them.',
+    words: (it) => `old backups of ${it.detail} were deleted`,
+  },
+  'volume.frozen': {
+    when: 'A host has no lease on volumes with `failover: fenced`, and has frozen a task that uses them.',
+    words: (it) => `${it.host} has no lease on ${it.detail}, and freezes its task`,
+  },
+  'volume.thawed': {
+    when: 'A frozen task goes on, since its host has a lease again, or an operator has chosen it.',
+    words: (it) => `the task with ${it.detail} goes on on ${it.host}`,
   },
   'volume.set-aside': {
     when: 'A host has kept data that tasks no longer use, as after a takeover. `cause` names the volume that has it.',

@@ -1,6 +1,7 @@
 /** Handles messages of other hosts and news of the network. A read-only host does all of this too. */
 
 import { onStored } from './commands/ack.ts';
+import { grantLease, onGranted } from './data/standby/lease.ts';
 import { tellRows } from './events/rows.ts';
 import { applyRows } from './gossip/apply.ts';
 import { noteStored } from './gossip/bid-delay.ts';
@@ -129,6 +130,10 @@ function onMessage(state: State, from: HostId, message: Message): void {
       return mayRepair(state, from) ? answerWant(state, from, message.prints) : undefined;
     case 'ping':
       return answerPing(state, from, message.token);
+    case 'lease':
+      return grantLease(state, from, message);
+    case 'granted':
+      return onGranted(state, from, message);
     case 'pong':
       return onPong(state, from, message);
     default:

@@ -20,6 +20,7 @@ import type { DiskSpace } from './load.ts';
 import type { Message } from './message.ts';
 import type { HostNetwork } from './network/state.ts';
 import type { Content } from './objects/files/content.ts';
+import type { Hostnames } from './records/hostname.ts';
 import type { Availability } from './records/node.ts';
 import type { Route } from './shared/route.ts';
 import type { Slot } from './slot.ts';
@@ -115,10 +116,16 @@ type Order =
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
   /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself */
   | { command: 'takeOver'; volume: string; host: string; isAuto?: boolean }
+  /** `volume`: one that was taken over or set aside */
+  | { command: 'acceptTakeover' | 'revertVolume'; volume: string }
+  /** a restore on this host has put the former files of `of` into this volume */
+  | { command: 'volumeAside'; volume: string; of: string }
+  /** the files of this volume come from tasks with these hostnames */
+  | { command: 'nameTasks'; volume: string; hostnames: Hostnames }
   /** all whole standbys on this host's disk, after each change */
   | { command: 'standbyHeld'; copies: HeldCopy[] }
-  /** a pass from this host has ended; `error`: one line with what to do */
-  | { command: 'standbySent'; volumes: string[]; error: string | null }
+  /** a pass from this host has ended; `error`: one line with what to do; `isTooLong`: so was its pause, and that of the one before */
+  | { command: 'standbySent'; volumes: string[]; error: string | null; isTooLong?: boolean }
   /** `host` has just got all files of these volumes, which were on this host */
   | { command: 'moveVolumes'; moved: string[]; host: HostId; by?: HostId }
   /** without `host`: ends the wait for a lost volume */

@@ -18,7 +18,19 @@ export type Message =
   | { type: 'want'; prints: Fingerprint[] }
   /** asks whether the host lives, when heartbeats are missing but the connection stands */
   | { type: 'ping'; token: number }
-  | Pong;
+  | Pong
+  /** asks for a lease on these volumes; `token`: the sender's clock (rule F8) */
+  | { type: 'lease'; token: number; volumes: string[] }
+  | Granted;
+
+export interface Granted {
+  type: 'granted';
+  token: number;
+  /** the volumes whose home is the asking host, as far as the sender knows; it has a lease on them now */
+  owned: string[];
+  /** the volumes on which the sender has granted no other host a lease that may still run */
+  clear: string[];
+}
 
 /** To an origin: these rows of yours are on my disk (rules R9, C6). */
 export interface Stored {

@@ -3,6 +3,7 @@
  * K4).
  */
 
+import type { Effect } from './effect.ts';
 import { isFloodTimer } from './gossip/spread.ts';
 import type { HostId } from './identity.ts';
 import type { Input } from './input.ts';
@@ -31,7 +32,9 @@ export function planTick(state: State): void {
  */
 export function noteNews(state: State, input: Input): void {
   if (isOfTasks(input)) return;
-  const hasActed = state.out.effects.some(({ kind }) => kind !== 'timer' && kind !== 'heartbeat');
+  const hasActed = state.out.effects.some(
+    (effect) => effect.kind !== 'timer' && effect.kind !== 'heartbeat' && !isOfLease(effect),
+  );
   if (!hasActed && isRoutine(state, input)) return;
   state.pace.newsAt = state.now;
   if (state.pace.isResting) planTick(state);
@@ -59,6 +62,10 @@ function isOfTasks(input: Input): boolean {
   }
 }
 
+/** Leases are renewed also in a mesh at rest. */
+const isOfLease = (one: Input | Effect): boolean =>
+  'message' in one && (one.message.type === 'lease' || one.message.type === 'granted');
+
 function isRoutine(state: State, input: Input): boolean {
   switch (input.kind) {
     case 'timer':
@@ -67,7 +74,7 @@ function isRoutine(state: State, input: Input): boolean {
       if (input.report.report === 'load-sent') return true;
       return input.report.report === 'heard' && !isRepairNear(state, input.report.host);
     default:
-      return input.kind === 'load';
+      return input.kind === 'load' || isOfLease(input);
   }
 }
 

@@ -4,7 +4,9 @@
  * also removes ended containers, since a full disk is the usual cause. Once the store works, the loop starts
  * the core again.
  */
+
 import { readOnlyRefusal } from './commands/state.ts';
+import { keepFences } from './data/standby/fence.ts';
 import { learnStoredMembers, releaseAside, retryOrphans } from './gossip/apply.ts';
 import { startDueRepairs } from './gossip/repair.ts';
 import { flood, isFloodTimer } from './gossip/spread.ts';
@@ -81,4 +83,5 @@ function onTimer(state: State, timer: string, token: number): void {
   noteReady(state);
   noteOwnLoad(state);
   removeEnded(state);
+  keepFences(state);
 }

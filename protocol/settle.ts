@@ -5,6 +5,7 @@
 
 import { carryOut } from './commands/execute.ts';
 import { advanceReleases } from './commands/release.ts';
+import { keepFences } from './data/standby/fence.ts';
 import { reviewStandbys } from './data/standby/review.ts';
 import { runDuties } from './duties/run.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
@@ -45,6 +46,7 @@ import { resumeWhenReady } from './reconcile/adopt.ts';
 import { writeGatheredIfDue } from './reconcile/gather.ts';
 import { isTight } from './reconcile/kept.ts';
 import { moveContainers } from './reconcile/move.ts';
+import { onContainer } from './reconcile/observe.ts';
 import { rebalance } from './reconcile/rebalance.ts';
 import { settleUnnamed } from './reconcile/record-unnamed.ts';
 import { rejoin } from './reconcile/rejoin.ts';
@@ -339,6 +341,7 @@ function review(state: State): void {
   publishDisk(state);
   runDuties(state);
   reviewStandbys(state, carryOut);
+  for (const container of keepFences(state)) onContainer(state, container);
   reviewRuns(state);
   if (isUnsettled(state)) state.dirty.all = true;
 }

@@ -313,8 +313,8 @@ function reload(runner: Runner): void {
     runner.busy = false;
     if (runner.stopped) return;
     const { config, crypto, restored, named } = runner;
-    const { facts, nextToken, calendar } = runner.state;
-    const kept = { named, facts, nextToken, alive: liveHosts(runner.state) };
+    const { facts, nextToken, calendar, standbys } = runner.state;
+    const kept = { leases: standbys.leases, named, facts, nextToken, alive: liveHosts(runner.state) };
     runner.state = createAgent(config, { ...restored, ...held, ...kept }, crypto, calendar);
     answerUnconfirmed(runner);
     runner.queue = [...toldAgain(runner), ...runner.queue.filter(({ kind }) => !OF_OLD_CORE.has(kind))];

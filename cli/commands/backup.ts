@@ -5,6 +5,7 @@ import type { Backup } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import { titleOf } from '../../protocol/shared/files.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
+import { UsageError } from '../failure.ts';
 import { escaped } from '../output/harmless.ts';
 import { count } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
@@ -12,11 +13,18 @@ import type { CommandModule } from './command.ts';
 /** longer than usual: the agent reads and sends thousands of rows */
 const DEADLINE_MS = 30_000;
 
+const WORDS_OF_BACKUPS = ['ls', 'run', 'help'];
+
 /** `shoal-backup-h1-20261120-190501.json`, in UTC. */
 const defaultName = ({ host, at }: Backup): string =>
   `shoal-backup-${host}-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}.json`;
 
-const backup = async (context: Context, file: string | undefined, keys: boolean): Promise<void> => {
+const backup = async (context: Context, [file, ...more]: readonly string[], keys: boolean): Promise<void> => {
+  if (file !== undefined && WORDS_OF_BACKUPS.includes(file))
+    throw new UsageError(
+      `did you mean \`shoal backups ${file}\`? \`shoal backup\` writes a file without the data of volumes: name it ./${file} if you want that`,
+    );
+  if (more.length > 0) throw new UsageError('too many arguments: name one file');
   const { backupText, writeBackup } = await import('../backup/file.ts');
   const { data, freshness } = await context.call('GET /backup', { query: { keys }, deadlineMs: DEADLINE_MS });
   for (const { name, unnamed = [] } of data.services)
@@ -24,6 +32,11 @@ const backup = async (context: Context, file: string | undefined, keys: boolean)
       context.tell(
         `note: ${name} keeps ${path} in a volume without a name, so a restored service starts empty and waits for no data: mount a named volume there`,
       );
+  const volumes = (data.volumes ?? []).map(({ name }) => name);
+  if (volumes.length > 0)
+    context.tell(
+      `note: the data of ${volumes.join(', ')} is not in this backup: \`shoal backups\` or \`shoal volume backup\` saves it`,
+    );
   if (file === '-') {
     context.io.stdout.write(escaped(backupText(data)));
     return;
@@ -63,11 +76,13 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[file]', 'the file to write; - is standard output')
+    // `shoal backup run shop` is to get the same advice as `shoal backup run`.
+    .allowExcessArguments()
     .option(
       '--keys',
       "include secrets and this host's private keys, and the root key of an older mesh if it is here",
     )
-    .action((file: string | undefined, { keys = false }: { keys?: boolean }) =>
-      act((context) => backup(context, file, keys)),
+    .action((_: string | undefined, { keys = false }: { keys?: boolean }) =>
+      act((context) => backup(context, command.args, keys)),
     );
 };

@@ -1,7 +1,7 @@
 /** `shoal backups [ls|run]`: lists the backups on a schedule, or makes one now. */
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { BackupInfo } from '../../protocol/contract/backups.ts';
-import { keepText } from '../../protocol/shared/backups.ts';
+import { deletedText, keepText, secondOf } from '../../protocol/shared/backups.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { showOperation } from '../output/operation.ts';
@@ -17,6 +17,7 @@ const remarksOf = ({ name, error, last, leftOut }: BackupInfo): string[] =>
   [
     ...(error === null ? [] : [`the last try has failed: ${error}`]),
     ...(last?.warning ? [`old backups were not deleted: ${last.warning}`] : []),
+    ...(last?.deleted?.length ? [`the last backup has deleted ${deletedText(last.deleted)}`] : []),
     ...leftOut.map((one) => `${one.name} is left out, since ${one.why}`),
   ].map((line) => oneLine(`${name}: ${line}`));
 
@@ -37,7 +38,12 @@ function overview(all: readonly BackupInfo[], style: Style): string {
 
 function details(info: BackupInfo, style: Style): string {
   const { volumes, schedule, timezone, keep, backups } = info;
-  const rows = backups.map(({ id, at }) => [id.slice(0, 8), at.replace(/\.\d+Z$/, 'Z'), since(at)]);
+  const rows = backups.map(({ id, at, dataAt }) => [
+    id.slice(0, 8),
+    secondOf(at),
+    dataAt ? secondOf(dataAt) : '',
+    since(dataAt ?? at),
+  ]);
   const more = info.count - backups.length;
   return [
     overview([info], style),
@@ -46,7 +52,7 @@ function details(info: BackupInfo, style: Style): string {
     `schedule: ${schedule} (${timezone})`,
     `keep:     ${keepText(keep)}`,
     '',
-    rows.length === 0 ? 'no backups yet' : table(['backup', 'time', 'age'], rows, style),
+    rows.length === 0 ? 'no backups yet' : table(['backup', 'time', 'data of', 'age'], rows, style),
     ...(more > 0 ? [`and ${count(more, 'older backup')}`] : []),
   ].join('\n');
 }
@@ -87,7 +93,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((name: string | undefined) => act((context) => list(context, name)));
   command
     .command('run')
-    .description('make a backup now, and wait for it')
+    .description('make a backup now, and wait for it; it deletes no old one')
     .argument('<stack|volume>', 'a stack or volume with backup in its compose file')
     .option('--init', 'create the repository again if it is gone')
     .action((name: string, { init = false }: { init?: boolean }) =>

@@ -13,6 +13,7 @@ import { type Context, show } from '../context.ts';
 import { withClientProxies } from '../deploy/client-proxies.ts';
 import { showPlan } from '../deploy/dry-run.ts';
 import { checkDuties } from '../deploy/duties.ts';
+import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
 import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
@@ -130,9 +131,12 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   if (!context.json) tellResults(context, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? []);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
-  if (options.detach) return EXIT.done;
-  const code = await settle(context, wantedOf(services, envelope.data), options, envelope);
-  await tellUnnamed(context, unnamed, envelope.data);
+  const foreign = foreignBackupNotes(context, stack, services, envelope.data);
+  const code = options.detach
+    ? EXIT.done
+    : await settle(context, wantedOf(services, envelope.data), options, envelope);
+  if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
+  tellResults(context, [{ notes: await foreign }]);
   return code;
 };
 

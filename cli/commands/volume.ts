@@ -1,4 +1,4 @@
-/** `shoal volume ls|inspect|rm|prune|use|forget|backup|restore|move`: commands for the data of services. */
+/** `shoal volume`: commands for the data of services. */
 import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
@@ -171,6 +171,23 @@ const forget = async (context: Context, volume: string, host: string | undefined
   if (!context.json) tellResults(context, [answer.data]);
 };
 
+const accept = async (context: Context, volume: string): Promise<void> => {
+  const answer = await context.call('POST /volumes/:volume/accept', { params: { volume } });
+  show(context, answer, () => `${volume} is no trouble any more`);
+  if (!context.json) tellResults(context, [answer.data]);
+};
+
+const revert = async (context: Context, volume: string): Promise<void> => {
+  const answer = await context.call('POST /volumes/:volume/revert', { params: { volume } });
+  show(
+    context,
+    answer,
+    ({ volumes, host }) =>
+      `tasks with ${volumes.join(', ')} start on ${host}, with the data that was set aside`,
+  );
+  if (!context.json) tellResults(context, [answer.data]);
+};
+
 export const examples: CommandModule['examples'] = [
   ['shoal volume ls', 'list volumes, and the hosts that have their data'],
   ['shoal volume rm shop_data', 'delete the data of a removed service'],
@@ -241,6 +258,16 @@ export const define: CommandModule['define'] = (command, act) => {
   onVolume(command, 'use', 'choose which copy counts, or take over with a standby copy')
     .argument('<host>', 'host that has it')
     .action((volume: string, host: string) => act((context) => use(context, volume, host)));
+  onVolume(
+    command,
+    'accept',
+    'end the alert about a takeover or a set-aside volume, and delete nothing',
+  ).action((volume: string) => act((context) => accept(context, volume)));
+  onVolume(
+    command,
+    'revert',
+    'go back to the data of a set-aside volume; the present data is set aside',
+  ).action((volume: string) => act((context) => revert(context, volume)));
   onVolume(command, 'forget', 'give up the copy of a lost host, and begin with another one')
     .option('--host <host>', 'the lost host; not needed for a volume that `shoal restore` has not found')
     .action((volume: string, { host }: { host?: string }) => act((context) => forget(context, volume, host)));

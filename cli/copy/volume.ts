@@ -1,9 +1,11 @@
 /** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
+
 import type { VolumeInfo } from '../../protocol/contract/api.ts';
 import type { Copied } from '../../protocol/contract/moves.ts';
 import type { RestoredTask, VolumeDataRequest } from '../../protocol/contract/sessions.ts';
+import { unknownOutcome } from '../../protocol/shared/backups.ts';
 import { type Context, show } from '../context.ts';
-import { UsageError } from '../failure.ts';
+import { CommandError, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import type { WaitOptions } from '../wait/settle.ts';
 import { limitOf, watchMoves } from './moving.ts';
@@ -44,7 +46,11 @@ export const restoreVolume = async (
     );
   const connection = await context.volumeData({ volume, action: 'write', ...at(options.host) });
   const stdout = collect();
-  await joinCopy(context, connection, volume, { stdin, stdout });
+  await joinCopy(context, connection, volume, { stdin, stdout }).catch((error) => {
+    // The host says so if it has replaced nothing. Any other failure may have come after the files were replaced.
+    if (!(error instanceof CommandError) || error.message.endsWith('nothing was replaced')) throw error;
+    throw new CommandError({ code: error.code, message: `${error.message}; ${unknownOutcome(volume)}` });
+  });
   const answer = await context.call('GET /volumes/:volume', { params: { volume } });
   const text = `restored ${volume} on ${options.host ?? answer.data.host ?? 'this host'}`;
   // Agents of version 0.2 name no tasks.

@@ -20,7 +20,7 @@ export const withChoiceOptions = (command: Command): Command =>
     .option('--from <address>', "address of the backups, as in `to` (default: this mesh's backup settings)")
     .option(
       '--at <time>',
-      'the newest backup up to this time, such as 2h, 2026-01-31T12:00 or latest',
+      'the newest backup with data up to this time, such as 2h, 2026-01-31T12:00 or latest',
       (text) => (text === 'latest' ? text : parseMoment(text)),
     )
     .option('--password-file <file>', 'password of --from; - is standard input (default: ask)')

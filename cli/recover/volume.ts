@@ -18,7 +18,7 @@ export interface RestoreOptions extends ChoiceOptions, WaitOptions {
 export const withBackupOptions = (command: Command): Command =>
   withChoiceOptions(command)
     .option('--as <volume>', 'fill this volume from the backup, and leave the original alone')
-    .option('--overwrite', "let the backup replace the volume's present files");
+    .option('--overwrite', "let a scheduled backup replace the volume's present files, which are set aside");
 
 /** Reads a tar from standard input unless a flag chooses a backup. */
 export async function restoreAnyVolume(
@@ -29,10 +29,8 @@ export async function restoreAnyVolume(
   const { from, at, host, as, overwrite } = options;
   const choice = await readChoice(context, options);
   if (from === undefined && at === undefined) {
-    if ((as ?? overwrite) === undefined) return restoreVolume(context, volume, options);
-    throw new UsageError(
-      '--as and --overwrite are for scheduled backups: add --at latest, or --from ADDRESS',
-    );
+    if (as === undefined) return restoreVolume(context, volume, options);
+    throw new UsageError('--as is for scheduled backups: add --at latest, or --from ADDRESS');
   }
   const body = { ...choice, host, as, overwrite };
   const lines = context.operation('POST /volumes/:volume/restore', { params: { volume }, body });

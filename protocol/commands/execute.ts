@@ -7,7 +7,9 @@ import { noteHeld } from '../data/standby/keeper.ts';
 import { noteSent } from '../data/standby/sender.ts';
 import { takeOver } from '../data/standby/take-over.ts';
 import { noteArrived } from '../data/volumes/arrived.ts';
+import { noteAside } from '../data/volumes/aside.ts';
 import { giveUpCopy, noteGone } from '../data/volumes/home.ts';
+import { writeHostnames } from '../data/volumes/hostnames.ts';
 import { replicaNotes } from '../data/volumes/replicas.ts';
 import { refuseSeveral, silenceNotes } from '../data/volumes/search.ts';
 import type { Command, RequestId } from '../input.ts';
@@ -27,6 +29,7 @@ import { failure } from '../shared/errors.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
 import { awaitStored } from './ack.ts';
+import { acceptTakeover, revertTo } from './aside.ts';
 import { refuseClones } from './clones.ts';
 import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
@@ -63,7 +66,7 @@ export function onCommand(state: State, request: RequestId, command: Command): v
   // Reports of passes write no row, so they need not wait for the disk.
   if (command.command === 'standbyHeld' || command.command === 'standbySent') {
     if (command.command === 'standbyHeld') noteHeld(state, command.copies);
-    else noteSent(state, command.volumes, command.error);
+    else noteSent(state, command);
     return emit(state, {
       kind: 'reply',
       request,
@@ -119,7 +122,16 @@ function refuseNow(state: State, { command }: Command): Failure | null {
 
 /** True for commands that only change the host's own rows. They need neither an operator nor a correct clock. */
 const changesOwnRowsOnly = (command: Command['command']): boolean =>
-  ['leave', 'goodbye', 'restartTask', 'volumeGone', 'volumeArrived', 'setGuest'].includes(command);
+  [
+    'leave',
+    'goodbye',
+    'restartTask',
+    'volumeGone',
+    'volumeArrived',
+    'volumeAside',
+    'nameTasks',
+    'setGuest',
+  ].includes(command);
 
 /** Refuses a command if neighbours would refuse its stamp, because the clock is off or was ahead lately (rule R13). */
 function clockRefusal(state: State): Failure | null {
@@ -220,6 +232,14 @@ function executeOnVolume(
       return useVolume(state, command);
     case 'takeOver':
       return takeOver(state, command);
+    case 'acceptTakeover':
+      return acceptTakeover(state, command.volume);
+    case 'revertVolume':
+      return revertTo(state, command.volume);
+    case 'volumeAside':
+      return noteAside(state, command.volume, { of: command.of, kind: 'restore', at: state.wall });
+    case 'nameTasks':
+      return writeHostnames(state, command.volume, command.hostnames);
     case 'moveVolumes':
       return moveVolumes(state, command.moved, command.host, command.by);
     case 'forgetVolume':

@@ -1,8 +1,10 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
 import type { Failure } from '../contract/errors.ts';
+import { whyNoLease } from '../data/standby/fence.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../data/volumes/home.ts';
 import { mustInstall } from '../data/volumes/takeover.ts';
+import { databasesOf } from '../data/volumes/unnamed.ts';
 import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState, liveHosts } from '../membership/view.ts';
@@ -38,6 +40,9 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (unnamed) return unnamed;
   const users = usersWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
+  const [database] = users.flatMap(({ slot }) => databasesOf(state, slot));
+  const unmovable = database && refuseUnnamed(state, database.volume);
+  if (unmovable) return unmovable;
   const folder = volumes.find(isFolder);
   if (folder !== undefined)
     return failure('BAD_REQUEST', `${volume} cannot move: bind mount ${folder} belongs to its host`);
@@ -50,6 +55,8 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
       'BUSY',
       `the takeover of ${unsettled} is not complete on both hosts: try again in a moment`,
     );
+  const unleased = whyNoLease(state, volumes);
+  if (unleased !== null) return failure('BUSY', unleased);
   const candidate = bareCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);

@@ -1,40 +1,44 @@
 /** Refuses a deploy that asks for standby copies which could never take over, and tells what the hosts cannot give it yet (rule F1). */
+
 import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { chooseKeepers, knowsStandbys, whyTooFew } from '../data/standby/choose.ts';
 import { askedVolumes, setsOf, type VolumeSet } from '../data/standby/sets.ts';
+import { momentNotes } from '../data/standby/together.ts';
 import { homeOf } from '../data/volumes/home.ts';
 import { madeOf, sourcesOf } from '../data/volumes/of-slot.ts';
 import { specsAfter } from '../data/volumes/search.ts';
 import { planOf } from '../data/volumes/standbys.ts';
 import type { Command } from '../input.ts';
+import { refuseBelowLevel } from '../membership/level.ts';
 import { hostName, presentHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
 import { isGlobal } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
 import { isFolder } from '../shared/folder.ts';
-import { STANDBY_LABEL } from '../shared/labels.ts';
-import { readStandbyLabel } from '../shared/standby.ts';
+import { FENCED_LABEL, STANDBY_LABEL } from '../shared/labels.ts';
+import { failoverOf, readStandbyLabels } from '../shared/standby.ts';
 import type { State } from '../state.ts';
 
 export function refuseStandbys(state: State, command: Command): Failure | null {
   // Do not check a restore: its services have run before.
   if (command.command !== 'deploy' || command.exact) return null;
-  if (!command.services.some((spec) => spec?.Labels?.[STANDBY_LABEL] !== undefined)) return null;
+  const has = (label: string): boolean =>
+    command.services.some((spec) => spec?.Labels?.[label] !== undefined);
+  if (!has(STANDBY_LABEL) && !has(FENCED_LABEL)) return null;
   for (const spec of specsAfter(state, command)) {
     const fault = faultOf(spec);
     if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}: ${fault}`);
   }
-  return null;
+  return has(FENCED_LABEL) ? refuseBelowLevel(state, 'fences') : null;
 }
 
 function faultOf(spec: ServiceSpec): string | null {
-  const label = spec.Labels?.[STANDBY_LABEL];
-  if (label === undefined) return null;
-  const asked = readStandbyLabel(label);
-  if (typeof asked === 'string') return `label ${STANDBY_LABEL}: ${asked}`;
+  const asked = readStandbyLabels(spec.Labels);
+  if (typeof asked === 'string') return asked;
   const [first] = asked.keys();
+  if (first === undefined) return null;
   if (isGlobal(spec))
     return `a global service has ${first} on each host, so no standby can take over: remove \`copies\`, or use replicas`;
   const made = madeOf(spec);
@@ -58,7 +62,10 @@ export function addStandbyNotes(state: State, command: Command, results: unknown
   for (const result of results as DeployResult[]) {
     const service = result.result === 'removed' ? undefined : state.services.get(result.id);
     const sets = service ? setsOf(state, askedVolumes(state, service)) : [];
-    const notes = sets.flatMap((set) => notesOf(state, set)).filter((note) => !told.has(note));
+    const moments = sets.length > 0 ? momentNotes(state, service?.stack ?? null).map(({ text }) => text) : [];
+    const notes = [...sets.flatMap((set) => notesOf(state, set)), ...moments].filter(
+      (note) => !told.has(note),
+    );
     for (const note of notes) told.add(note);
     if (notes.length > 0) result.notes = [...(result.notes ?? []), ...notes];
   }
@@ -73,13 +80,19 @@ function notesOf(state: State, set: VolumeSet): string[] {
   const keepers = chooseKeepers(state, set, settings, owner, planOf(state, first)?.keepers ?? []);
   const isFew = presentHosts(state).length < 3;
   const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
+  const failover = `\`failover: ${failoverOf(settings)}\``;
+  const manual = `only \`shoal volume use\` takes over${settings.isFenced ? ', and nothing is frozen' : ''}`;
   return [
     !knowsStandbys(state, owner) && `${name} makes no standby copies until \`shoal host upgrade ${name}\``,
     whyTooFew(state, set, settings, owner, keepers),
     fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,
+    settings.isAuto && isFew && `${failover} needs three hosts: until then ${manual}`,
     settings.isAuto &&
-      isFew &&
-      '`failover: auto` needs three hosts: until then only `shoal volume use` takes over',
-    settings.isAuto && !hasOperator && '`failover: auto` needs a standby on an operator host, and none suits',
+      !isFew &&
+      !hasOperator &&
+      `${failover} needs a standby on an operator host, and none suits: ${manual}`,
+    settings.isAuto &&
+      !settings.isFenced &&
+      `with ${failover} an owner that is cut off goes on taking writes, which a takeover gives up: \`failover: fenced\` freezes it`,
   ].flatMap((text) => (text ? `${volumes.join(', ')}: ${text}` : []));
 }

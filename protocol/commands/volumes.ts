@@ -1,6 +1,7 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
 
 import type { Failure } from '../contract/errors.ts';
+import { isOut } from '../data/volumes/advice.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../data/volumes/home.ts';
 import { giveUpLost, lostOn } from '../data/volumes/lost.ts';
 import { isRemoteVolume, unnamedUseOf } from '../data/volumes/of-slot.ts';
@@ -37,7 +38,8 @@ export function useVolume(
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is no name of a volume`);
-  const unnamed = refuseUnnamed(state, volume);
+  const isRejoined = isThere && holders(state, volume).every((one) => isOut(state, one));
+  const unnamed = isRejoined ? null : refuseUnnamed(state, volume);
   if (unnamed) return unnamed;
   // A repeated command would end the takeover, and start the task on an older copy or an empty volume there.
   if (isTakingOver(state, volume, host))

@@ -92,11 +92,14 @@ export interface BackupVolume {
   isLost?: true;
   /** a task has created it empty, and no operator has restored or chosen its data since */
   beganEmpty?: true;
+  /** pairs of a task without its stack, and the hostname under which it has written the volume */
+  hostnames?: [string, string][];
   stamp: number;
 }
 
 /** The volume of a backup, as a restore describes it. */
 export interface LocateRequest {
+  hostnames?: BackupVolume['hostnames'];
   /** name of the host that had it */
   hostName: string;
   /** id of the host that takes that host's place */

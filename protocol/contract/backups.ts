@@ -33,6 +33,14 @@ export interface BackupSettings {
   after?: string | undefined;
 }
 
+export interface ListedBackup {
+  id: string;
+  /** ISO time of its start */
+  at: string;
+  /** ISO time of its newest data; absent if an older version has made it */
+  dataAt?: string;
+}
+
 interface BackupRun {
   /** restic's id of the snapshot with the manifest */
   id: string;
@@ -46,6 +54,8 @@ interface BackupRun {
   addedBytes: number;
   /** why old backups were not deleted afterwards; null if they were */
   warning: string | null;
+  /** the old backups that it has deleted, at most 20 */
+  deleted?: ListedBackup[];
 }
 
 export interface BackupInfo {
@@ -70,7 +80,7 @@ export interface BackupInfo {
   last: BackupRun | null;
   /** the number of backups that the repository had after the last success, and the newest 100 of them, the newest first */
   count: number;
-  backups: { id: string; at: string }[];
+  backups: ListedBackup[];
 }
 
 export interface BackupRoutes {
@@ -78,8 +88,10 @@ export interface BackupRoutes {
   'GET /backups': { out: BackupInfo[] };
   /** Returns the backups of one stack or volume. */
   'GET /backups/:name': { out: BackupInfo };
+  /** Asks the repository of a stack for the backups that other meshes have made of it. `at`: the start of the newest one. */
+  'GET /backups/:name/foreign': { out: { count: number; at: string | null } };
   /**
-   * Makes a backup now, after the one that may be running, and ends with its first outcome. A backup that has failed is tried again
+   * Makes a backup now, which deletes no old one, after the one that may be running, and ends with its first outcome. A backup that has failed is tried again
    * afterwards. `init` creates the repository again if it is gone.
    */
   'POST /backups/:name/run': { body: { init?: boolean }; out: OperationLine<BackupInfo> };

@@ -80,6 +80,8 @@ export const ROUTE_TABLE = {
   'DELETE /volumes/:volume': { needs: 'admin', kind: 'json' },
   'POST /volumes/:volume/use': { needs: 'admin', kind: 'json' },
   'POST /volumes/:volume/forget': { needs: 'admin', kind: 'json' },
+  'POST /volumes/:volume/accept': { needs: 'admin', kind: 'json' },
+  'POST /volumes/:volume/revert': { needs: 'admin', kind: 'json' },
   'POST /volumes/:volume/locate': { needs: 'admin', kind: 'json' },
   'POST /volumes/:volume/restore': { needs: 'admin', kind: 'operation' },
   'POST /volumes/:volume/move': { needs: 'admin', kind: 'operation', inConsole: true },
@@ -87,6 +89,7 @@ export const ROUTE_TABLE = {
   'POST /volume-move': { needs: 'admin', kind: 'upgrade' },
   'GET /backups': { needs: 'read', kind: 'json', inConsole: true },
   'GET /backups/:name': { needs: 'read', kind: 'json' },
+  'GET /backups/:name/foreign': { needs: 'admin', kind: 'json' },
   'POST /backups/:name/run': { needs: 'admin', kind: 'operation', inConsole: true },
   'GET /drills': { needs: 'read', kind: 'json', inConsole: true },
 

@@ -9,6 +9,8 @@ export interface StandbySettings {
   everyMs: number;
   /** a standby takes over by itself */
   isAuto: boolean;
+  /** for `isAuto`: the owner runs the tasks only under a lease */
+  isFenced?: boolean | undefined;
   /** for `isAuto`: how long the owner must have been failed */
   afterMs: number;
   /** for `isAuto`: the most writes that a takeover may give up */
@@ -46,11 +48,18 @@ export type StandbyAction =
   /** Sends these volumes from now on, and no others. Result: `HeldCopy[]`. */
   | { do: 'follow'; sends: StandbySend[] }
   /**
-   * Renames the standby into its volume's place, and a volume that is there to `aside`. Changes nothing if the standby is missing.
-   * Result: `{ isKept: boolean }`, true if a volume was renamed.
+   * Renames the standby, or the volume `from`, into its volume's place, and a volume that is there to `aside`. Changes nothing if the standby is missing.
+   * Result: `{ isKept: boolean, writtenAt?: number }`: true if a volume was renamed, and the last change of its files.
    */
-  | { do: 'install'; id: number; volume: string; aside: string; labels?: Record<string, string> }
-  /** Renames the volume of a former owner. Result: `{ isKept: boolean }`, false if neither name exists. */
+  | {
+      do: 'install';
+      id: number;
+      volume: string;
+      aside: string;
+      labels?: Record<string, string>;
+      from?: string;
+    }
+  /** Renames the volume of a former owner. Result: as for `install`; `isKept` is false if neither name exists. */
   | { do: 'set-aside'; volume: string; as: string }
   /** Makes a volume of a standby that may be the last copy of its data. */
   | { do: 'keep'; volume: string; as: string }

@@ -16,6 +16,11 @@ export type TroubleKind =
   | 'crashing'
   | 'waits-for-data'
   | 'standby-late'
+  | 'frozen'
+  | 'taken-over'
+  | 'set-aside'
+  | 'began-empty'
+  | 'unsaved-data'
   | 'job-failed'
   | 'service-fault'
   | 'update-stopped'
@@ -36,7 +41,7 @@ export interface Trouble {
   kind: TroubleKind;
   /** critical: something does not serve, or a host is lost; warning: the applications still serve */
   severity: 'critical' | 'warning';
-  subject: { type: 'host' | 'service' | 'domain' | 'target' | 'backup' | 'drill'; name: string };
+  subject: { type: 'host' | 'service' | 'domain' | 'target' | 'backup' | 'drill' | 'volume'; name: string };
   /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
   text: string;
   /** null: not known */

@@ -18,8 +18,13 @@ export interface VolumeInfo {
   usedBy: string[];
   /** the volume is on a file server, which other hosts reach as well */
   isRemote: boolean;
-  /** only for a volume without a name; `isFormer`: its task has gone on without it, so `prune` deletes it */
-  unnamed?: { task: string; path: string; isFormer: boolean };
+  /** only for a volume without a name; `isFormer`: its task has gone on without it, so `prune` deletes it; `isDatabase`: its task waits for it */
+  unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true };
+  /**
+   * Only for a set-aside volume: the data of the former `owner` of the volume `of`, a `copy` that a move had left, a `standby`, or the files
+   * that a `restore` has replaced. It has the writes up to the ISO time `at`.
+   */
+  aside?: { of: string; kind: 'owner' | 'copy' | 'standby' | 'restore'; at: string };
   /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
   lostOn?: string;
   /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */
@@ -33,6 +38,8 @@ export interface VolumeInfo {
     since: string;
     /** tasks use this copy */
     isUsed: boolean;
+    /** only for a copy that tasks do not use: it lacks all writes since this ISO time */
+    unusedSince?: string;
     /** its host has just answered that the volume is not there */
     isMissing?: boolean;
     /** null: not measured */
@@ -44,7 +51,7 @@ export interface VolumeInfo {
     wanted: number;
     /** time between two copies; null: no more copies are made */
     everyMs: number | null;
-    failover: 'manual' | 'auto';
+    failover: 'manual' | 'auto' | 'fenced';
     /** too few live hosts have a copy that is younger than three intervals */
     isLate: boolean;
     /** why copies are missing or old */

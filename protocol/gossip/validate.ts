@@ -79,6 +79,10 @@ export function encodeMessage(message: Message): Uint8Array {
       return encode([WIRE_VERSION, 'held', message.buckets]);
     case 'want':
       return encode([WIRE_VERSION, 'want', message.prints]);
+    case 'lease':
+      return encode([WIRE_VERSION, 'lease', message.token, message.volumes]);
+    case 'granted':
+      return encode([WIRE_VERSION, 'granted', message.token, message.owned, message.clear]);
     case 'ping':
       return encode([WIRE_VERSION, 'ping', message.token]);
     case 'pong': {
@@ -130,6 +134,14 @@ function readMessage(parts: unknown[], maxBodyBytes: number): Decoded {
       return { message: { type: 'held', buckets: list(heldBucket, 256)(parts[2], 'buckets') } };
     case 'want':
       return { message: { type: 'want', prints: list(fingerprint, MAX_ROWS)(parts[2], 'prints') } };
+    case 'lease':
+      return {
+        message: { type: 'lease', token: integer()(parts[2], 'token'), volumes: names(parts[3], 'volumes') },
+      };
+    case 'granted': {
+      const [owned, clear] = [names(parts[3], 'owned'), names(parts[4], 'clear')];
+      return { message: { type: 'granted', token: integer()(parts[2], 'token'), owned, clear } };
+    }
     case 'ping':
       return { message: { type: 'ping', token: integer()(parts[2], 'token') } };
     case 'pong': {
@@ -142,6 +154,7 @@ function readMessage(parts: unknown[], maxBodyBytes: number): Decoded {
   }
 }
 
+const names = list(text(200), MAX_ROWS);
 const heldBucket = object({ bucket: integer(0, 255), prints: list(fingerprint, MAX_ROWS) });
 
 function bucketBytes(buckets: Uint32Array): Uint8Array {

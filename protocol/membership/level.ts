@@ -21,6 +21,12 @@ const FEATURES = {
   confirmedWorkers: { level: 2, title: 'limiting the secrets and rollbacks of workers' },
   /** rule T10 */
   invites: { level: 2, title: 'enforcing the limits of invites' },
+  /** rule F8 */
+  fences: { level: 3, title: '`failover: fenced`' },
+  /** rule F9 */
+  jointStandbys: { level: 3, title: 'copying the volumes of a stack in one pause' },
+  /** rule D19 */
+  keptDatabases: { level: 3, title: 'waiting for a database in a volume without a name' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 
@@ -45,6 +51,9 @@ export const obeys = (state: State, host: HostId, feature: Feature): boolean =>
 /** Returns the members whose version does not know the feature. */
 export const hostsWithout = (state: State, feature: Feature): HostId[] =>
   presentHosts(state).filter((host) => !obeys(state, host, feature));
+
+export const allObey = (state: State, feature: Feature): boolean =>
+  meshLevel(state) >= FEATURES[feature].level;
 
 /** Returns null if all members obey the feature. Otherwise the refusal names the hosts to upgrade, and the command. */
 export function refuseBelowLevel(state: State, feature: Feature): Failure | null {

@@ -17,6 +17,7 @@ import { meshSetting } from './types/mesh-setting.ts';
 import { network } from './types/network.ts';
 import { order } from './types/order.ts';
 import { secret } from './types/secret.ts';
+import { takeover } from './types/takeover.ts';
 import { target } from './types/target.ts';
 
 /** the types that `/files` of the API serves, by the words that it has for them */
@@ -43,6 +44,7 @@ export const TYPES: ObjectType[] = [
   alertPause,
   backupRequest,
   drillResult,
+  takeover,
 ];
 
 /** Undefined for a type that only a later version knows. */

@@ -3,6 +3,7 @@
  * agree. The measures are, in this order: how evenly the service is spread over zones, then over hosts, then reservations, then the
  * number of tasks. A move improves one measure and worsens no earlier one, so no task moves back.
  */
+
 import type { ClaimEntry } from '../claims/order.ts';
 import type { HostId } from '../identity.ts';
 import { attributeOf } from '../services/constraints/parse.ts';
@@ -11,6 +12,7 @@ import type { State } from '../state.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { tasksAmong } from './kin.ts';
 import { offerIn, successorOf } from './moves.ts';
 import { hasReservations, reservedShare } from './score.ts';
 import { spreadFactors } from './spread.ts';
@@ -36,6 +38,7 @@ export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candida
 export function gainOf(hosts: readonly Candidate[], item: Item, source: HostId, target: HostId): number {
   const [from, to] = [source, target].map((id) => hosts.find(({ host }) => host === id));
   if (!from || !to || !isWelcome(to, item)) return 0;
+  if (tasksAmong(to, item.kin?.alike) > tasksAmong(from, item.kin?.alike)) return 0;
   const replicas = (host: Candidate): number => host.tasksOf.get(item.service) ?? 0;
   const isCloser = item.spreadOver.length > 0 ? comparePlaces(hosts, item, from, to) : 0;
   if (isCloser !== 0) return isCloser > 0 ? 3 : 0;

@@ -39,5 +39,14 @@ export function noteFetched(state: State, image: string, error: string | null): 
   for (const other of images.keys()) if (!isSeen(state, other)) images.delete(other);
   if (error === null) images.set(image, state.now);
   const kept = state.standbys.pulls.get(image);
-  if (kept) kept.error = error;
+  if (!kept) return;
+  // The host of a standby asks the other hosts for an image that its registry does not give (rule F2).
+  if (error !== null && kept.refusal === undefined) {
+    kept.refusal = error;
+    fetching.add(image);
+    emit(state, { kind: 'engine', op: { op: 'pull', image, policy: 'mesh' } });
+  } else {
+    kept.error = error && (kept.refusal ?? error);
+    delete kept.refusal;
+  }
 }

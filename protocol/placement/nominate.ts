@@ -4,6 +4,7 @@
  * alone knows, all could expect somebody else to win, and nobody would bid. If many hosts can take a slot,
  * only some of them bid (rule C7).
  */
+
 import type { HostId } from '../identity.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isGlobal, type Service } from '../services/read.ts';
@@ -12,6 +13,7 @@ import type { State } from '../state.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { kinOf, withKin } from './kin.ts';
 import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
 import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
 import { othersOn, spreadFactors } from './spread.ts';
@@ -52,10 +54,11 @@ export function nominate(
   const { allBidUpTo, rankBidders, hashBidders } = state.config.tunables;
   const byHost = Map.groupBy(candidates, ({ host }) => host);
   const field = isBrief && !isGlobal(service.spec) ? createField(candidates) : null;
+  const kin = kinOf(state, service);
   return slots.map((slot) => {
     // A slot of a global service belongs to one host.
     const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
-    const item = itemAmong(state, possible, service, slot);
+    const item = withKin(itemAmong(state, possible, service, slot), kin, possible);
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
     const few = field && shortlist(field, item, bidders);
     const isOfOthers = few?.every(({ host }) => host !== state.self);
@@ -70,7 +73,7 @@ export function nominateAmong(
   service: Service,
   slot: Slot,
 ): Nomination {
-  const item = itemAmong(state, candidates, service, slot);
+  const item = withKin(itemAmong(state, candidates, service, slot), kinOf(state, service), candidates);
   // One slot shares its scores with no other, so the slots of the hosts need not be listed.
   const field = createField(candidates, new Set([slot]));
   return nominateSlot(state, shortlist(field, item, 1) ?? candidates, item, 1);

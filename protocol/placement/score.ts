@@ -5,7 +5,9 @@
  * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
  * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
  */
+
 import type { Candidate, Item, Packing } from './constraints/filter.ts';
+import { crowdOn } from './kin.ts';
 
 const WEIGHT = { spread: 0.5, tasks: 0.2, memory: 0.15, cpu: 0.15 };
 /** For tasks with reservations. A tight fit adds up to 0.18. */
@@ -48,7 +50,7 @@ export function scoreOf(candidate: Candidate, item: Item): number {
 export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
 
 function byLoad(candidate: Candidate, item: Item): Parts {
-  const own = candidate.tasksOf.get(item.service) ?? 0;
+  const own = crowdOn(candidate, item);
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,
     share(candidate.usedMemoryBytes, candidate.memoryBytes),
@@ -68,7 +70,7 @@ function byLoad(candidate: Candidate, item: Item): Parts {
  */
 function byReservations(candidate: Candidate, item: Item): Parts {
   const { spread, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
-  const own = candidate.tasksOf.get(item.service) ?? 0;
+  const own = crowdOn(candidate, item);
   const [after, level] = [Math.min(1, reservedShare(candidate, item)), item.packing?.level ?? 0];
   // A tight fit counts less than one replica more, or all replicas would go to one host.
   const oneReplica = spread / (1 + own) - spread / (2 + own);

@@ -72,7 +72,7 @@ export function shortlist(field: Field, item: Item, count: number): Candidate[] 
 
 function scoresOf({ candidates, held, scores, scoredAt }: Field, item: Item): readonly number[] {
   // The level rises with each slot that is placed, which changes the scores of all hosts.
-  if (held.has(item.slot) || item.followers || item.packing)
+  if (held.has(item.slot) || item.followers || item.packing || item.kin)
     return candidates.map((candidate) => scoreOf(candidate, item));
   for (let at = 0; at < candidates.length; at++) {
     const candidate = candidates[at]!;

@@ -1,7 +1,7 @@
 /** Keeps a slot on the host that has its volumes without a name, for as long as that host is there and may run it (rule D19). */
 
 import { homesElsewhere } from '../data/volumes/home.ts';
-import { unnamedFor } from '../data/volumes/unnamed.ts';
+import { databasesOf, type Unnamed, unnamedFor } from '../data/volumes/unnamed.ts';
 import type { HostId } from '../identity.ts';
 import { hostBody, hostState, isDrained } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
@@ -24,12 +24,24 @@ export function unnamedElsewhere(
   // A task that lives with others follows its leader, so the leader stays for all of them.
   if (group[0] !== slot) return undefined;
   const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
+  const database = awaitedDatabase(state, slot);
+  if (database) return database.host === host ? undefined : database.host;
   const homes = group
     .flatMap((one) => unnamedFor(state, one).map((volume) => volume.host))
     .filter((home) => !isLost(state, home) && !isDrained(state, home))
     .filter((home) => users.every((user) => suits(state, home, user)))
     .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
   return homes.includes(host) ? undefined : homes[0];
+}
+
+/** Returns the database that binds the slot's group to its host, also to a lost or drained one. A deploy may still rule that host out. */
+export function awaitedDatabase(state: State, slot: Slot): Unnamed | undefined {
+  const group = state.table.unnamedBySlot.size === 0 ? [] : slotsWith(state, slot);
+  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
+  if (users.some(({ spec }) => isGlobal(spec))) return undefined;
+  return group
+    .flatMap((one) => databasesOf(state, one))
+    .find(({ host }) => isLost(state, host) || users.every((user) => suits(state, host, user)));
 }
 
 const isLost = (state: State, host: HostId): boolean =>

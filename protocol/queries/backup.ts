@@ -4,6 +4,7 @@ import { refusedDigests } from '../autoupdate/refused.ts';
 import { updateSets } from '../autoupdate/sets.ts';
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
 import { filledHome } from '../data/volumes/home.ts';
+import { hostnamesOf } from '../data/volumes/hostnames.ts';
 import { isGivenUpSince, lostHome } from '../data/volumes/lost.ts';
 import { heldSharing, unnamedUseOf } from '../data/volumes/of-slot.ts';
 import { allUnnamed } from '../data/volumes/unnamed.ts';
@@ -63,7 +64,9 @@ export const backupVolumes = (state: State): BackupVolume[] =>
   listVolumes(state)
     .filter(({ unnamed }) => !unnamed)
     .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
+      const hostnames = hostnamesOf(state, name);
       const rest = {
+        ...(hostnames.length > 0 && { hostnames }),
         isShared: heldSharing(state, name) ?? false,
         stamp: stampOf(entriesOf(state.table, 'volume', volumeId(name))),
       };

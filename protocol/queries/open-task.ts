@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { lastFailureText, reasonText } from '../claims/texts.ts';
 import type { TaskInfo } from '../contract/api.ts';
-import { isOut, lostHomeAdvice, volumesAt } from '../data/volumes/advice.ts';
+import { forgetAdvice, isOut, lostHomeAdvice, rejoinAdvice, volumesAt } from '../data/volumes/advice.ts';
 import { homesElsewhere } from '../data/volumes/home.ts';
 import { whyLost } from '../data/volumes/lost.ts';
 import { volumesOf } from '../data/volumes/of-slot.ts';
@@ -18,6 +18,7 @@ import { wantedClaims } from '../placement/rollout-rows.ts';
 import { desiredSlots, type SlotView } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { hasQueue } from '../placement/turns.ts';
+import { awaitedDatabase } from '../placement/unnamed-home.ts';
 import { RUN } from '../records/claim.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../services/read.ts';
 import { fewOf } from '../shared/few-of.ts';
@@ -125,13 +126,18 @@ function awaitedHost(
   refused: Nomination['refused'],
 ): string | undefined {
   const [{ host } = { host: '' }] = refused;
-  const [home] = refused.every(({ filter }) => filter === 'data')
-    ? homesElsewhere(state, service, slot, host)
-    : [];
-  if (home === undefined) return undefined;
+  const [named] = homesElsewhere(state, service, slot, host);
+  const database = named === undefined ? awaitedDatabase(state, slot) : undefined;
+  const home = named ?? database?.host;
+  // A host that has joined again may have lost its labels too.
+  if (home === undefined || (!isOut(state, home) && refused.some(({ filter }) => filter !== 'data')))
+    return undefined;
   const waits = `waits for ${hostName(state, home)}, which has its data`;
+  if (database)
+    return `${waits} in ${database.path}: ${rejoinAdvice(state, database.volume, home) ?? `if that host is lost, ${forgetAdvice(state, database.volume, home)}`}`;
   const copied = volumeToTakeOver(state, slot);
-  if (copied !== undefined) return `${waits}: ${takeoverAdvice(state, copied)}`;
+  if (copied !== undefined && !rejoinAdvice(state, copied, home))
+    return `${waits}: ${takeoverAdvice(state, copied)}`;
   if (!isOut(state, home)) return waits;
   const lost = volumesAt(state, home);
   // The volume may be one of a task that this one runs together with.

@@ -3,6 +3,7 @@
 import type { VolumeInfo } from '../contract/api.ts';
 import type { StandbyInfo } from '../contract/standby.ts';
 import { standbyOf } from '../data/standby/info.ts';
+import { asideOf } from '../data/volumes/aside.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../data/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../data/volumes/known.ts';
 import { lostOn } from '../data/volumes/lost.ts';
@@ -15,9 +16,11 @@ import {
   unnamedUseOf,
   usersOf,
 } from '../data/volumes/of-slot.ts';
+import { databasesOf } from '../data/volumes/unnamed.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { isFolder } from '../shared/folder.ts';
+import { failoverOf } from '../shared/standby.ts';
 import type { State } from '../state.ts';
 import { isoText } from '../time.ts';
 
@@ -42,6 +45,8 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   if (found !== null && !copies.some(({ host }) => host === found))
     copies.push({ host: found, since: homeSince(state, name) });
   const use = unnamedUseOf(state, name);
+  const isAwaited = use && databasesOf(state, use.slot).some(({ volume }) => volume === name);
+  const aside = asideOf(state, name);
   const standby = standbyOf(state, name);
   return {
     name,
@@ -54,13 +59,24 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       .sort(),
     isRemote: isRemoteVolume(state, name),
     ...(former !== null && { lostOn: former }),
-    ...(use && { unnamed: { task: use.task, path: use.path, isFormer: use.isFormer } }),
+    ...(use && {
+      unnamed: {
+        task: use.task,
+        path: use.path,
+        isFormer: use.isFormer,
+        ...(isAwaited && { isDatabase: true }),
+      },
+    }),
+    ...(aside && { aside: { of: aside.of, kind: aside.kind, at: isoText(aside.at) } }),
     copies: copies.map(({ host, since }) => ({
       host: hostName(state, host),
       hostId: host,
       state: isRemovedHost(state.table, host) ? 'left' : hostState(state, host),
       since: isoText(since),
       isUsed: isEverywhere || host === home,
+      ...(!isEverywhere &&
+        home !== null &&
+        host !== home && { unusedSince: isoText(Math.max(since, homeSince(state, name))) }),
       bytes: null,
     })),
     ...(standby && { standby: describeStandby(standby) }),
@@ -75,7 +91,7 @@ const describeStandby = ({
 }: StandbyInfo): NonNullable<VolumeInfo['standby']> => ({
   wanted: settings?.copies ?? 0,
   everyMs: settings?.everyMs ?? null,
-  failover: settings?.isAuto ? 'auto' : 'manual',
+  failover: failoverOf(settings),
   isLate,
   why,
   copies: copies.map(({ host, hostId, state, stage, takenAt, fault }) => ({

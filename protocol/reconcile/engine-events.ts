@@ -47,7 +47,9 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       state.local.containers.set(event.container.name, event.container);
       // An ended container may be kept (rule C19), so no `gone` follows. DNS and the network must forget its
       // address now.
-      if (event.container.state === 'exited') state.dirty.slots.add(splitClaimId(event.container.claim).slot);
+      // A volume without a name may hold something else now.
+      if (event.container.state === 'exited' || event.container.unnamed)
+        state.dirty.slots.add(splitClaimId(event.container.claim).slot);
       if (!isGathered) onContainer(state, event.container);
       // Check the host requirements again: the container's volumes may be folders that other tasks mount.
       state.local.requirements.lookAt = 0;

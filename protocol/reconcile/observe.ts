@@ -3,6 +3,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { setPhase, type Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
+import { isFrozen, whyFrozen } from '../data/standby/fence.ts';
 import { noteCopies } from '../data/volumes/home.ts';
 import type { ObservedContainer, ObservedPort } from '../engine.ts';
 import { happened } from '../events.ts';
@@ -20,6 +21,7 @@ import { slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
+import { noteHostname } from './hostname.ts';
 import { joinedBy } from './joined.ts';
 import { serviceOfWork } from './put-back.ts';
 import { noteStarted } from './record-unnamed.ts';
@@ -99,13 +101,19 @@ function onRunning(
   entry: ClaimEntry,
   seen: ObservedContainer,
 ): void {
+  if (isFrozen(state, seen)) {
+    setPhase(work, 'up');
+    const reason = { kind: 'other-writer', text: whyFrozen(state, seen) } as const;
+    return updateClaim(state, entry, { run: RUN.started, ran: true, container: seen.name, reason });
+  }
   if (seen.health === 'unhealthy') {
     failWork(state, work, entry, { kind: 'unhealthy', output: seen.probe });
     return;
   }
-  noteVolumes(state, service, work);
+  noteVolumes(state, service, work, seen);
   const healthy = seen.health !== 'starting';
-  const hasBegun = work.phase !== 'up';
+  // After a thaw it has the whole time again to become healthy.
+  const hasBegun = work.phase !== 'up' || entry.body.reason?.kind === 'other-writer';
   const isFormerServing = work.replaces !== undefined && !healthy;
   if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
   if (hasBegun) work.startedAt = state.now;
@@ -135,7 +143,8 @@ function onRunning(
  * Notes that this host has the volumes of a container. Skips containers of older versions: they may lack some
  * of the present volumes, which could not be created any more once noted (rule D2).
  */
-function noteVolumes(state: State, service: Service, work: Work): void {
+function noteVolumes(state: State, service: Service, work: Work, seen: ObservedContainer): void {
+  noteHostname(state, serviceOfWork(state, service, work), work.slot, seen);
   if (isWantedIn(state, service, work.slot, work.generation))
     noteCopies(state, serviceOfWork(state, service, work), work.slot);
 }
@@ -180,7 +189,7 @@ function onEnded(
   // The task has finished, and its end was dealt with.
   if (entry.body.finished) return;
   // The container may have ended before it was seen running.
-  noteVolumes(state, service, work);
+  noteVolumes(state, service, work, seen);
   // A command of `shoal run` or a scheduled task is never begun twice (rules D13, J1).
   if (seen.isHalted && !isOneOff(service) && !service.schedule) {
     work.container = containerName(state, service, work.slot);

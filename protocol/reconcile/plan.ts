@@ -26,6 +26,7 @@ import { claimId, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { taskIdOf } from '../task-id.ts';
 import { fromNanos, isoText, type Millis } from '../time.ts';
+import { hostnameFor } from './hostname.ts';
 import { type Joined, joinedText, withJoined } from './joined.ts';
 import { type Fill, filledOptions, filler } from './templates.ts';
 import { unnamedPlan } from './unnamed-plan.ts';
@@ -49,7 +50,11 @@ export function containerPlan(
   };
   const run = ownRun(state, service, work.slot) ?? dueTaskIn(state, service, work.slot);
   const fill = filler(state, service, work);
-  const options = filledOptions(withVolumes(containerOptions(service.spec), volumes), fill);
+  const Hostname = hostnameFor(state, service, work.slot, unnamed.inherited);
+  const options = filledOptions(
+    withVolumes({ ...containerOptions(service.spec), ...(Hostname && { Hostname }) }, volumes),
+    fill,
+  );
   // Docker refuses DNS settings for a container that shares the network of another container.
   const hasResolver = !joined.some(({ join }) => join.part === 'network');
   return {

@@ -13,6 +13,7 @@ import { bidBody, canBid, createWork, release } from '../placement/auction.ts';
 import { gainOf, hostsAfter } from '../placement/balance.ts';
 import { itemOf, ownCandidate } from '../placement/candidates.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
+import { kinOf } from '../placement/kin.ts';
 import { offerIn, successorOf } from '../placement/moves.ts';
 import { isInDoubt, noteArrivals, noteShare, takesPart } from '../placement/newcomers.ts';
 import { nominate } from '../placement/nominate.ts';
@@ -120,7 +121,15 @@ function accept(state: State, holder: ClaimEntry): void {
   if (!isMovable(state, service) || meetsRequirements(state, service) !== true || !isReached(state, holder))
     return;
   const accepted = offersOf(state).filter((one) => successorOf(state, one));
-  if (gainOf(hostsAfter(state, accepted), itemOf(service, slot), from, state.self) === 0) return;
+  if (
+    gainOf(
+      hostsAfter(state, accepted),
+      { ...itemOf(service, slot), kin: kinOf(state, service) },
+      from,
+      state.self,
+    ) === 0
+  )
+    return;
   // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).
   if (firstRefusal(ownCandidate(state), itemOf(service, slot))) return;
   const [nomination] = nominate(state, service, [slot], () => 1);
@@ -173,7 +182,7 @@ function offerTasks(state: State): void {
       // The tasks of one service are alike, so one stands for all.
       const [claim] = claims;
       if (!claim) return [];
-      const item = itemOf(service, claim.row.id);
+      const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
       return emptiest
         .filter(({ host }) => !hasFailed(host, service))
         .map(({ host: to }) => ({ service, claims, claim, to, gain: gainOf(hosts, item, state.self, to) }));

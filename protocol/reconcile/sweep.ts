@@ -6,6 +6,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Work } from '../claims/work.ts';
 import { ownClaim, writeClaim } from '../claims/write.ts';
+import { isFrozen } from '../data/standby/fence.ts';
 import type { ClaimId, ObservedContainer } from '../engine.ts';
 import { itemOf, ownCandidateNow } from '../placement/candidates.ts';
 import { room } from '../placement/constraints/room.ts';
@@ -52,9 +53,10 @@ export function sweepContainers(state: State): void {
     const container = state.local.containers.get(name);
     ending.asked = true;
     ending.keep = container?.state === 'running' && mayKeep(state, container);
+    const kill = container !== undefined && isFrozen(state, container);
     emit(state, {
       kind: 'engine',
-      op: { op: 'stop', name, claim, graceMs, ...(ending.keep && { keep: true }) },
+      op: { op: 'stop', name, claim, graceMs, ...(ending.keep && { keep: true }), ...(kill && { kill }) },
     });
   }
 }

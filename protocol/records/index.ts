@@ -6,6 +6,7 @@ import { type ConfirmationBody, confirmation } from './confirmation.ts';
 import { type CopyBody, copy } from './copy.ts';
 import { type DutyBody, duty } from './duty.ts';
 import { type HostBody, host } from './host.ts';
+import { type HostnameBody, hostname } from './hostname.ts';
 import type { RecordKind } from './kind.ts';
 import { type LeaseBody, lease } from './lease.ts';
 import { type MemberBody, member } from './member.ts';
@@ -26,6 +27,7 @@ export interface Bodies {
   copy: CopyBody;
   duty: DutyBody;
   host: HostBody;
+  hostname: HostnameBody;
   lease: LeaseBody;
   member: MemberBody;
   node: NodeBody;
@@ -47,6 +49,7 @@ export const KINDS: { [K in Kind]: RecordKind<Bodies[K]> } = {
   copy,
   duty,
   host,
+  hostname,
   lease,
   member,
   node,

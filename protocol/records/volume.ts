@@ -33,7 +33,8 @@ export const MAX_FORGOTTEN = 500;
  * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
  * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
  * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
- * not settled yet; `isStandby`: the host has taken over with its standby; `movedFrom`: the host whose data it has got by a move
+ * not settled yet; `isStandby`: the host has taken over with its standby, or with the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
+ * `movedFrom`: the host whose data it has got by a move
  */
 const parse = object({
   host: nullable(text(40)),
@@ -42,10 +43,13 @@ const parse = object({
   forgotten: list(pair(text(40), integer()), MAX_FORGOTTEN),
   isShared: nullable(flag),
   isStandby: optional(flag),
+  awaitsLease: optional(flag),
+  fromAside: optional(text(200)),
   movedFrom: optional(text(40)),
 });
 type Parsed = ReturnType<typeof parse>;
-export type VolumeBody = Omit<Parsed, 'isStandby' | 'movedFrom'> & Partial<Parsed>;
+export type VolumeBody = Omit<Parsed, 'isStandby' | 'awaitsLease' | 'fromAside' | 'movedFrom'> &
+  Partial<Parsed>;
 
 export const volume: RecordKind<VolumeBody> = {
   writer: 'operator',

@@ -1,5 +1,5 @@
 /** Checks and words the settings of backups on a schedule. */
-import { KEEP_RULES, type Keep } from '../contract/backups.ts';
+import { KEEP_RULES, type Keep, type ListedBackup } from '../contract/backups.ts';
 
 export const TESTED_RESTIC = '0.18.1';
 export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
@@ -27,3 +27,13 @@ export function addressFault(to: string): string | null {
 
 export const keepText = (keep: Keep | null): string =>
   keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';
+
+/** Cuts an ISO time to whole seconds, as commands show and take it. */
+export const secondOf = (time: string): string => `${time.slice(0, 19)}Z`;
+
+export const deletedText = (deleted: readonly ListedBackup[]): string =>
+  deleted.map(({ id, at, dataAt }) => `${id.slice(0, 8)} of ${secondOf(dataAt ?? at)}`).join(', ');
+
+/** For a restore whose host was lost after it had got all files. */
+export const unknownOutcome = (volume: string): string =>
+  `the outcome is unknown: ${volume} is whole, but may have the restored files or its former ones. It was restored if \`shoal volume ls\` has the former ones as set aside; otherwise look into it`;

@@ -43,6 +43,8 @@ export const UPDATE_LABEL = 'shoal.update'; // rule I1
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 /** `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`, separated by `;` */
 export const STANDBY_LABEL = 'shoal.copies'; // rule F1
+/** `x-shoal: {failover: fenced}` at its volumes: their names, separated by commas. `shoal.copies` has their other settings. */
+export const FENCED_LABEL = 'shoal.fenced'; // rule F8
 /** `x-shoal: {drill: ...}` of the file: its settings as JSON, with `timeoutMs` for `timeout` */
 export const DRILL_LABEL = 'shoal.drill'; // rule Q6
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */

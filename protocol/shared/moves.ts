@@ -64,12 +64,14 @@ export const leftLines = (left: Left, host: string): string[] => [
 export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
   volumes.filter(({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote);
 
-/** Says for each of these volumes that has no name what its task loses on another host. */
+/** Says for each of these volumes that has no name what its task loses on another host, or that it stays. */
 export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>
-    unnamed
-      ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
-      : [],
+    unnamed?.isDatabase
+      ? `${unnamed.task} stops, since its data is in a volume without a name on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes`
+      : unnamed
+        ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
+        : [],
   );
 
 /** Names the tasks that wait until the host is active again, and what would move them. */

@@ -2,6 +2,7 @@
 
 import type { GivenStandby, StandbySettings } from '../contract/standby.ts';
 import { timeMs, timeWord } from './auto-update.ts';
+import { FENCED_LABEL, STANDBY_LABEL } from './labels.ts';
 
 export const MAX_COPIES = 3;
 const LEAST_AFTER_MS = 10_000;
@@ -32,17 +33,46 @@ function settingsText(given: GivenStandby): string {
     const ms = given[field];
     return ms === undefined ? [] : `${key}=${timeWord(ms)}`;
   });
-  return [`copies=${given.copies}`, ...(given.isAuto ? ['failover=auto'] : []), ...times].join(',');
+  return [
+    `copies=${given.copies}`,
+    ...(given.isAuto && !given.isFenced ? ['failover=auto'] : []),
+    ...times,
+  ].join(',');
 }
 
-/** Writes the value of the label `shoal.copies`. The keys are the sources of a service's mounts. */
-export const standbyLabel = (bySource: Readonly<Record<string, GivenStandby>>): string =>
+const standbyLabel = (bySource: Readonly<Record<string, GivenStandby>>): string =>
   Object.entries(bySource)
     .map(([source, given]) => `${source}:${settingsText(given)}`)
     .join(';');
 
-/** Reads the value of the label. A string says what is wrong with it. */
-export function readStandbyLabel(label: string): Map<string, StandbySettings> | string {
+/** Writes the labels for these sources of a service's mounts. Older hosts know only the first, and take `fenced` for `manual`. */
+export function standbyLabels(bySource: Readonly<Record<string, GivenStandby>>): Record<string, string> {
+  const fenced = Object.keys(bySource).filter((source) => bySource[source]?.isFenced);
+  return {
+    [STANDBY_LABEL]: standbyLabel(bySource),
+    ...(fenced.length > 0 && { [FENCED_LABEL]: fenced.join() }),
+  };
+}
+
+/** Reads the settings from the labels of a service. A string names the label, and what is wrong with it. */
+export function readStandbyLabels(
+  labels: Record<string, string> = {},
+): Map<string, StandbySettings> | string {
+  const [label, fenced] = [labels[STANDBY_LABEL], labels[FENCED_LABEL]];
+  const found = typeof label === 'string' ? readCopies(label) : new Map<string, StandbySettings>();
+  if (typeof found === 'string') return `label ${STANDBY_LABEL}: ${found}`;
+  for (const source of typeof fenced === 'string' ? fenced.split(',').map((one) => one.trim()) : []) {
+    const settings = found.get(source);
+    if (!settings) return `label ${FENCED_LABEL}: give '${source}' a standby in the label ${STANDBY_LABEL}`;
+    found.set(source, { ...settings, isAuto: true, isFenced: true });
+  }
+  return found;
+}
+
+export const failoverOf = (settings: StandbySettings | null): 'manual' | 'auto' | 'fenced' =>
+  settings?.isFenced ? 'fenced' : settings?.isAuto ? 'auto' : 'manual';
+
+function readCopies(label: string): Map<string, StandbySettings> | string {
   const found = new Map<string, StandbySettings>();
   for (const entry of label.split(';')) {
     const at = entry.lastIndexOf(':');
@@ -53,6 +83,8 @@ export function readStandbyLabel(label: string): Map<string, StandbySettings> | 
       const ms = timeMs(value);
       if (key === 'copies') given.copies = Number(value);
       else if (key === 'failover' && ['auto', 'manual'].includes(value)) given.isAuto = value === 'auto';
+      else if (key === 'failover' && value === 'fenced')
+        return `leave out '${part}', and name the volume in the label ${FENCED_LABEL}`;
       else if (Object.hasOwn(TIMES, key) && ms !== null) given[TIMES[key as keyof typeof TIMES]] = ms;
       else return `'${part}' is none of copies=1, every=1m, failover=auto, after=2m and max_age=5m`;
     }

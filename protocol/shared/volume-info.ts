@@ -1,6 +1,7 @@
 /** Words the copies of a volume. */
 
 import type { StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
+import { isoText } from '../time.ts';
 import { isSetAside } from './standby.ts';
 
 /** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
@@ -29,18 +30,35 @@ export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => s
 
 const TONES = { first: 'busy', current: 'ok', behind: 'idle', former: 'idle' } as const;
 
+/** Returns `2026-03-01 14:05:09 UTC` for an ISO time, or one in Unix ms. */
+export const secondText = (time: string | number): string =>
+  `${(typeof time === 'string' ? time : isoText(time)).slice(0, 19).replace('T', ' ')} UTC`;
+
+const ASIDE = {
+  owner: (of: string) => `${of} of its former owner, written until`,
+  copy: (of: string) => `an older copy of ${of}, as of`,
+  standby: (of: string) => `a standby of ${of}, as of`,
+  restore: (of: string) => `${of} before the restore of`,
+};
+
 /**
  * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
  * alive.
  */
 export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
-  const { unnamed } = volume;
+  const { unnamed, aside } = volume;
   const parts = [
     unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
-    isSetAside(volume.name) ? 'set aside' : '',
+    aside
+      ? `set aside: ${ASIDE[aside.kind](aside.of)} ${secondText(aside.at)}`
+      : isSetAside(volume.name)
+        ? 'set aside'
+        : '',
     copy.isMissing ? 'missing on its host' : '',
-    copy.isUsed ? '' : 'other copy',
-    volume.usedBy.length > 0 || unnamed?.isFormer
+    copy.isUsed
+      ? ''
+      : `other copy${copy.unusedSince ? `, without the writes since ${secondText(copy.unusedSince)}` : ''}`,
+    volume.usedBy.length > 0 || unnamed?.isFormer || aside
       ? ''
       : volume.services.length > 0
         ? 'waits for its task'

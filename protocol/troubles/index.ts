@@ -3,6 +3,7 @@
 import type { Trouble } from '../contract/troubles.ts';
 import { backupPlans } from '../data/backups/plans.ts';
 import { scheduledDrills } from '../data/clone/drills.ts';
+import { nameOfTakeover, openTakeovers } from '../data/volumes/aside.ts';
 import { domainsOf } from '../domains/routes.ts';
 import { hostName, presentHosts } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
@@ -20,6 +21,7 @@ import { domainFault } from './domain-fault.ts';
 import { drillFailed } from './drill-failed.ts';
 import { engineDown } from './engine-down.ts';
 import type { Check } from './finding.ts';
+import { frozen } from './frozen.ts';
 import { hostFailed } from './host-failed.ts';
 import { hostFault } from './host-fault.ts';
 import { hostSilent } from './host-silent.ts';
@@ -33,9 +35,11 @@ import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
 import { standbyLate } from './standby-late.ts';
+import { takenOver } from './taken-over.ts';
 import { targetFails } from './targets.ts';
 import { tasksMissing } from './tasks-missing.ts';
 import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
+import { beganEmpty, unsavedData } from './unnamed-data.ts';
 import { updateStopped } from './update-stopped.ts';
 import { waitsForData } from './waits-for-data.ts';
 
@@ -56,15 +60,18 @@ const OF_HOSTS = {
   overlay: [overlayFault],
 };
 const OF_SERVICES = {
-  tasks: [waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
+  tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
   standby: [standbyLate],
+  emptied: [beganEmpty],
+  unsaved: [unsavedData],
   images: [imageCheck],
   encryption: [serviceUnencrypted],
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
 const OF_BACKUPS = { backup: [backupTrouble] };
+const OF_TAKEOVERS = { takeover: [takenOver] };
 const OF_DRILLS = { drill: [drillFailed] };
 const OF_TARGETS = { target: [targetFails] };
 
@@ -92,6 +99,9 @@ export function listTroubles(
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
+    ),
+    ...openTakeovers(state).flatMap((one) =>
+      find(OF_TAKEOVERS, one, nameOfTakeover(one), { type: 'volume', name: one.volume }),
     ),
     ...scheduledDrills(state).flatMap((one) =>
       find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),

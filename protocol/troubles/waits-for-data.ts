@@ -4,6 +4,7 @@ import { homesElsewhere } from '../data/volumes/home.ts';
 import { lostVolumesOf } from '../data/volumes/lost.ts';
 import { bestStandby, volumeToTakeOver } from '../data/volumes/standbys.ts';
 import { hostName, isDrained, liveHosts } from '../membership/view.ts';
+import { awaitedDatabase } from '../placement/unnamed-home.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { slotOf } from '../slot.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
@@ -15,7 +16,7 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
     if (task.hostId !== null) return false;
     const slot = slotOf(service.id, task.slot);
     // No host has the empty id, so this lists all homes.
-    const homes = homesElsewhere(state, service, slot, '');
+    const homes = homesElsewhere(state, service, slot, '').concat(awaitedDatabase(state, slot)?.host ?? []);
     const isAway = homes.some((home) => !liveHosts(state).includes(home) || isDrained(state, home));
     return isAway || lostVolumesOf(state, service, slot).length > 0;
   });

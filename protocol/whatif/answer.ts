@@ -16,7 +16,8 @@ import { darkIn } from './dark.ts';
 import type { ImageCopies } from './images.ts';
 import { otherOrders } from './orders.ts';
 import { place, type Steps, type Vacancy, vacanciesOf } from './place.ts';
-import type { StandbyTimes } from './standbys.ts';
+import { quorumNotes } from './quorum.ts';
+import { type StandbyTimes, standbyNotes } from './standbys.ts';
 import { type Fate, fateOf, globalFates } from './tasks.ts';
 import { type Question, snapshotOf, trialOf } from './trial.ts';
 
@@ -124,6 +125,8 @@ function caseOf(mesh: Mesh, question: Question, now: Today, then: Tried): WhatIf
     ...hostNotes(mesh, question, then.trial),
     ...dependantNotes(then.trial, dark),
     ...jobNotes(now.trial, then.trial),
+    ...standbyNotes(then.trial, question.lose),
+    ...quorumNotes(mesh.snapshot, question.lose),
   ];
   return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
 }

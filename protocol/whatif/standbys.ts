@@ -1,9 +1,12 @@
 /** Tells what the standby copy of a task's data would do in a trial. */
 
+import { GRANT_MS } from '../data/standby/lease.ts';
 import { setOf } from '../data/standby/sets.ts';
 import { whyNotThere } from '../data/standby/take-over.ts';
+import { momentNotes } from '../data/standby/together.ts';
+import { volumesWithRows } from '../data/standby/write.ts';
 import { homeOf } from '../data/volumes/home.ts';
-import { bestStandby, isLostHost, volumeToTakeOver } from '../data/volumes/standbys.ts';
+import { bestStandby, isLostHost, planOf, volumeToTakeOver } from '../data/volumes/standbys.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostWord, liveHosts, presentHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
@@ -36,8 +39,26 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&
     isOperator(trial, best.host) &&
+    (!settings.isFenced || planOf(trial, volume)?.fence?.heirs.includes(best.host)) &&
     2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
-    ? `${copy}, and would take over after ${timeWord(settings.afterMs)}`
+    ? `${copy}, and would take over after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`
     : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would take over`;
+}
+
+/** Says which volumes of the lost hosts would come back from another moment than the rest of their stack, and which tasks would be frozen. */
+export function standbyNotes(trial: State, lose: readonly HostId[]): string[] {
+  const isLost = (volume: string): boolean => lose.includes(homeOf(trial, volume) ?? '');
+  const moments = [...new Set([...trial.services.values()].map(({ stack }) => stack))]
+    .flatMap((stack) => momentNotes(trial, stack))
+    .flatMap(({ volumes, text }) => (volumes.some(isLost) ? text : []));
+  const live = liveHosts(trial);
+  const frozen = volumesWithRows(trial).filter((volume) => {
+    const isUnheard = planOf(trial, volume)?.fence?.heirs.some((host) => !live.includes(host));
+    return isUnheard && !isLost(volume) && 2 * live.length <= presentHosts(trial).length;
+  });
+  const until = 'until a host returns or `shoal volume use` chooses their host';
+  return frozen.length > 0
+    ? [...moments, `the tasks with ${frozen.join(', ')} would be frozen ${until}`]
+    : moments;
 }

@@ -1,4 +1,5 @@
 /** Describes what becomes of the tasks in a trial, and why. */
+
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { lastFailureText, reasonText } from '../claims/texts.ts';
@@ -15,6 +16,7 @@ import { awaitedInSlot } from '../placement/order.ts';
 import { isWantedIn, updateFailures } from '../placement/rollout-rows.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
+import { awaitedDatabase } from '../placement/unnamed-home.ts';
 import { whyNowhere } from '../queries/open-task.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
@@ -104,9 +106,9 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
 }
 
 function awaitedData(trial: State, service: Service, slot: Slot): string | null {
-  const away = homesElsewhere(trial, service, slot, NOBODY).find(
-    (home) => isDrained(trial, home) || !liveHosts(trial).includes(home),
-  );
+  const away = homesElsewhere(trial, service, slot, NOBODY)
+    .concat(awaitedDatabase(trial, slot)?.host ?? [])
+    .find((home) => isDrained(trial, home) || !liveHosts(trial).includes(home));
   return (
     whyLost(trial, service, slot) ?? (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
   );

@@ -27,6 +27,9 @@ export function attach(engine: EngineModel, report: (event: EngineEvent) => void
 export function detach(engine: EngineModel): void {
   engine.driver = null;
   engine.frozen.clear();
+  for (const { isFenced, seen } of engine.containers.values())
+    if (isFenced)
+      Object.assign(seen, { isPaused: true, health: seen.health === 'none' ? 'none' : 'unhealthy' });
   for (const [name, what] of engine.busy) if (what === 'starting') engine.busy.delete(name);
 }
 

@@ -3,7 +3,7 @@
  * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
  */
 import type { EngineOp, Requirement } from '../../protocol/engine.ts';
-import { call } from './calls.ts';
+import { call, inTurn } from './calls.ts';
 import { inventory } from './driver.ts';
 import { about, type Driver, type EngineModel, imageOf, isFailing, SERVER_ERROR } from './model.ts';
 import { isReference, start } from './start.ts';
@@ -14,6 +14,8 @@ export { cure, die, halt, pause, rename, sicken, startByHand, takeAway } from '.
 export { listens, running } from './life.ts';
 export { createEngine, type EngineModel, type ImageModel } from './model.ts';
 export { hang, type Outage, recover, restart, startEngine, stopEngine } from './outage.ts';
+
+const FENCE_MS = 50;
 
 export function perform(engine: EngineModel, op: EngineOp): void {
   const { driver } = engine;
@@ -30,9 +32,30 @@ export function perform(engine: EngineModel, op: EngineOp): void {
       return start(engine, driver, op.container);
     case 'stop':
       return stop(engine, driver, op);
+    case 'fence':
+      return fence(engine, driver, op.name, op.isFrozen);
     case 'inventory':
       return inventory(engine, driver);
   }
+}
+
+/** The driver reports the health from before its own pause. Only the next agent sees that the container is paused. */
+function fence(engine: EngineModel, driver: Driver, name: string, isFrozen: boolean): void {
+  inTurn(driver, `fence ${name}`, function attempt(done) {
+    call(engine, driver, {
+      ms: about(engine, FENCE_MS),
+      deadlineMs: engine.timing.slowCallMs,
+      act() {
+        const container = engine.containers.get(name);
+        if (container?.seen.state !== 'running') return;
+        container.isFenced = isFrozen;
+        delete container.seen.isPaused;
+        if (container.seen.health === 'unhealthy' && !container.isSick) container.seen.health = 'healthy';
+      },
+      next: done,
+      lost: () => engine.world.after(engine.timing.stopRetryMs, () => attempt(done)),
+    });
+  });
 }
 
 const look = ({ lacks }: EngineModel, driver: Driver, requirements: Requirement[]): void =>

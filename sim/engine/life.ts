@@ -38,6 +38,7 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
     ports,
     ...grace,
     ...unnamedOf(plan),
+    hostname: options.Hostname ?? id,
     ...(plan.labels[JOINED_LABEL] && { joined: plan.labels[JOINED_LABEL] }),
   };
   const container = { plan, seen, run: 1, isSick: false, isPaused: false, failedFirst: false };
@@ -67,7 +68,17 @@ export function refusalOf(engine: EngineModel, { plan }: Container): string | nu
 }
 
 /** The facts about a container that stay the same when it starts or ends. */
-const lasting = ({ id, name, claim, image, stopGraceMs, joined, unnamed }: ObservedContainer) => ({
+const lasting = ({
+  id,
+  name,
+  claim,
+  image,
+  stopGraceMs,
+  joined,
+  unnamed,
+  hostname = id,
+}: ObservedContainer) => ({
+  hostname,
   id,
   name,
   claim,
@@ -156,6 +167,7 @@ export function end(engine: EngineModel, container: Container, exitCode: number,
   const { lastLine } = imageOf(engine, plan.image);
   container.run += 1;
   container.isPaused = false;
+  container.isFenced = false;
   container.failedFirst ||= engine.isUp;
   if (!engine.stopped.has(seen.name)) engine.died += 1;
   container.seen = {

@@ -55,6 +55,8 @@ export interface Container {
   /** the container's health check fails, whatever the image says */
   isSick: boolean;
   isPaused: boolean;
+  /** it is paused for want of a lease, and writes nothing */
+  isFenced?: boolean;
   /** for checks: it ended or became unhealthy by itself, not because the engine ended */
   failedFirst: boolean;
 }

@@ -14,6 +14,7 @@ interface Stop {
   graceMs: Millis;
   /** do not remove the ended container */
   keep: boolean;
+  kill: boolean;
   /** time until the next attempt; doubles each time */
   retryMs: Millis;
   done: () => void;
@@ -26,14 +27,14 @@ const REMOVE_MS = 5;
 export function stop(
   engine: EngineModel,
   driver: Driver,
-  wanted: { name: string; claim: ClaimId; graceMs: Millis; keep?: boolean },
+  wanted: { name: string; claim: ClaimId; graceMs: Millis; keep?: boolean; kill?: boolean },
 ): void {
-  const { name, claim, graceMs, keep = false } = wanted;
+  const { name, claim, graceMs, keep = false, kill = false } = wanted;
   const last = driver.stopping.get(name);
   if (last?.claim === claim && (keep || !last.keep)) return;
   driver.stopping.set(name, { claim, keep });
   inTurn(driver, name, (done) => {
-    attempt({ engine, driver, name, claim, graceMs, keep, retryMs: engine.timing.stopRetryMs, done });
+    attempt({ engine, driver, name, claim, graceMs, keep, kill, retryMs: engine.timing.stopRetryMs, done });
   });
 }
 
@@ -65,7 +66,9 @@ function signal(wanted: Stop, container: Container): void {
   const { engine, driver, name, graceMs } = wanted;
   const { stopMs, stopCode } = imageOf(engine, container.plan.image);
   // Docker takes whole seconds.
-  const mostMs = Math.ceil(graceMs / 1000) * 1000;
+  const mostMs = wanted.kill ? 0 : Math.ceil(graceMs / 1000) * 1000;
+  // Docker thaws a container that it stops.
+  container.isFenced &&= wanted.kill;
   const isHeard = stopMs <= mostMs && !container.isPaused;
   engine.busy.set(name, 'stopping');
   call(engine, driver, {

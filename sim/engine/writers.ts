@@ -9,6 +9,11 @@ import type { Driver, EngineModel } from './model.ts';
 export const runningPlans = ({ containers }: EngineModel): ContainerPlan[] =>
   [...containers.values()].flatMap(({ plan, seen }) => (seen.state === 'running' ? plan : []));
 
+export const writingPlans = ({ containers }: EngineModel): ContainerPlan[] =>
+  [...containers.values()].flatMap(({ plan, seen, isFenced }) =>
+    seen.state === 'running' && !isFenced ? plan : [],
+  );
+
 /** Lists the writers as the driver does before a start: running containers, and starts that are under way. */
 export const writersBeside = (engine: EngineModel, driver: Driver, own: string): Writer[] =>
   [...driver.underWay, ...runningPlans(engine)]

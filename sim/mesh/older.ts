@@ -16,6 +16,7 @@ const NEWER: Record<string, (state: State) => void> = {
   /** no service of these meshes has volumes (see plan.ts) */
   copy: () => undefined,
   volume: () => undefined,
+  hostname: () => undefined,
   /** an older host does not say that it does duties, so it gets none */
   duty: () => undefined,
   /** only hosts with an overlay network write leases, and the previous version has none (see mesh.ts) */

@@ -7,7 +7,7 @@ import { writtenBy } from '../../protocol/data/volumes/written.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import type { EngineModel } from '../engine/model.ts';
-import { runningPlans } from '../engine/writers.ts';
+import { runningPlans, writingPlans } from '../engine/writers.ts';
 import { hasAll, type Writes, write, writesIn } from '../engine/writes.ts';
 import { wall } from '../machine/clocks.ts';
 import type { Agent, Host } from '../machine/host.ts';
@@ -78,15 +78,20 @@ function setAside(host: Host, volume: string, as: string): string | null {
   return null;
 }
 
-function install(host: Host, { id, volume, aside }: Extract<StandbyAction, { do: 'install' }>): Outcome {
+function install(
+  host: Host,
+  { id, volume, aside, from }: Extract<StandbyAction, { do: 'install' }>,
+): Outcome {
   const { engine } = host;
   if (!engine.installs.has(id)) {
-    const standby = engine.standbys.get(volume);
+    const standby =
+      from && engine.volumes.has(from) ? { writes: writesIn(engine, from) } : engine.standbys.get(volume);
     if (!standby) return { ok: false, error: `no standby of ${volume}` };
     const error = engine.volumes.has(volume) ? setAside(host, volume, aside) : null;
     if (error !== null) return { ok: false, error };
     place(host, volume, standby.writes);
-    engine.standbys.delete(volume);
+    if (from) for (const index of [engine.volumes, engine.writes]) index.delete(from);
+    else engine.standbys.delete(volume);
     engine.installs.add(id);
     countRare(host.world, 'standby installed');
   }
@@ -142,7 +147,7 @@ function freeze(from: Host, { volumes, line }: StandbySend): Taken | string {
     copy: { volume, from: from.id, line, takenAt },
     writes: writesIn(engine, volume),
   }));
-  for (const plan of runningPlans(engine)) write(engine, plan);
+  for (const plan of writingPlans(engine)) write(engine, plan);
   return taken;
 }
 

@@ -361,6 +361,8 @@ const restlessness = (mesh: Mesh, before: Map<string, number>): string[] => {
     (left('collection') + left('duty') > 0 && COMPARING.has(what)) ||
     (isAnyWithoutEpoch(mesh) && REPAIRING.has(what)) ||
     (isAnyProbedInVain(mesh) && what === 'rows') ||
+    what === 'lease' ||
+    what === 'granted' ||
     ((what === 'ping' || what === 'pong') && left(what) <= 1 + pingsToUnknown(mesh));
   return [...mesh.net.sent.keys()]
     .filter((what) => !RESTLESS.has(what) && what !== 'stored' && !isCompared(what) && left(what) > 0)

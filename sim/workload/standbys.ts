@@ -4,8 +4,7 @@ import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { GivenStandby } from '../../protocol/contract/standby.ts';
 import { writtenBy } from '../../protocol/data/volumes/written.ts';
 import { nextBelow } from '../../protocol/random.ts';
-import { STANDBY_LABEL } from '../../protocol/shared/labels.ts';
-import { standbyLabel } from '../../protocol/shared/standby.ts';
+import { standbyLabels } from '../../protocol/shared/standby.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { chance, wait } from '../faults/draws.ts';
 import { type Mesh, serviceSpec } from '../mesh/mesh.ts';
@@ -29,7 +28,7 @@ export function withStandbys(
 ): ServiceSpec {
   const Mounts = volumes.map((Source) => ({ Type: 'volume', Source, Target: `/${Source}` }));
   return serviceSpec(name, replicas, {
-    ...(given && { Labels: { [STANDBY_LABEL]: standbyLabel({ [volumes[0] ?? '']: given }) } }),
+    ...(given && { Labels: standbyLabels({ [volumes[0] ?? '']: given }) }),
     TaskTemplate: { ContainerSpec: { Image: image, Mounts } },
   });
 }
@@ -44,7 +43,8 @@ export const deployStandby = commanding('deploy-standby', (_mesh, random) => {
     afterMs: 10_000,
   };
   const how = { replicas: 1 + nextBelow(random, most), image: pick(random, IMAGES.slice(0, 2)) };
-  const spec = withStandbys(name, volumes, chance(random, 0.9) ? given : null, how);
+  const isFenced = given.isAuto && given.everyMs > 1_000;
+  const spec = withStandbys(name, volumes, chance(random, 0.9) ? { ...given, isFenced } : null, how);
   return { command: 'deploy', stack: null, services: [spec] };
 });
 

@@ -80,6 +80,15 @@ describe('a backup', () => {
     expect(backup.keys.root).toBeNull();
   });
 
+  it.each([['run'], ['run', 'shop'], ['ls']])(
+    'takes `%s` for a word of `shoal backups`',
+    async (...words) => {
+      const { code, err } = await on(first, 'backup', ...words);
+      expect(code).toBe(2);
+      expect(err).toContain(`did you mean \`shoal backups ${words[0]}\`?`);
+    },
+  );
+
   it('can go to standard output', async () => {
     expect(JSON.parse((await on(first, 'backup', '-')).out).format).toBe('shoal backup');
   });

@@ -48,8 +48,8 @@ describe('a wrong command line gives one line and exit code 2', () => {
       'there is no terminal to ask for the password: add --password-file FILE',
     ],
     [
-      ['volume', 'restore', 'data', '--overwrite'],
-      '--as and --overwrite are for scheduled backups: add --at latest, or --from ADDRESS',
+      ['volume', 'restore', 'data', '--as', 'other'],
+      '--as is for scheduled backups: add --at latest, or --from ADDRESS',
     ],
     [['rm'], 'name the services to remove, or --stack STACK'],
     [['rm', 'a', '--stack', 'b'], 'give either services or --stack, not both'],

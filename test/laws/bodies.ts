@@ -235,11 +235,22 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       fc.tuple(service, fc.constantFrom('Name', 'TaskTemplate', 'label.x', 'File', 'Keys', 'removed')),
     body: fc.record({ writes: few, value: fc.option(word) }),
   },
+  hostname: {
+    place: (origin) => volume.map((name) => [name, origin]),
+    body: fc.record({ at: few, names: fc.array(fc.tuple(word, word), { maxLength: 2 }) }),
+  },
   standby: {
     place: (origin) => volume.map((name) => [name, origin]),
     body: fc.record({
       plan: fc.option(
-        fc.record({ keepers: fc.subarray(HOSTS), since: few, everyMs: few, error: fc.option(word) }),
+        fc.record({
+          keepers: fc.subarray(HOSTS),
+          since: few,
+          everyMs: few,
+          error: fc.option(word),
+          isApart: fc.constantFrom(true, undefined),
+          fence: fc.option(fc.record({ heirs: fc.subarray(HOSTS), home: few }), { nil: undefined }),
+        }),
       ),
       accepts: fc.option(few),
       held: fc.option(

@@ -27,15 +27,21 @@ function split(credentials: string | null): { blocks: string[]; lines: string[] 
 /** Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the host. */
 function forS3(credentials: string | null): Access {
   const { blocks, lines } = split(credentials);
-  const pairs = lines.map((line) => /^(?:export +)?(AWS_[A-Z_]+) *= *(["']?)(.*)\2$/.exec(line));
+  const options = lines.filter((line) => /^s3\.[a-z-]+=\S+$/.test(line));
+  const flags = options.flatMap((option) => ['--option', option]);
+  const pairs = lines
+    .filter((line) => !options.includes(line))
+    .map((line) => /^(?:export +)?(AWS_[A-Z_]+) *= *(["']?)(.*)\2$/.exec(line));
   const env = Object.fromEntries(pairs.flatMap((pair) => (pair ? [[pair[1], pair[3]]] : [])));
   if (pairs.includes(null) || !env.AWS_ACCESS_KEY_ID || !env.AWS_SECRET_ACCESS_KEY)
     throw new Error(
       'the credentials for S3 must be lines such as AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..., and have both',
     );
-  if (blocks.length === 0) return { env, files: {}, flags: [] };
+  // Amazon's own tools prefer the first name, and restic reads only the second.
+  if (env.AWS_REGION) env.AWS_DEFAULT_REGION ??= env.AWS_REGION;
+  if (blocks.length === 0) return { env, files: {}, flags };
   const ca = `${SECRETS}/ca.pem`;
-  return { env, files: { [ca]: `${blocks.join('\n')}\n` }, flags: ['--cacert', ca] };
+  return { env, files: { [ca]: `${blocks.join('\n')}\n` }, flags: [...flags, '--cacert', ca] };
 }
 
 function forSftp(credentials: string | null): Access {

@@ -1,7 +1,9 @@
 /** Makes one backup for the duty: reads its secrets here, and has the hosts of the data do the steps. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Part, partsOf } from '../../../protocol/data/backups/contents.ts';
 import { backupPlans, repositoryOf } from '../../../protocol/data/backups/plans.ts';
+import { hostnamesOf } from '../../../protocol/data/volumes/hostnames.ts';
 import type { Outcome } from '../../../protocol/duties/duty.ts';
 import type { BackupAction, BackupResult } from '../../../protocol/duties/types/backup.ts';
 import type { HostId } from '../../../protocol/identity.ts';
@@ -86,7 +88,7 @@ async function save(work: Try, { host, volumes, commands, standby }: Part): Prom
 
 async function backUp(
   member: BackingUp,
-  { name, at, mayInit }: BackupAction,
+  { name, at, mayInit, isScheduled }: BackupAction,
   signal: AbortSignal,
 ): Promise<BackupResult> {
   const { read } = member.loop;
@@ -107,8 +109,10 @@ async function backUp(
   ]);
   const definition = plan.kind === 'stack' ? await describeStack(member, name) : { stack: null, images: [] };
   const saved = await Promise.all(parts.map((part) => save(work, part)));
-  const volumes = saved.flatMap((part) => part.volumes);
-  const { keep } = plan.settings;
+  const volumes = saved
+    .flatMap((part) => part.volumes)
+    .map((one) => ({ ...one, hostnames: read((state) => hostnamesOf(state, one.name)) }));
+  const keep = isScheduled ? plan.settings.keep : undefined;
   const result = await askStep(
     member,
     first,

@@ -15,6 +15,8 @@ export const pathOf = (volume: string): string =>
 
 const saved = { snapshot: z.string().regex(/^[0-9a-f]{64}$/), path: z.string().startsWith('/') };
 
+export const hostnamesBody = z.array(z.tuple([z.string(), z.string()]));
+
 /** `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`: a bind mount of a single file */
 export const savedVolume = z.object({
   ...saved,
@@ -23,6 +25,7 @@ export const savedVolume = z.object({
   takenAt: z.number(),
   bytes: z.number(),
   isFile: z.boolean().optional(),
+  hostnames: hostnamesBody.optional(),
 });
 
 const manifest = z.object({
@@ -49,7 +52,12 @@ export interface Snapshot extends Run {
   id: string;
   paths: string[];
   isManifest: boolean;
+  /** for a manifest: the moment of its newest data, unless an older version has made it */
+  dataAt?: number | undefined;
 }
+
+export const dataAtOf = ({ at, volumes }: Pick<Manifest, 'at' | 'volumes'>): number =>
+  volumes.length === 0 ? at : Math.floor(Math.max(...volumes.map(({ takenAt }) => takenAt)));
 
 const listed = z.array(
   z.object({
@@ -74,7 +82,17 @@ export async function listSnapshots(
       const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
       const [kind, at, mesh] = [tag('kind'), Number(tag('run')), tag('mesh')];
       if ((kind !== 'stack' && kind !== 'volume') || !Number.isSafeInteger(at) || !mesh) return [];
-      return { id, paths, name: hostname, kind, at, mesh, isManifest: tags?.includes(MANIFEST_TAG) === true };
+      const dataAt = /^\d{1,15}$/.test(tag('data') ?? '') ? Number(tag('data')) : undefined;
+      return {
+        id,
+        paths,
+        name: hostname,
+        kind,
+        at,
+        dataAt,
+        mesh,
+        isManifest: tags?.includes(MANIFEST_TAG) === true,
+      };
     })
     .sort((a, b) => a.at - b.at);
 }

@@ -5,10 +5,19 @@ import { kindOfAddress } from '../../../protocol/shared/backups.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
 import { NO_REPOSITORY, ResticFailed } from './failure.ts';
-import { listSnapshots, MANIFEST_PATH, MANIFEST_TAG, type Manifest, type Snapshot } from './layout.ts';
+import {
+  dataAtOf,
+  listSnapshots,
+  MANIFEST_PATH,
+  MANIFEST_TAG,
+  type Manifest,
+  type Snapshot,
+} from './layout.ts';
 import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { runRestic, stopRestic } from './restic.ts';
 import { AWAIT_LOCK, makeSnapshot } from './snapshot.ts';
+
+const DAY_MS = 86_400_000;
 
 export interface Opened {
   hasRepository: boolean;
@@ -70,20 +79,26 @@ export async function finishBackup(
     images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
   };
   const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
-  const last = await makeSnapshot(member, request, [`--tag=${MANIFEST_TAG}`, MANIFEST_PATH], {
-    ...options,
-    files,
-  });
-  const all = [...found, { ...run, id: last.snapshot, paths: [MANIFEST_PATH], isManifest: true }];
+  const dataAt = dataAtOf(manifest);
+  const last = await makeSnapshot(
+    member,
+    request,
+    [`--tag=${MANIFEST_TAG}`, `--tag=data=${dataAt}`, MANIFEST_PATH],
+    {
+      ...options,
+      files,
+    },
+  );
+  const all = [...found, { ...run, id: last.snapshot, dataAt, paths: [MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
+  const manifests = all.flatMap(({ id, at, dataAt, isManifest }) => (isManifest ? { id, at, dataAt } : []));
   return {
     id: last.snapshot,
     bytes: images.reduce((sum, { bytes }) => sum + bytes, 0),
     addedBytes: images.reduce((sum, { addedBytes }) => sum + addedBytes, last.addedBytes),
     warning,
-    backups: all
-      .filter(({ id, isManifest }) => isManifest && !gone.has(id))
-      .map(({ id, at }) => ({ id, at })),
+    backups: manifests.filter(({ id }) => !gone.has(id)),
+    deleted: manifests.filter(({ id }) => gone.has(id)),
   };
 }
 
@@ -100,6 +115,21 @@ async function deleteOld(
   const gone = new Set<string>();
   const restic = (...args: string[]) => runRestic(member, repository, args, options);
   const own = all.filter(({ mesh, kind, at }) => mesh === run.mesh && kind === run.kind && at < run.at);
+  /** restic before 0.19 ends with 0 although the store has refused to delete. */
+  async function forget(ids: string[], ...flags: string[]): Promise<void> {
+    if (ids.length === 0) return;
+    const failure = await restic('forget', ...flags, AWAIT_LOCK, ...ids).then(
+      () => null,
+      (error: Error) => error,
+    );
+    const left = (await listSnapshots(member, repository, run.name, options)).map(({ id }) => id);
+    for (const id of ids) if (!left.includes(id)) gone.add(id);
+    if (failure) throw failure;
+    if (ids.some((id) => !gone.has(id)))
+      throw new Error(
+        'the repository has kept what restic was to delete: give its credentials the right to delete, or remove `keep`',
+      );
+  }
   try {
     if (keep && own.length > 0) {
       const rules = Object.entries(keep).flatMap(([rule, count]) => (count ? `--keep-${rule}=${count}` : []));
@@ -109,13 +139,12 @@ async function deleteOld(
       );
       const old = new Set(groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id));
       // restic only chooses. With a clock that was set back, it would delete the new backup.
-      const ids = own.filter(({ id }) => old.has(id)).map(({ id }) => id);
-      if (ids.length > 0) await restic('forget', AWAIT_LOCK, ...ids);
-      for (const id of ids) gone.add(id);
+      const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
+      await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));
     }
     const kept = new Set(own.filter(({ id, isManifest }) => isManifest && !gone.has(id)).map(({ at }) => at));
     const loose = own.filter(({ at, isManifest }) => !isManifest && !kept.has(at)).map(({ id }) => id);
-    if (keep && loose.length > 0) await restic('forget', '--prune', AWAIT_LOCK, ...loose);
+    if (keep && loose.length > 0) await forget(loose, '--prune');
     else if (gone.size > 0) await restic('prune', AWAIT_LOCK);
     return { gone, warning: null };
   } catch (error) {

@@ -6,6 +6,7 @@ import type { DeployResult } from '../../../protocol/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { type ClonePlan, planClone, refuseTaken } from '../../../protocol/data/clone/plan.ts';
 import type { Copy } from '../../../protocol/data/clone/sources.ts';
+import { hostnamesOf } from '../../../protocol/data/volumes/hostnames.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { wantedOf } from '../../../protocol/shared/standing.ts';
 import { isoText } from '../../../protocol/time.ts';
@@ -97,8 +98,11 @@ async function copyOnHost(
   const volumes = copies.map(({ volume, as }) => ({ volume, as }));
   const { takenAt } = await askStep(member, host, { step: 'copy', from, volumes }, report, signal);
   made.push(...copies.map((copy, at) => cloned(work, copy, takenAt[at]!)));
-  for (const { as: volume, isShared } of copies)
+  for (const { volume: original, as: volume, isShared } of copies) {
+    const hostnames = member.loop.read((state) => hostnamesOf(state, original));
+    await commandAt(member, { command: 'nameTasks', volume, hostnames });
     await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  }
 }
 
 async function deploy({ member, caller, signal }: Work, stack: string, services: ServiceSpec[]) {

@@ -77,7 +77,7 @@ const restorerOf = ({ type }: Change) => {
 /** Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts know. */
 async function restoreVolume(
   routes: OwnRoutes,
-  { name: volume, hostName, isShared, isGlobal = false, at }: SavedVolume & { at: string },
+  { name: volume, hostName, isShared, isGlobal = false, at, hostnames }: SavedVolume & { at: string },
   change: Change,
   dryRun: boolean,
 ): Promise<{ change: Change; kept?: Kept }> {
@@ -88,7 +88,14 @@ async function restoreVolume(
     const body = { host: host ?? '', isShared };
     return { change, kept: (await routes.call('POST /volumes/:volume/use', { params, body })).kept };
   }
-  const body = { hostName, at, dryRun, ...(isGlobal ? { isGlobal } : { isShared }), ...(host && { host }) };
+  const body = {
+    hostName,
+    at,
+    dryRun,
+    ...(hostnames && { hostnames }),
+    ...(isGlobal ? { isGlobal } : { isShared }),
+    ...(host && { host }),
+  };
   const { data, kept } = await routes.call('POST /volumes/:volume/locate', { params, body });
   if (data === 'found') return { change, kept };
   if (data === 'settled') return { change: { ...change, action: 'same' } };

@@ -1,4 +1,5 @@
 /** Checks a request to restore: the file of a backup, and the options beside its keys. */
+
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import type { BackupFile } from '../../../protocol/contract/api.ts';
@@ -7,6 +8,7 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { faultOfDocument } from '../../../protocol/shared/backup-file.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { readBody } from '../../features/inputs/body.ts';
+import { hostnamesBody } from '../backups/layout.ts';
 
 const labels = z.record(z.string(), z.union([z.string(), z.null()]));
 const texts = z.record(z.string(), z.string());
@@ -48,6 +50,7 @@ export const backupShape = z.object({
         hostName: z.string(),
         isShared: z.boolean(),
         isLost: z.literal(true).optional(),
+        hostnames: hostnamesBody.optional(),
         stamp,
       }),
     )

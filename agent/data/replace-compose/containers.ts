@@ -21,7 +21,7 @@ interface Inspected {
   Name: string;
   Image: string;
   State: { Running: boolean; Health?: { Status: string } };
-  Config: { Labels: Record<string, string>; StopTimeout?: number | null };
+  Config: { Hostname?: string; Labels: Record<string, string>; StopTimeout?: number | null };
   HostConfig: { RestartPolicy: ComposeContainer['policy'] };
   Mounts: { Type: string; Name?: string; Source: string; Destination: string; RW: boolean }[] | null;
 }
@@ -78,6 +78,7 @@ function containerOf({ Id, Name, Image, State, Config, HostConfig, Mounts }: Ins
     isOneOff: label('oneoff') === 'True',
     isRunning: State.Running,
     imageId: Image,
+    hostname: Config.Hostname,
     policy: HostConfig.RestartPolicy,
     stopSeconds: Config.StopTimeout ?? null,
     // The label reads `db:service_healthy:false,cache:service_started:false`.

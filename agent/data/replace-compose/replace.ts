@@ -17,6 +17,7 @@ import {
 } from '../../../protocol/data/volumes/compose-project.ts';
 import { sourcesOf } from '../../../protocol/data/volumes/of-slot.ts';
 import { specsAfter } from '../../../protocol/data/volumes/search.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { isFolder } from '../../../protocol/shared/folder.ts';
 import { wantedOf } from '../../../protocol/shared/standing.ts';
 import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
@@ -152,6 +153,14 @@ async function carryOut(
     }
     const running = (await readProject(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
     if (running.length > 0) throw new Error(`something has started ${namesOf(running)} meanwhile`);
+    for (const { service, number, hostname, data, isOneOff } of containers)
+      for (const { source: volume } of hostname && !isOneOff ? data : [])
+        if (isVolumeName(volume))
+          await commandAt(member, {
+            command: 'nameTasks',
+            volume,
+            hostnames: [[`${service}.${number}`, hostname ?? '']],
+          });
     report({ step: `starting the stack ${deploy.stack}` });
     const answer = await commandAt<DeployResult[]>(member, deploy);
     const wanted = wantedOf(deploy.services, answer.data);

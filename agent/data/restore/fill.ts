@@ -1,6 +1,8 @@
 /** Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data passes through the mesh. */
+
 import type { Repository } from '../../../protocol/contract/backups.ts';
 import type { HostId } from '../../../protocol/identity.ts';
+import { unknownOutcome } from '../../../protocol/shared/backups.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { type Report, withOutcome } from '../../between/operations/operation.ts';
@@ -19,23 +21,26 @@ export interface Fill {
   isShared?: boolean | undefined;
   /** otherwise a volume that has data is refused */
   mayReplace?: boolean;
+  isInner?: boolean;
 }
 
-/** Writes the files, and makes their host the volume's home. Throws one line; the volume is then as it was, unless that says otherwise. */
+/** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws one line; the volume is then as it was, unless that says otherwise. */
 export async function fillVolume(
   member: Restoring,
-  { repository, saved, volume, host, isShared, mayReplace = false }: Fill,
+  { repository, saved, volume, host, isShared, isInner = false, mayReplace = isInner }: Fill,
   report: Report,
   signal: AbortSignal,
-): Promise<void> {
-  const { snapshot, path, bytes, isFile = false } = saved;
-  const target = { volume, bytes, isFile, mayReplace };
-  await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch((error) => {
-    if (error instanceof Unsure)
-      throw withOutcome(error, `${volume} is whole, but may have the files of the backup or its former ones`);
-    throw signal.aborted ? withOutcome(error, `${volume} is as it was`) : error;
-  });
+): Promise<string[]> {
+  const { snapshot, path, bytes, isFile = false, hostnames } = saved;
+  const target = { volume, bytes, isFile, mayReplace, isInner, hostnames };
+  const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
+    (error) => {
+      if (error instanceof Unsure) throw withOutcome(error, unknownOutcome(volume));
+      throw signal.aborted ? withOutcome(error, `${volume} is as it was`) : error;
+    },
+  );
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  return written?.note ? [written.note] : [];
 }
 
 /** A host that has an image of this name keeps its own. */
@@ -44,7 +49,7 @@ export const loadImage = (
   { repository, saved, host }: { repository: Repository; saved: Manifest['images'][number]; host: HostId },
   report: Report,
   signal: AbortSignal,
-): Promise<void> => {
+): Promise<unknown> => {
   const { image, snapshot, path } = saved;
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
@@ -54,5 +59,7 @@ function writeAt(member: Restoring, host: HostId, body: Wanted, report: Report, 
   const failure = (on: string, error: unknown) =>
     new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);
   const step = { call: 'readBackup', body, here: writeFromBackup(member, body, signal), failure };
-  return stepAt<void>(member, host, step, report, signal).finally(() => report({ progress: [] }));
+  return stepAt<{ note?: string } | undefined>(member, host, step, report, signal).finally(() =>
+    report({ progress: [] }),
+  );
 }

@@ -13,7 +13,14 @@ import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
-import { listSnapshots, type Manifest, pathOf, readManifest, type Snapshot } from '../backups/layout.ts';
+import {
+  dataAtOf,
+  listSnapshots,
+  type Manifest,
+  pathOf,
+  readManifest,
+  type Snapshot,
+} from '../backups/layout.ts';
 import type { Restoring } from './write.ts';
 
 export type SavedVolume = Manifest['volumes'][number];
@@ -26,8 +33,26 @@ export interface FoundBackup {
 /** Commands show whole seconds, and a time that somebody has copied from them must choose the same backup. */
 export const secondOf = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
 
-const until = <One extends Snapshot>(all: readonly One[], atMs = Number.POSITIVE_INFINITY): One[] =>
-  all.filter(({ at }) => Math.floor(at / 1000) * 1000 <= atMs);
+const floored = (ms: number): number => Math.floor(ms / 1000) * 1000;
+
+/**
+ * Reads the newest of these backups whose data is of `atMs` or before, or whose start is that very second (rule G9). Only the manifest
+ * has the moment of each volume. `of`: the volumes that count.
+ */
+async function choose<One extends Snapshot & { repository: Repository }>(
+  member: Restoring,
+  all: readonly One[],
+  { atMs = Number.POSITIVE_INFINITY, of }: { atMs?: number | undefined; of?: string },
+  signal: AbortSignal,
+): Promise<(One & { manifest: Manifest }) | null> {
+  for (const one of all.filter(({ at, dataAt = at }) => floored(Math.min(at, dataAt)) <= atMs).reverse()) {
+    const manifest = await readManifest(member, one.repository, one.id, signal);
+    const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
+    if (floored(one.at) === atMs || floored(dataAtOf({ at: one.at, volumes })) <= atMs)
+      return { ...one, manifest };
+  }
+  return null;
+}
 
 /** Returns at least one repository, and each address once. */
 function ownRepositories(
@@ -61,7 +86,7 @@ function noBackup(subject: string, to: string, all: readonly Snapshot[], own: re
   if (oldest)
     return new ApiError(
       'NOT_FOUND',
-      `the oldest backup of ${subject} is of ${secondOf(oldest.at)}: give a later time`,
+      `the oldest backup of ${subject} is of ${secondOf(oldest.dataAt ?? oldest.at)}: give a later time`,
     );
   const names = [
     ...new Set(all.flatMap(({ kind, name, isManifest }) => (isManifest ? `the ${kind} ${name}` : []))),
@@ -70,7 +95,7 @@ function noBackup(subject: string, to: string, all: readonly Snapshot[], own: re
   return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`);
 }
 
-/** Returns the newest backup of a stack that began at `atMs` or before. `foreign`: the newest one before it that another mesh has made. Throws one line. */
+/** Returns the newest backup of a stack whose data is of `atMs` or before. `foreign`: the newest one before it that another mesh has made. Throws one line. */
 export async function findStackBackup(
   member: Restoring,
   stack: string,
@@ -82,11 +107,29 @@ export async function findStackBackup(
   const repository = from ?? ownRepositories(member, subject, isOwn)[0]!;
   const all = await snapshotsIn(member, repository, signal);
   const own = all.filter((one) => one.isManifest && isOwn(one));
-  const earlier = until(own, atMs);
-  const chosen = earlier.at(-1);
+  const chosen = await choose(
+    member,
+    own.map((one) => ({ ...one, repository })),
+    { atMs },
+    signal,
+  );
   if (!chosen) throw noBackup(subject, repository.to, all, own);
-  const foreign = earlier.findLast(({ mesh }) => mesh !== chosen.mesh);
-  return { repository, foreign, manifest: await readManifest(member, repository, chosen.id, signal) };
+  const foreign = own.findLast(({ mesh, at }) => mesh !== chosen.mesh && at <= chosen.at);
+  return { repository, foreign, manifest: chosen.manifest };
+}
+
+/** Lists the backups that other meshes have made of a stack or volume in its repository, the oldest first. */
+export async function foreignBackups(
+  member: Restoring,
+  name: string,
+  signal: AbortSignal,
+): Promise<Snapshot[]> {
+  const all = await snapshotsIn(
+    member,
+    ownRepositories(member, name, (plan) => plan.name === name)[0]!,
+    signal,
+  );
+  return all.filter((one) => one.isManifest && one.name === name && one.mesh !== member.identity.mesh);
 }
 
 /** Returns the manifests of the backups that hold a volume. */
@@ -122,7 +165,7 @@ export async function findVolumeBackup(
   const own = read
     .flatMap(({ repository, all }) => holding(all, volume).map((one) => ({ ...one, repository })))
     .sort((a, b) => a.at - b.at);
-  const chosen = until(own, atMs).at(-1);
+  const chosen = await choose(member, own, { atMs, of: volume }, signal);
   const addresses = repositories.map(({ to }) => to).join(' with ');
   if (!chosen)
     throw (
@@ -134,8 +177,7 @@ export async function findVolumeBackup(
         own,
       )
     );
-  const { repository, id } = chosen;
-  const manifest = await readManifest(member, repository, id, signal);
+  const { repository, id, manifest } = chosen;
   const saved = manifest.volumes.find(({ name }) => name === volume);
   if (!saved)
     throw new ApiError('NOT_FOUND', `the backup ${id.slice(0, 8)} lacks ${volume}: give an earlier time`);

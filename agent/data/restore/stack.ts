@@ -1,4 +1,5 @@
 /** The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on an empty volume (rule G8). */
+
 import { z } from 'zod';
 import type { Refill } from '../../../protocol/commands/refill.ts';
 import type { RestoredStack, StackItem } from '../../../protocol/contract/recover.ts';
@@ -20,6 +21,7 @@ import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
+import { dataAtOf } from '../backups/layout.ts';
 import { choiceBody, formerNote, keptText, planData } from './data.ts';
 import {
   changesOf,
@@ -81,7 +83,7 @@ async function restore(work: Work): Promise<RestoredStack> {
   const filled: string[] = [];
   try {
     if (!dryRun) {
-      report({ message: `the backup is of ${at}` });
+      report({ message: `the backup is of ${secondOf(dataAtOf(manifest))}` });
       await restoreVolumes(work, steps, filled);
       await restoreImages(work, able);
       cancelled.throwIfAborted();
@@ -140,8 +142,8 @@ async function restoreVolumes(work: Work, steps: readonly Step[], filled: string
     const volume = saved.name;
     if (action === 'fill') {
       report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
-      const mayReplace = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
-      await fillVolume(member, { repository, saved, volume, host, isShared, mayReplace }, report, cancelled);
+      const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
+      await fillVolume(member, { repository, saved, volume, host, isShared, isInner }, report, cancelled);
       hosts.set(volume, host);
       filled.push(volume);
     } else if (member.loop.read((state) => homeOf(state, volume) !== host))

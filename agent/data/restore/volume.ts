@@ -52,10 +52,18 @@ export function beginVolumeRestore(
       const at = secondOf(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });
       const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
-      await fillVolume(member, { repository, saved, volume, host, mayReplace: overwrite }, report, cancelled);
+      const kept = await fillVolume(
+        member,
+        { repository, saved, volume, host, mayReplace: overwrite },
+        report,
+        cancelled,
+      );
       const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
       const notes = former && former !== host ? [formerNote(member, volume, former)] : [];
-      notes.push(...unread.map((why) => `another repository may have a newer backup of ${original}: ${why}`));
+      notes.push(
+        ...kept,
+        ...unread.map((why) => `another repository may have a newer backup of ${original}: ${why}`),
+      );
       return { data: { volume, host: name, at, bytes: saved.bytes, notes, tasks } };
     },
   };

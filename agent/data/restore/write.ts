@@ -1,4 +1,5 @@
 /** Lets restic write a volume or an image on this host. Also serves the call `readBackup`. */
+
 import {
   existsSync,
   linkSync,
@@ -26,18 +27,24 @@ import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Images } from '../../features/images/open.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
+import { hostnamesBody } from '../backups/layout.ts';
 import { repositoryBody } from '../backups/request.ts';
 import { type ResticHost, runRestic, stopRestic } from '../backups/restic.ts';
+import { prepareAside } from '../tar/former.ts';
 import { syncDisk } from '../tar/tar.ts';
 import { beginArrival, makeFresh, swap } from '../tar/write.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
 import type { Looking } from '../volumes/call-volumes.ts';
+import { decide } from '../volumes/decide.ts';
 
 const volumeTarget = z.object({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
   bytes: z.number().nonnegative(),
   isFile: z.boolean(),
   mayReplace: z.boolean(),
+  /** the present files have just come from the same backup, with an outer bind mount */
+  isInner: z.boolean().optional(),
+  hostnames: hostnamesBody.optional(),
 });
 type VolumeTarget = z.infer<typeof volumeTarget>;
 const wantedBody = z.object({
@@ -62,8 +69,9 @@ export const writeFromBackup =
   async (report) => {
     const wanted = readBody(wantedBody, body);
     const [writing, { target }] = [{ member, wanted, report, signal }, wanted];
-    if ('image' in target) await writeImage(writing, target.image);
-    else await (target.isFile ? writeFile : writeFolder)(writing, target);
+    if (!('image' in target))
+      return { note: await (target.isFile ? writeFile : writeFolder)(writing, target) };
+    await writeImage(writing, target.image);
     return {};
   };
 
@@ -108,9 +116,9 @@ async function restore(
 }
 
 /** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
-async function writeFolder(writing: Writing, into: VolumeTarget): Promise<void> {
+async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
-  const { volume, mayReplace } = into;
+  const { volume, mayReplace, isInner, hostnames = [] } = into;
   const arrival = await beginArrival(member.engine, volume, true);
   const { real } = arrival;
   let isWhole = false;
@@ -121,21 +129,29 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<void> 
     // restic gives the top folder its owner and mode only if that folder lies below the target.
     const target = join(TARGET, basename(wanted.path));
     await restore(writing, { ...into, source: freshFolder(real), target });
-    await swap(member.engine, volume, arrival, true, () => {
-      if (mayReplace) return;
-      // A task may have written its first files while restic was running.
-      refuseData(real);
-      keepPlaceholders(real);
+    const note = await swap(member.engine, volume, arrival, {
+      isRestore: true,
+      keeper: isInner ? undefined : member,
+      whileStopped() {
+        if (mayReplace) return;
+        // A task may have written its first files while restic was running.
+        refuseData(real);
+        keepPlaceholders(real);
+      },
+      async beforeStart() {
+        isWhole = true;
+        await decide(member.loop, { command: 'nameTasks', volume, hostnames }).catch(() => undefined);
+      },
     });
-    isWhole = true;
     await syncDisk(real);
+    return note;
   } finally {
     await arrival.end(isWhole);
   }
 }
 
 /** Restores the bind mount of a single file. A task that came first has made an empty folder in its place. */
-async function writeFile(writing: Writing, into: VolumeTarget): Promise<void> {
+async function writeFile(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
   const { volume, mayReplace } = into;
   if (!isFolder(volume))
@@ -146,6 +162,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<void> {
   rmSync(source, { recursive: true, force: true });
   mkdirSync(dirname(real), { recursive: true });
   mkdirSync(source, { mode: 0o700 });
+  let note: string | undefined;
   try {
     await restore(writing, { ...into, source, target: TARGET });
     const freeze = await member.engine.freezeVolume(volume, 'stop');
@@ -154,11 +171,16 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<void> {
       if (found && (found.isDirectory() || !mayReplace)) refuseData(real);
       await freeze.commit();
       if (found?.isDirectory()) rmdirSync(real);
+      const former = join(source, '.former');
+      const keep = found?.isFile() && !into.isInner ? await prepareAside(member, volume, real) : null;
+      if (keep) linkSync(real, former);
       renameSync(join(source, basename(wanted.path)), real);
+      note = await keep?.(former);
     } finally {
       await freeze.release();
     }
     await syncDisk(dirname(real));
+    return note;
   } finally {
     rmSync(source, { recursive: true, force: true });
   }

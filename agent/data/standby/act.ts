@@ -1,7 +1,7 @@
 /** Carries out the actions that the core has for standby copies. */
 import type { StandbyAction } from '../../../protocol/contract/standby.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
-import { setAside } from './aside.ts';
+import { lastWriteIn, setAside } from './aside.ts';
 import { expectSameFolder } from './folders.ts';
 import { listHeld, reportHeld } from './held.ts';
 import { install } from './install.ts';
@@ -17,12 +17,17 @@ export async function act(member: Keeping, action: StandbyAction): Promise<unkno
     return reportHeld(member);
   }
   const result = await change(member, action);
+  const aside = action.do === 'install' ? action.aside : action.do === 'set-aside' ? action.as : null;
+  const writtenAt = aside !== null && result?.isKept ? await lastWriteIn(member.engine, aside) : undefined;
   // A report that began before the change must not reach the core after the result.
   await member.standby.report;
-  return result;
+  return result && { ...result, writtenAt };
 }
 
-async function change(member: Keeping, action: Exclude<StandbyAction, { do: 'follow' }>): Promise<unknown> {
+async function change(
+  member: Keeping,
+  action: Exclude<StandbyAction, { do: 'follow' }>,
+): Promise<{ isKept: boolean } | null> {
   switch (action.do) {
     case 'install':
       return install(member, action);

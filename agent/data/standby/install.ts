@@ -1,9 +1,9 @@
-/** Puts a standby into the place of its volume, at a takeover. */
+/** Puts a standby or a set-aside volume into the place of its volume, at a takeover. */
 import { existsSync, readFileSync } from 'node:fs';
 import type { StandbyAction } from '../../../protocol/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { installMirror } from '../mirror/copies.ts';
-import { setAside } from './aside.ts';
+import { hasVolume, setAside } from './aside.ts';
 import { listHeld } from './held.ts';
 import type { Keeping } from './open.ts';
 
@@ -19,11 +19,13 @@ interface Cleared {
  */
 export async function install(
   member: Pick<Keeping, 'engine' | 'standby'>,
-  { id, volume, aside, labels }: Extract<StandbyAction, { do: 'install' }>,
+  { id, volume, aside, labels, from }: Extract<StandbyAction, { do: 'install' }>,
 ): Promise<{ isKept: boolean }> {
   const { engine, standby } = member;
-  const gone = new Error(`the standby of ${volume} is gone from this host's disk`);
-  const isHeld = (await listHeld(member)).some((one) => one.volume === volume);
+  const gone = new Error(`${from ?? `the standby of ${volume}`} is gone from this host's disk`);
+  const isHeld = from
+    ? await hasVolume(engine, from)
+    : (await listHeld(member)).some((one) => one.volume === volume);
   let cleared = readTakeovers(standby.takeoversFile).get(volume);
   if (cleared?.id !== id) {
     if (!isHeld) throw gone;
@@ -34,7 +36,7 @@ export async function install(
   if (isHeld) {
     // Docker takes the labels of a volume only when it creates that.
     if (labels) await engine.volumeFolder(volume, labels);
-    await installMirror(member, volume, 'standby');
+    await (from ? setAside(engine, from, volume) : installMirror(member, volume, 'standby'));
   } else {
     // An earlier try has installed the standby, or has only created the volume.
     const [found] = await engine.volumes([volume], false);

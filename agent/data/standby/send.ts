@@ -72,7 +72,8 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
       waitMs = Math.max(everyMs - (performance.now() - began), RUN_PER_PAUSE * pauseMs);
     } catch (error) {
       await close();
-      tell(member, sending, `the copy to ${peerOf(member, host).name} has failed: ${oneLineOf(error)}`);
+      const why = `the copy to ${peerOf(member, host).name} has failed: ${oneLineOf(error)}`;
+      tell(member, sending, why, error instanceof PauseTooLong && failures > 0);
       failures = Math.min(failures + 1, MOST_STEPS);
       waitMs =
         error instanceof PauseTooLong
@@ -91,11 +92,16 @@ async function describeOrigin({ engine, identity }: Keeping, { volumes, line }: 
 }
 
 /** The core has one error for a set of volumes, so a sync to one host must not clear the error of another. */
-function tell({ standby, loop, log, closing }: Keeping, sending: Sending, error: string | null): void {
+function tell(
+  { standby, loop, log, closing }: Keeping,
+  sending: Sending,
+  error: string | null,
+  isTooLong = false,
+): void {
   const { volumes, stop } = sending;
   if (stop.signal.aborted || closing.aborted) return;
   if (error !== null && error !== sending.error) log('warn', `standby of ${volumes.join(', ')}: ${error}`);
   sending.error = error;
   const failed = [...standby.sendings.values()].find((one) => one.error && `${one.volumes}` === `${volumes}`);
-  loop.command({ command: 'standbySent', volumes, error: failed?.error ?? null }, () => undefined);
+  loop.command({ command: 'standbySent', volumes, error: failed?.error ?? null, isTooLong }, () => undefined);
 }

@@ -1,4 +1,5 @@
 /** The call `volumeData`: reads or writes the files of a volume on another host. */
+
 import { flag, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
 import { type Carrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { remoteSession } from '../../between/calls/exec.ts';
@@ -9,6 +10,7 @@ import type { Snapshotting } from '../mirror/snapshot.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import type { VolumeCarrier } from './carrier.ts';
+import type { Keeper } from './former.ts';
 import { readVolume, takeSnapshot } from './read.ts';
 import { writeVolume } from './write.ts';
 
@@ -23,14 +25,14 @@ const wanted = object({
 });
 export type VolumeRequest = ReturnType<typeof wanted>;
 
-type Holder = Snapshotting & { engine: Arrivals };
+type Holder = Snapshotting & Keeper & { engine: Arrivals };
 
 export function volumeSession(
   holder: Holder,
   { volume, action, mayReplace, commands }: VolumeRequest,
   carrier: Carrier<VolumeCarrier> | null = null,
 ): Promise<ExecSession> {
-  if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier);
+  if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier, holder);
   const snapshot = (over: AbortSignal) => takeSnapshot(holder, volume, over);
   return readVolume(holder.engine, volume, { commands, snapshot, carrier });
 }

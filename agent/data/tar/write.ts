@@ -6,10 +6,18 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { resultOf } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { freshFolder, isSpare, markSpare, replaceFolder } from '../../drivers/engine/replace-folder.ts';
+import { emptiness } from '../../drivers/engine/folders.ts';
+import {
+  formerFolder,
+  freshFolder,
+  isSpare,
+  markSpare,
+  replaceFolder,
+} from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
 import type { VolumeCarrier } from './carrier.ts';
+import { type Keeper, prepareAside } from './former.ts';
 import { syncDisk } from './tar.ts';
 import { unpack } from './unpack.ts';
 
@@ -23,7 +31,9 @@ export async function writeVolume(
   volume: string,
   mayReplace: boolean,
   carrier: Carrier<VolumeCarrier> | null = null,
+  keeper?: Keeper,
 ): Promise<ExecSession> {
+  let note: string | undefined;
   const arrival = await beginArrival(engine, volume, mayReplace);
   const { real } = arrival;
   await makeFresh(real).catch(async (error) => {
@@ -39,7 +49,7 @@ export async function writeVolume(
       : unpack(input, freshFolder(real), mayReplace));
     if (!hasRoot) refuseNested(real);
     await syncDisk(freshFolder(real));
-    await swap(engine, volume, arrival, mayReplace);
+    note = await swap(engine, volume, arrival, { isRestore: mayReplace, keeper });
   }
 
   const failure = install()
@@ -55,7 +65,7 @@ export async function writeVolume(
       return unsaved;
     });
   return {
-    ...resultOf(failure),
+    ...resultOf(failure, () => note),
     async write(bytes) {
       if (input.writable && !input.write(bytes)) await roomIn(input);
     },
@@ -88,20 +98,34 @@ const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: b
     return carrier.ended;
   });
 
-/** `whileStopped` runs once the tasks have stopped. If it throws, the former files stay. */
+interface Swap {
+  isRestore: boolean;
+  /** sets the files aside that a restore replaces; otherwise they are deleted */
+  keeper?: Keeper | undefined;
+  /** runs once the tasks have stopped; if it throws, the former files stay */
+  whileStopped?(): void;
+  /** runs once the new files are in place, before any task starts */
+  beforeStart?(): Promise<void>;
+}
+
+/** Returns a note on the files that a restore has replaced. */
 export async function swap(
   engine: Engine,
   volume: string,
   { folder, real }: Arrival,
-  isRestore: boolean,
-  whileStopped?: () => void,
-) {
+  { isRestore, keeper, whileStopped, beforeStart }: Swap,
+): Promise<string | undefined> {
   const freeze = await engine.freezeVolume(volume, 'stop');
   try {
     whileStopped?.();
     await freeze.commit();
     if (!isRestore) markSpare(folder);
+    const keep =
+      isRestore && keeper && !emptiness(real).isEmpty ? await prepareAside(keeper, volume, real) : null;
     await replaceFolder(real);
+    const note = await keep?.(formerFolder(real));
+    await beforeStart?.();
+    return note;
   } finally {
     await freeze.release();
   }

@@ -22,10 +22,11 @@ const locateBody = z.strictObject({
   isGlobal: z.boolean().optional(),
   at: z.iso.datetime(),
   dryRun: z.boolean().optional(),
+  hostnames: z.array(z.tuple([z.string(), z.string()])).optional(),
 });
 
 export async function locateVolume(member: Core & Looking, request: RouteRequest): Promise<Answer<Located>> {
-  const { hostName, host, isShared, isGlobal, at, dryRun } = readBody(locateBody, request.body);
+  const { hostName, host, isShared, isGlobal, at, dryRun, hostnames } = readBody(locateBody, request.body);
   const volume = request.params['volume'] ?? '';
   if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is no name of a volume`);
   const caller = request.caller.name;
@@ -36,6 +37,7 @@ export async function locateVolume(member: Core & Looking, request: RouteRequest
   const isLost = member.loop.read((state) => lostOn(state, volume) !== null);
   if (!isLost && member.loop.read((state) => isSettled(state, volume, Date.parse(at))))
     return { data: 'settled' };
+  if (hostnames && !dryRun) await commandAt(member, { command: 'nameTasks', volume, hostnames });
   if (!isThere) {
     const kept =
       isLost || dryRun

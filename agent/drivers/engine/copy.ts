@@ -21,12 +21,15 @@ export const OUTPUT_ALONE: Omit<ExecSession, 'output'> = {
   close: () => undefined,
 };
 
-/** The result of a session that only takes data; `failure`: why that failed in one line, or null. */
-export const resultOf = (failure: Promise<string | null>): ExecSession => ({
+/** The result of a session that only takes data; `failure`: why that failed in one line, or null; `noteOf`: a line for the user after a success. */
+export const resultOf = (
+  failure: Promise<string | null>,
+  noteOf?: () => string | undefined,
+): ExecSession => ({
   ...OUTPUT_ALONE,
   output: (async function* () {
-    const why = await failure;
-    if (why !== null) yield { stream: 'stderr', bytes: Buffer.from(why) } as const;
+    const why = (await failure) ?? noteOf?.();
+    if (why) yield { stream: 'stderr', bytes: Buffer.from(why) } as const;
   })(),
   exitCode: async () => ((await failure) === null ? 0 : 1),
 });

@@ -73,7 +73,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
         freezes.during(plan.volumes, startContainer(starter, await withSocket(plan), unwanted)),
       ),
     stop: (op) => stopContainer(connection, observer, op, timing),
-    list,
+    ...{ list, fence: freezes.fence },
     async look(name) {
       const holder = await observer.find(name);
       return holder.kind === 'ours' ? freezes.mark(holder.container) : null;

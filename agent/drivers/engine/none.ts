@@ -65,6 +65,7 @@ function answer(op: EngineOp): EngineEvent {
       return { event: 'startFailed', claim: op.container.claim, reason: REASON };
     case 'stop':
       return { event: 'gone', name: op.name, claim: op.claim };
+    case 'fence':
     case 'inventory':
       return { event: 'inventory', containers: [] };
   }

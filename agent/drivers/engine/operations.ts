@@ -27,6 +27,8 @@ export interface Driver {
   start(plan: ContainerPlan, unwanted: () => boolean): Promise<ObservedContainer>;
   /** one attempt; returns when no container with that name and claim is left, or only the ended one that is to stay */
   stop(op: StopOp): Promise<void>;
+  /** one attempt to freeze a container or let it go on; nothing to do if it does not run (rule F8) */
+  fence(name: string, isFrozen: boolean): Promise<void>;
   list(): Promise<ObservedContainer[]>;
   /** our container with that name, or null */
   look(name: string): Promise<ObservedContainer | null>;
@@ -49,6 +51,9 @@ const STARTS = { width: 4, releaseAfterMs: 15_000 };
 const STOPS = { width: 16, releaseAfterMs: 1_000 };
 const PULLS = { width: 3, releaseAfterMs: 60_000 };
 
+/** A program fills its volumes without a name soon after its start. Later the regular inventory shows what they hold. */
+const FILLED_MS = [1_000, 4_000, 15_000];
+
 interface OperationContext {
   driver: Driver;
   events: Reporter;
@@ -56,6 +61,8 @@ interface OperationContext {
   timing: Timing;
   closing: AbortSignal;
   byName: Lanes;
+  /** A fence waits for no start or stop. */
+  fences: Lanes;
   starts: Semaphore;
   stops: Semaphore;
   pulls: Semaphore;
@@ -87,6 +94,7 @@ export function operations(
     timing,
     closing,
     byName: lanes(),
+    fences: lanes(),
     starts: semaphore(STARTS.width, STARTS.releaseAfterMs),
     stops: semaphore(STOPS.width, STOPS.releaseAfterMs),
     pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
@@ -112,6 +120,8 @@ function performOne(context: OperationContext, op: EngineOp): Promise<void> {
       return start(context, op.container);
     case 'stop':
       return stop(context, op);
+    case 'fence':
+      return context.fences.run(op.name, () => fence(context, op.name, op.isFrozen));
     case 'inventory':
       return inventory(context);
   }
@@ -161,7 +171,11 @@ async function start(context: OperationContext, plan: ContainerPlan): Promise<vo
   const inTurn = await context.byName.runWithin(plan.name, timing.turnMs, async () => {
     try {
       expectUp(context);
-      events.started(await context.starts.run(() => driver.start(plan, unwanted)));
+      const container = await context.starts.run(() => driver.start(plan, unwanted));
+      events.started(container);
+      if (container.unnamed?.some(({ isKept }) => isKept))
+        for (const ms of FILLED_MS)
+          setTimeout(() => closing.aborted || observe(context, plan.name), ms).unref();
     } catch (err) {
       if (err instanceof StartBlocked)
         events.tell({ event: 'startFailed', claim: plan.claim, reason: err.message, isBlocked: true });
@@ -185,6 +199,19 @@ async function stop(context: OperationContext, op: StopOp): Promise<void> {
     if (left?.claim === op.claim) events.changed(left);
     else events.gone(op.name, op.claim);
   });
+}
+
+async function fence(context: OperationContext, name: string, isFrozen: boolean): Promise<void> {
+  const { driver, closing, timing, log } = context;
+  for (let attempt = 1; !closing.aborted; attempt += 1) {
+    try {
+      return await driver.fence(name, isFrozen);
+    } catch (err) {
+      const what = isFrozen ? 'frozen' : 'thawed';
+      if (attempt % 20 === 1) log(`container ${name} could not be ${what}, trying on: ${oneLineOf(err)}`);
+    }
+    await delay(timing.stopRetryFirstMs, closing);
+  }
 }
 
 /** Retries a stop until it succeeds. Returns the ended container if `op.keep` is set. */

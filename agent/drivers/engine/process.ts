@@ -8,7 +8,7 @@ import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';
 import { processCopy } from './process/copy.ts';
 import { processExec } from './process/exec.ts';
-import { processFreezes, resumeProcess } from './process/freezes.ts';
+import { processFreezes, resumeProcess, signalAll } from './process/freezes.ts';
 import { adoptAll, findOurs, listOurs, type ProcessHost, startProcess, stopProcess } from './process/host.ts';
 import { dockerArch, processInfo } from './process/identity.ts';
 import { processLogs } from './process/logs.ts';
@@ -47,6 +47,10 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
       return startProcess(host, plan, unwanted);
     },
     stop: (op) => stopProcess(host, op),
+    async fence(name, isFrozen) {
+      const found = findOurs(host, name);
+      if (found) signalAll(found, isFrozen ? 'SIGSTOP' : 'SIGCONT');
+    },
     list: async () => (await listOurs(host)).map(freezes.mark),
     look: async (name) => findOurs(host, name)?.described().then(freezes.mark) ?? null,
     traits: async () => ({ runtimes: [], os: platform(), arch: dockerArch() }),

@@ -17,7 +17,7 @@ const beside = (folder: string, what: string): string =>
 /** The staging folder for new files. It is on the same file system, so that a rename can replace the folder. */
 export const freshFolder = (folder: string): string => beside(folder, 'new');
 
-const formerFolder = (folder: string): string => beside(folder, 'old');
+export const formerFolder = (folder: string): string => beside(folder, 'old');
 
 const replaced = new Map<string, BigIntStats>();
 

@@ -1,13 +1,8 @@
 /** Translates mounts into Docker's form. */
 
-import {
-  SAME_HOST_LABEL,
-  SELINUX_LABEL,
-  SHARED_LABEL,
-  STANDBY_LABEL,
-} from '../../../protocol/shared/labels.ts';
+import { SAME_HOST_LABEL, SELINUX_LABEL, SHARED_LABEL } from '../../../protocol/shared/labels.ts';
 import { isSocketPath } from '../../../protocol/shared/socket.ts';
-import { standbyLabel } from '../../../protocol/shared/standby.ts';
+import { standbyLabels } from '../../../protocol/shared/standby.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
 
@@ -47,7 +42,7 @@ export const externalVolumes = (
   return [...new Set(external.map(({ source }) => volumeName(stack, source, declared)))].sort();
 };
 
-/** The label that lists the service's volumes with standby copies, if there are any. */
+/** The labels that list the service's volumes with standby copies, if there are any. */
 export const copiesLabel = (
   stack: string,
   { volumes = [] }: ServiceDraft,
@@ -59,7 +54,7 @@ export const copiesLabel = (
       ? [[volumeName(stack, source, declared), { ...standby, copies: standby.copies }] as const]
       : [];
   });
-  return entries.length > 0 ? [[STANDBY_LABEL, standbyLabel(Object.fromEntries(entries))]] : [];
+  return entries.length > 0 ? Object.entries(standbyLabels(Object.fromEntries(entries))) : [];
 };
 
 const SOCKET = '/var/run/docker.sock';

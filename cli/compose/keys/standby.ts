@@ -18,15 +18,21 @@ const setting = <Name extends keyof StandbySettings>(
 const readTime = (value: Value, scope: Scope): number | undefined =>
   readParsed(value, scope, 'a time with its unit, such as 30s, 5m or 1h', parseMillis);
 
-const readIsAuto = (value: Value, scope: Scope): boolean | undefined => {
-  const choice = readChoice(value, scope, ['manual', 'auto']);
-  return choice && choice === 'auto';
-};
+const failover: Key<VolumeDraft> = honoured((value, draft, scope) => {
+  const choice = readChoice(value, scope, ['manual', 'fenced', 'auto']);
+  if (choice)
+    draft.standby = {
+      ...draft.standby,
+      isAuto: choice !== 'manual',
+      isFenced: choice === 'fenced',
+      at: value.at,
+    };
+});
 
 export const STANDBY_SETTINGS: Keys<VolumeDraft> = {
   copies: setting('copies', readCount),
   every: setting('everyMs', readTime),
-  failover: setting('isAuto', readIsAuto),
+  failover,
   after: setting('afterMs', readTime),
   max_age: setting('maxAgeMs', readTime),
 };

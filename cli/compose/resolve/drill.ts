@@ -4,7 +4,7 @@ import type { DrillSettings } from '../../../protocol/contract/clones.ts';
 import { DRILL_LABEL } from '../../../protocol/shared/labels.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft } from '../draft.ts';
-import { problem, type Report } from '../report.ts';
+import { note, problem, type Report } from '../report.ts';
 
 const MOST_CHARACTERS = 4_096;
 
@@ -32,6 +32,13 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   for (const [name] of checks)
     if (!services.has(name) || without.includes(name))
       refuse('check', `'${name}' is no service of the drill`);
+  if (schedule && checks.length === 0)
+    note(
+      report,
+      at,
+      'x-shoal.drill',
+      'without a check, a database that starts empty passes the drill: add check: {SERVICE: COMMAND}',
+    );
   for (const name of without)
     if (!services.has(name) && !project.unchosen?.has(name))
       refuse('without', `'${name}' is no service of the file`);

@@ -50,7 +50,7 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
       report,
       at,
       key,
-      'after and max_age have no effect, and no standby takes over by itself: add failover: auto',
+      'after and max_age have no effect, and no standby takes over by itself: add failover: fenced',
     );
 }
 

@@ -1,17 +1,23 @@
 /** Describes the backups on a schedule for operators. */
 
-import type { BackupInfo } from '../../contract/backups.ts';
+import type { BackupInfo, ListedBackup } from '../../contract/backups.ts';
 import type { State } from '../../state.ts';
 import { isoText } from '../../time.ts';
 import { contentsOf } from './contents.ts';
 import type { BackupPlan } from './plans.ts';
-import { type BackupStanding, backupStanding, ticksOf } from './standing.ts';
+import { type BackupMemory, type BackupStanding, backupStanding, ticksOf } from './standing.ts';
 
 function stateOf({ memory, error, isRunning, isLate }: BackupStanding): BackupInfo['state'] {
   if (isLate) return 'late';
   if (isRunning) return 'running';
   return error !== null ? 'failed' : memory?.last ? 'ok' : 'new';
 }
+
+const shown = ({ id, at, dataAt }: BackupMemory['backups'][number]): ListedBackup => ({
+  id,
+  at: isoText(at),
+  ...(dataAt !== undefined && { dataAt: isoText(dataAt) }),
+});
 
 export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const { name, kind, stack, settings } = plan;
@@ -27,8 +33,8 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
     state: stateOf(standing),
     error: standing.error,
     next: Number.isFinite(next) ? isoText(next) : null,
-    last: last && { ...last, at: isoText(last.at) },
+    last: last && { ...last, at: isoText(last.at), deleted: (last.deleted ?? []).map(shown) },
     count,
-    backups: backups.map(({ id, at }) => ({ id, at: isoText(at) })),
+    backups: backups.map(shown),
   };
 }

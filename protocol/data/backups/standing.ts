@@ -5,12 +5,14 @@ import { jobTime, ticksAround } from '../../schedules/ticks.ts';
 import type { Calendar, Schedule } from '../../services/schedule.ts';
 import type { State } from '../../state.ts';
 import { LAST_DATE_MS, type Millis } from '../../time.ts';
-import { flag, integer, list, nullable, object, text } from '../../wire/shape.ts';
+import { flag, integer, list, nullable, object, optional, text } from '../../wire/shape.ts';
 import type { BackupPlan } from './plans.ts';
 
 export const MOST_LISTED = 100;
+export const MOST_DELETED = 20;
 const time = integer(0, LAST_DATE_MS);
 const id = text(64);
+const listed = object({ id, at: time, dataAt: optional(time) });
 
 const shape = object({
   /** when the mesh first saw this plan */
@@ -24,12 +26,13 @@ const shape = object({
     object({
       ...{ id, at: time, tookMs: integer(), pauseMs: integer(), bytes: integer(), addedBytes: integer() },
       warning: nullable(text(ERROR_LENGTH)),
+      deleted: optional(list(listed, MOST_DELETED)),
     }),
   ),
   /** successes in a row that had a warning */
   warnings: integer(),
   count: integer(),
-  backups: list(object({ id, at: time }), MOST_LISTED),
+  backups: list(listed, MOST_LISTED),
 });
 export type BackupMemory = ReturnType<typeof shape>;
 

@@ -164,8 +164,12 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     storesOf(state, stack, as, all).map(({ source }) => source),
   );
   if (unknown) return refuse(`${stack} has no data to leave out named ${unknown}`);
-  const data = copiesFor(state, stores, from, ({ source }) =>
-    empty.some((one) => isNamed(stack, one, source)),
+  const data = copiesFor(
+    state,
+    stores,
+    from,
+    ({ source, isBlank = false }) =>
+      (isBlank && from !== 'live') || empty.some((one) => isNamed(stack, one, source)),
   );
   if (typeof data === 'string') return refuse(data);
   if (from !== 'live' && !data.copies.some((copy) => (from ?? copy.from) === copy.from))

@@ -28,6 +28,8 @@ export interface Store {
   volumes: { name: string; as: string }[];
   /** only for volumes without a name: their path in the container */
   path?: string;
+  /** only for volumes without a name: none of them has files */
+  isBlank?: boolean;
   /** why no copy can be made */
   obstacle?: string | undefined;
 }
@@ -84,7 +86,16 @@ function unnamedStores(state: State, service: Service, nameOf: (source: string) 
     const obstacle = obstacleOf(source, [service]);
     const newest = new Map(found.map(({ slot, volume }) => [obstacle ? 1 : Number(slotIndex(slot)), volume]));
     const volumes = [...newest].map(([index, name]) => ({ name, as: nameOfReplica(as, index) }));
-    return { source, as, isShared: false, users: [service], volumes, path, obstacle };
+    return {
+      source,
+      as,
+      isShared: false,
+      users: [service],
+      volumes,
+      path,
+      obstacle,
+      isBlank: found.every(({ holds }) => holds === 'nothing'),
+    };
   });
 }
 

@@ -1,24 +1,26 @@
 /** Has the agent install, set aside and delete data, and records the results. */
+
 import type { HeldCopy, StandbyAction } from '../../contract/standby.ts';
 import { happened } from '../../events.ts';
 import type { Event } from '../../input.ts';
 import { hash32 } from '../../random.ts';
-import { entriesOf } from '../../records/table.ts';
-import { volumeId } from '../../records/volume.ts';
+import type { Aside } from '../../records/copy.ts';
 import { slotService, splitClaimId } from '../../slot.ts';
 import { emit, log, type State } from '../../state.ts';
-import { hlcWall, isoText, type Millis } from '../../time.ts';
+import { hlcWall } from '../../time.ts';
+import { asideName, noteAside, recordedTakeovers } from '../volumes/aside.ts';
 import { homeOf, isSuperseded, lastTakeover, noteGone, ownCopy, writeCopy } from '../volumes/home.ts';
+import { latestHome } from '../volumes/home-row.ts';
+import { copyHostnames } from '../volumes/hostnames.ts';
 import { volumesOf } from '../volumes/of-slot.ts';
-import { mustInstall } from '../volumes/takeover.ts';
+import { formerOwner, mustInstall } from '../volumes/takeover.ts';
 import { fateOf, noteHeld } from './keeper.ts';
+import { hasFirstLease } from './lease.ts';
 import { setOf, sourceOf } from './sets.ts';
 
 const RETRY_MS = 5_000;
 /** An action may have to finish a large journal first. */
 const TIMEOUT_MS = 10 * 60_000;
-/** Leaves room for the end of a set-aside name. */
-const MAX_STEM = 98;
 
 /** The volumes of one takeover have one stamp, and the action of each needs an id of its own. */
 const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
@@ -31,7 +33,7 @@ export const mayTry = ({ now, standbys }: State, volume: string): boolean =>
 
 export function beginAction(state: State, action: StandbyAction): void {
   // The row comes first. Otherwise a crash after the rename would leave a volume that no command shows.
-  if ('as' in action) noteAside(state, action.as);
+  if ('as' in action) noteAside(state, action.as, describe(state, action));
   const token = state.nextToken++;
   state.standbys.actions.set(token, action);
   emit(state, { kind: 'duty', type: 'standby', action, timeoutMs: TIMEOUT_MS, token });
@@ -40,14 +42,31 @@ export function beginAction(state: State, action: StandbyAction): void {
 /** Returns the action that is due for a volume on this host. */
 export function actionFor(state: State, volume: string): StandbyAction | null {
   const takeover = lastTakeover(state, volume);
-  const aside = (): string => asideName(state, volume, hlcWall(takeover));
+  const aside = (): string => {
+    const { takeover: stamp, at } = formerData(state, volume);
+    return asideName(
+      state,
+      volume,
+      stamp === undefined ? at : hlcWall(stamp),
+      (other) => other?.takeover === stamp && other?.kind !== 'restore',
+    );
+  };
   if (mustInstall(state, volume)) {
+    const { awaitsLease, fromAside } = latestHome(state.table, volume) ?? {};
+    if (awaitsLease && !hasFirstLease(state, volume)) return null;
     const mounted = setOf(state, volume).users.flatMap(({ service, slot }) =>
       volumesOf(state, service, slot),
     );
     const labels = mounted.find(({ name }) => name === volume)?.how.labels;
     const id = takeover + saltOf(volume);
-    return { do: 'install', id, volume, aside: aside(), ...(labels && { labels }) };
+    return {
+      do: 'install',
+      id,
+      volume,
+      aside: aside(),
+      ...(labels && { labels }),
+      ...(fromAside && { from: fromAside }),
+    };
   }
   // The data stays in its place until the standby is installed, so that `volume use` can still go back to it.
   const isReplaced = sourceOf(state, volume) !== null || homeOf(state, volume) === null;
@@ -55,7 +74,12 @@ export function actionFor(state: State, volume: string): StandbyAction | null {
     return { do: 'set-aside', volume, as: aside() };
   const held = state.standbys.held?.get(volume);
   const fate = held && fateOf(state, held);
-  if (fate === 'keep') return { do: 'keep', volume, as: asideName(state, volume, held?.takenAt ?? 0) };
+  if (fate === 'keep')
+    return {
+      do: 'keep',
+      volume,
+      as: asideName(state, volume, held?.takenAt ?? 0, (other) => (other?.kind ?? 'standby') === 'standby'),
+    };
   return fate ? { do: 'discard', volume } : null;
 }
 
@@ -74,21 +98,33 @@ function isMounted(state: State, volume: string): boolean {
   });
 }
 
-/** Returns `NAME-aside-20260301-140500`, with the first second from `at` on that no other host has used. */
-function asideName(state: State, volume: string, at: Millis): string {
-  const digits = isoText(at).replace(/\D/g, '').slice(-17);
-  const name = `${volume.slice(0, MAX_STEM)}-aside-${digits.slice(0, 8)}-${digits.slice(8, 14)}`;
-  const isTaken = entriesOf(state.table, 'copy', volumeId(name)).length > 0 && !ownCopy(state, name);
-  return isTaken ? asideName(state, volume, at + 1_000) : name;
+/** Describes this host's copy from before the last takeover. `writtenAt`: the last change of its files. */
+function formerData(state: State, of: string, writtenAt = 0): Aside {
+  const since = ownCopy(state, of)?.takeover ?? 0;
+  const taken = recordedTakeovers(state)
+    .filter(({ volume, fromId, stamp }) => volume === of && fromId === state.self && stamp > since)
+    .toSorted((a, b) => b.stamp - a.stamp)[0];
+  if (!taken && formerOwner(state, of) !== state.self)
+    return {
+      of,
+      kind: 'copy',
+      at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastTakeover(state, of))),
+    };
+  // After a loss of power the times of files may lack the last seconds.
+  const at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
+  return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastTakeover(state, of) };
 }
 
-function noteAside(state: State, name: string): void {
-  if (ownCopy(state, name)?.gone !== false) writeCopy(state, name);
+function describe(state: State, action: Exclude<StandbyAction, { do: 'follow' }>, writtenAt?: number): Aside {
+  const of = action.volume;
+  return action.do === 'keep'
+    ? { of, kind: 'standby', at: state.standbys.held?.get(of)?.takenAt ?? 0 }
+    : formerData(state, of, writtenAt);
 }
 
-function tellAside(state: State, volume: string, as: string): void {
-  noteAside(state, as);
-  happened(state, { kind: 'volume.set-aside', detail: volume, cause: `it is now the volume ${as}` });
+function tellAside(state: State, as: string, aside: Aside): void {
+  noteAside(state, as, aside);
+  happened(state, { kind: 'volume.set-aside', detail: aside.of, cause: `it is now the volume ${as}` });
 }
 
 export function onActionEnded(state: State, { token, outcome }: Extract<Event, { kind: 'duty' }>): void {
@@ -116,14 +152,18 @@ export function onActionEnded(state: State, { token, outcome }: Extract<Event, {
 function finish(state: State, action: StandbyAction, result: unknown): void {
   if (action.do === 'follow') return noteHeld(state, result as HeldCopy[]);
   const { volume } = action;
-  if (action.do !== 'set-aside') state.standbys.held?.delete(volume);
+  const { isKept, writtenAt } = (result ?? {}) as { isKept?: boolean; writtenAt?: number };
+  const aside = describe(state, action, writtenAt);
   if (action.do === 'install') {
-    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, action.aside);
+    if (isKept) tellAside(state, action.aside, aside);
     writeCopy(state, volume, action.id - saltOf(volume));
-  } else if (action.do === 'keep') tellAside(state, volume, action.as);
+    if (action.from) copyHostnames(state, action.from, volume);
+    if (action.from) return void noteGone(state, action.from);
+  } else if (action.do === 'keep') tellAside(state, action.as, aside);
   else if (action.do === 'set-aside') {
-    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, action.as);
+    if (isKept) tellAside(state, action.as, aside);
     else noteGone(state, action.as);
-    noteGone(state, volume);
+    return void noteGone(state, volume);
   }
+  state.standbys.held?.delete(volume);
 }

@@ -1,4 +1,4 @@
-/** Decides when this host takes over by itself, for `failover: auto` (rule F7). */
+/** Decides when this host takes over by itself, for `failover: auto` and `fenced` (rules F7, F8). */
 
 import type { StandbySettings } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
@@ -10,8 +10,11 @@ import { timeWord } from '../../shared/auto-update.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
 import { homeOf } from '../volumes/home.ts';
-import { standbysOf } from '../volumes/standbys.ts';
+import { planOf, standbysOf } from '../volumes/standbys.ts';
+import { seesImages } from './images.ts';
+import { isClear } from './lease.ts';
 import { setsOf } from './sets.ts';
+import { setsWith } from './together.ts';
 
 /** After a longer gap between two looks, this host's verdicts may be old. */
 const STANDSTILL_MS = 5_000;
@@ -41,16 +44,25 @@ export function failOver(state: State, carryOut: CarryOut): void {
   const orphans = [...(held?.keys() ?? [])].filter(isOrphan);
   refusals.clear();
   for (const { volumes, settings } of setsOf(state, orphans)) {
-    const volume = volumes.find((one) => orphans.includes(one));
+    // The takeover of one set may have taken others along.
+    const volume = volumes.find((one) => orphans.includes(one) && isOrphan(one));
     if (volume === undefined || !settings?.isAuto) continue;
-    const early = whyNotYet(state, volume, settings);
+    // The other sets of the same pause go along, so the conditions must hold for each of them.
+    const along = setsWith(state, volume).flatMap(
+      (set) => set.volumes.find((one) => orphans.includes(one)) ?? [],
+    );
+    const [early = null] = along.flatMap((one) => whyNotYet(state, one, settings) ?? []);
     const result = early ?? carryOut(state, { command: 'takeOver', volume, host: state.self, isAuto: true });
     const why = early ?? (isFailure(result) ? result.message : null);
     if (why !== null) for (const one of volumes) refusals.set(one, shorten(why, MAX_WHY));
   }
 }
 
-function whyNotYet(state: State, volume: string, { afterMs, maxAgeMs }: StandbySettings): string | null {
+function whyNotYet(
+  state: State,
+  volume: string,
+  { afterMs, maxAgeMs, isFenced }: StandbySettings,
+): string | null {
   const { now, self, membership, standbys } = state;
   const owner = homeOf(state, volume) ?? self;
   const here = hostName(state, self);
@@ -65,7 +77,13 @@ function whyNotYet(state: State, volume: string, { afterMs, maxAgeMs }: StandbyS
   const fault = ranked[turn]?.fault;
   if (fault !== undefined) return fault;
   const failedMs = now - Math.max(since, membership.peers.get(owner)?.stateSince ?? now);
-  return failedMs >= afterMs + turn * TURN_MS
-    ? null
-    : `${hostName(state, owner)} has not been failed for ${timeWord(afterMs)} yet`;
+  if (failedMs < afterMs + turn * TURN_MS)
+    return `${hostName(state, owner)} has not been failed for ${timeWord(afterMs)} yet`;
+  const { fence } = planOf(state, volume) ?? {};
+  if (isFenced && !fence?.heirs.includes(self))
+    return `${hostName(state, owner)} has not promised to freeze its tasks, and may still write`;
+  // An owner that has not heard of a change of `failover` still counts on its lease.
+  if (fence?.heirs.includes(self) && !isClear(state, volume))
+    return `the lease of ${hostName(state, owner)} may still run`;
+  return seesImages(state, volume) ? null : `${here} looks at the images`;
 }

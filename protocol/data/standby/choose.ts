@@ -24,7 +24,7 @@ export const knowsStandbys = (state: State, host: HostId): boolean =>
   hostBody(state, host)?.meets?.includes(STANDBYS) === true;
 
 /** Returns why the tasks could never run on this host, or null. */
-function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
+export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
   if (!knowsStandbys(state, host)) return 'its version keeps no standbys';
   const candidate = bareCandidate(state, host);
   const refusals = users.flatMap(({ service, slot }) =>

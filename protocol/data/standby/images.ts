@@ -1,15 +1,14 @@
 /** Keeps the images of a standby's tasks on its host, so that a takeover needs no registry (rule F2). */
 
 import { hostName } from '../../membership/view.ts';
-import { fetchImage, pullOf } from '../../placement/images.ts';
+import { fetchImage, isSeen, pullOf } from '../../placement/images.ts';
 import { MAX_WHY } from '../../records/standby.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
 import { setOf } from './sets.ts';
 
 /** Docker's prune deletes an image that no container uses, so a keeper looks again after this time. */
-const LOOK_EVERY_MS = 5 * 60_000;
-const RETRY_MS = 60_000;
+const LOOK_EVERY_MS = 60_000;
 /** With `pull_policy: always` each look asks the registry, which may limit requests. */
 const PULL_EVERY_MS = 30 * 60_000;
 
@@ -22,7 +21,11 @@ export function keepImages(state: State, volume: string): string | undefined {
     const image = service.spec.TaskTemplate.ContainerSpec.Image;
     const { at = Number.NEGATIVE_INFINITY, error = null } = pulls.get(image) ?? {};
     const everyMs = pullOf(service.spec).policy === 'always' ? PULL_EVERY_MS : LOOK_EVERY_MS;
-    if (state.local.engine !== null && now - at >= (error === null ? everyMs : RETRY_MS)) {
+    if (
+      state.local.engine !== null &&
+      !state.local.fetching.has(image) &&
+      now - at >= (error === null ? everyMs : LOOK_EVERY_MS)
+    ) {
       pulls.set(image, { at: now, error });
       fetchImage(state, service);
     }
@@ -32,4 +35,13 @@ export function keepImages(state: State, volume: string): string | undefined {
       : shorten(`${here} cannot get the image of ${service.name}: ${error}`, MAX_WHY);
   });
   return faults[0];
+}
+
+/** Looks at the images once more. True if the engine has shown all of them a moment ago. */
+export function seesImages(state: State, volume: string): boolean {
+  const unseen = setOf(state, volume).users.filter(
+    ({ service }) => !isSeen(state, service.spec.TaskTemplate.ContainerSpec.Image),
+  );
+  for (const { service } of unseen) fetchImage(state, service);
+  return unseen.length === 0;
 }

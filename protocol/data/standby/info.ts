@@ -1,4 +1,5 @@
 /** Describes the standbys of a volume for operators. */
+
 import type { StandbyInfo } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
 import { hostName, hostState, liveHosts } from '../../membership/view.ts';
@@ -8,7 +9,8 @@ import { isOut } from '../volumes/advice.ts';
 import { isLostHost, type KnownStandby, planOf, standbyRow, standbysOf } from '../volumes/standbys.ts';
 import { knowsStandbys, whyTooFew } from './choose.ts';
 import { ageOf } from './keeper.ts';
-import { allAskedVolumes, lateMs, setOf, setsOf, sourceOf, type VolumeSet } from './sets.ts';
+import { allAskedVolumes, lateMs, setsOf, sourceOf, type VolumeSet } from './sets.ts';
+import { jointSetOf } from './together.ts';
 import { volumesWithRows } from './write.ts';
 
 type Copy = StandbyInfo['copies'][number];
@@ -27,7 +29,7 @@ export function volumesWithStandby(state: State): string[] {
 export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const held = standbysOf(state, volume);
   if (held.length === 0 && allAskedVolumes(state).length === 0) return null;
-  const set = setOf(state, volume);
+  const set = jointSetOf(state, volume);
   const settings = set.volumes.includes(volume) ? set.settings : null;
   if (!settings && held.length === 0) return null;
   const plan = planOf(state, volume);

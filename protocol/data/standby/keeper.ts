@@ -132,6 +132,11 @@ export function reportStandby(state: State, volume: string): void {
 /** Takes the agent's list of all whole standbys on this host. */
 export function noteHeld(state: State, copies: readonly HeldCopy[]): void {
   const time = (ms: number): number => Math.min(LAST_DATE_MS, Math.max(0, Math.floor(ms)));
+  const isLost = [...(state.standbys.held?.keys() ?? [])].some(
+    (one) => !copies.some(({ volume }) => volume === one),
+  );
+  // Docker's prune, which deletes standbys, deletes their images too.
+  if (isLost) state.standbys.pulls.clear();
   state.standbys.held = new Map(
     copies.map((copy) => [copy.volume, { ...copy, line: time(copy.line), takenAt: time(copy.takenAt) }]),
   );

@@ -10,7 +10,7 @@ import { entriesOf } from '../../records/table.ts';
 import { isGlobal, type Service } from '../../services/read.ts';
 import { isFolder } from '../../shared/folder.ts';
 import { STANDBY_LABEL } from '../../shared/labels.ts';
-import { readStandbyLabel } from '../../shared/standby.ts';
+import { failoverOf, readStandbyLabels } from '../../shared/standby.ts';
 import type { Slot } from '../../slot.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
@@ -34,9 +34,8 @@ const known = new WeakMap<ServiceSpec, typeof NONE>();
 
 /** Returns the settings by the sources of a service's mounts. A label that cannot be read asks for nothing. */
 export function askedBy(spec: ServiceSpec): typeof NONE {
-  const label = spec.Labels?.[STANDBY_LABEL];
-  if (typeof label !== 'string' || isGlobal(spec)) return NONE;
-  const read = known.get(spec) ?? readStandbyLabel(label);
+  if (spec.Labels?.[STANDBY_LABEL] === undefined || isGlobal(spec)) return NONE;
+  const read = known.get(spec) ?? readStandbyLabels(spec.Labels);
   const asked = typeof read === 'string' ? NONE : read;
   known.set(spec, asked);
   return asked;
@@ -44,11 +43,12 @@ export function askedBy(spec: ServiceSpec): typeof NONE {
 
 /** Joins settings so that each of them gets at least the safety that it asks for. */
 const joined = (a: StandbySettings, b: StandbySettings): StandbySettings => {
-  const ofAuto = a.isAuto === b.isAuto ? [a, b] : [a.isAuto ? a : b];
+  const ofAuto = failoverOf(a) === failoverOf(b) ? [a, b] : [a.isFenced || !b.isAuto ? a : b];
   return {
     copies: Math.max(a.copies, b.copies),
     everyMs: Math.min(a.everyMs, b.everyMs),
     isAuto: a.isAuto || b.isAuto,
+    ...((a.isFenced || b.isFenced) && { isFenced: true }),
     afterMs: Math.max(...ofAuto.map(({ afterMs }) => afterMs)),
     maxAgeMs: Math.min(...ofAuto.map(({ maxAgeMs }) => maxAgeMs)),
   };
@@ -83,10 +83,10 @@ export const allAskedVolumes = (state: State): string[] =>
   [...state.services.values()].flatMap((service) => askedVolumes(state, service));
 
 /** Returns the sets of these volumes, each set once. */
-export function setsOf(state: State, volumes: readonly string[]): VolumeSet[] {
+export function setsOf(state: State, volumes: readonly string[], find = setOf): VolumeSet[] {
   const sets: VolumeSet[] = [];
   for (const volume of volumes)
-    if (!sets.some((set) => set.volumes.includes(volume))) sets.push(setOf(state, volume));
+    if (!sets.some((set) => set.volumes.includes(volume))) sets.push(find(state, volume));
   return sets;
 }
 

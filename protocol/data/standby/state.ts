@@ -1,5 +1,7 @@
 /** This host's work on standby copies. Nothing of this is stored: the agent lists the copies on its disk after each start. */
+
 import type { HeldCopy, StandbyAction, StandbySend } from '../../contract/standby.ts';
+import type { HostId } from '../../identity.ts';
 import type { Millis } from '../../time.ts';
 
 export interface StandbysState {
@@ -15,13 +17,39 @@ export interface StandbysState {
   errors: Map<string, string | null>;
   /** why the last automatic takeover was refused, by volume */
   refusals: Map<string, string>;
-  /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed */
-  pulls: Map<string, { at: Millis; error: string | null }>;
+  /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the registry's, while other hosts are asked */
+  pulls: Map<string, { at: Millis; error: string | null; refusal?: string }>;
+  /** when the joint pause of each volume was last too long */
+  tooLong: Map<string, Millis>;
+  leases: Leases;
   /** since when this host has heard a majority of the mesh without a break, and when it last looked */
   majority: { since: Millis | null; lookedAt: Millis };
 }
 
-export const createStandbys = (): StandbysState => ({
+/** The leases of `failover: fenced` (rule F8). They outlive a reload of the core, and all times are by the monotonic clock. */
+export interface Leases {
+  /** the start of this agent */
+  since: Millis | null;
+  /** the last request that each host has answered, by volume; `clear` counts only answers without a lease of another host */
+  owned: Map<string, Map<HostId, Millis>>;
+  clear: Map<string, Map<HostId, Millis>>;
+  /** the last lease that this host has granted on each volume, and the last one to another host before that */
+  granted: Map<string, { to: HostId; at: Millis; formerAt: Millis }>;
+  askedAt: Millis;
+  /** the containers that are frozen, by name, with the time of the last order */
+  frozen: Map<string, Millis>;
+  /** until when tasks have run on each volume that they have had to leave, in Unix ms */
+  ranUntil: Map<string, Millis>;
+}
+
+const createLeases = (): Leases => ({
+  ...{ since: null, askedAt: Number.NEGATIVE_INFINITY },
+  ...{ owned: new Map(), clear: new Map(), granted: new Map(), frozen: new Map(), ranUntil: new Map() },
+});
+
+export const createStandbys = (leases = createLeases()): StandbysState => ({
+  leases,
+  tooLong: new Map(),
   held: null,
   sends: null,
   actions: new Map(),

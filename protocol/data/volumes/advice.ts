@@ -1,7 +1,7 @@
 /** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
 
 import type { HostId } from '../../identity.ts';
-import { hostName, hostState } from '../../membership/view.ts';
+import { hostName, hostState, hostWord, presentHosts } from '../../membership/view.ts';
 import { isRemovedHost } from '../../records/merge.ts';
 import { isFolder } from '../../shared/folder.ts';
 import type { State } from '../../state.ts';
@@ -58,9 +58,30 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
 
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
-  const anew = `\`shoal volume forget ${volume} --host ${hostName(state, lost)}\` lets its task begin empty`;
-  return `\`shoal volume restore ${volume} --host HOST\` reads a backup, or ${otherData(state, volume, lost) ?? anew}`;
+  const again = rejoinAdvice(state, volume, lost);
+  const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
+  const rest = `\`shoal volume restore ${volume} --host HOST\` reads a backup${other ? `, or ${other}` : ''}`;
+  return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }
+
+/** A host that joins again has a new id, and its Docker still has the volume. */
+export function rejoinAdvice(state: State, volume: string, lost: HostId): string | null {
+  const name = hostName(state, lost);
+  const again = presentHosts(state).find((host) => host !== lost && hostName(state, host) === name);
+  if (again === undefined || !isOut(state, lost)) return null;
+  return `${name} has joined again, and \`shoal volume use ${volume} ${hostWord(state, again)}\` goes on with its data`;
+}
+
+/** Returns the word by which commands find the copy of this host: its name, unless another copy has that too. */
+export function hostOfCopy(state: State, volume: string, host: HostId): string {
+  const name = hostName(state, host);
+  return copiesOf(state, volume).some(({ row }) => row.group !== host && hostName(state, row.group) === name)
+    ? host
+    : name;
+}
+
+export const forgetAdvice = (state: State, volume: string, lost: HostId): string =>
+  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` lets its task begin empty`;
 
 /** Lists the volumes whose data in use is on this host. */
 export const volumesAt = (state: State, host: HostId): string[] =>

@@ -12,6 +12,7 @@ export interface ComposeContainer {
   /** also true while it is paused, or waits for its restart */
   isRunning: boolean;
   imageId: string;
+  hostname?: string | undefined;
   policy: { Name: string; MaximumRetryCount: number };
   /** null: the engine's default */
   stopSeconds: number | null;

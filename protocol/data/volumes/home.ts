@@ -208,11 +208,12 @@ export function writeCopy(
 }
 
 function writeGone(state: State, volume: string): void {
-  const { since = 0, takeover } = ownCopy(state, volume) ?? {};
+  const { since = 0, takeover, aside } = ownCopy(state, volume) ?? {};
   writeRow(state, 'copy', volumeId(volume), state.self, {
     since: Math.max(since, state.wall),
     gone: true,
     takeover,
+    aside,
   });
 }
 

@@ -1,7 +1,7 @@
 /** Records that a standby takes the place of a volume, and tells each host what that means for its own copy (rules F4, F5). */
 import type { HostId } from '../../identity.ts';
 import { ownerBody } from '../../records/table.ts';
-import { MAX_FORGOTTEN, volumeId } from '../../records/volume.ts';
+import { MAX_FORGOTTEN, type VolumeBody, volumeId } from '../../records/volume.ts';
 import { writeAt } from '../../records/write.ts';
 import { isGlobal, type Service } from '../../services/read.ts';
 import type { Slot } from '../../slot.ts';
@@ -13,7 +13,12 @@ import { volumesOf } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
 
 /** Gives up all copies of the volume for the standby on `host`. Older hosts obey too, since they read `forgotten`. */
-export function writeTakeover(state: State, volume: string, host: HostId): void {
+export function writeTakeover(
+  state: State,
+  volume: string,
+  host: HostId,
+  how: Pick<VolumeBody, 'awaitsLease' | 'fromAside'> = {},
+): void {
   const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
   const holders = holdersOf(state, volume);
   const owner = homeOf(state, volume);
@@ -24,7 +29,7 @@ export function writeTakeover(state: State, volume: string, host: HostId): void 
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
   const stamp: [HostId, number] = [TAKEOVER, Math.max(state.meta.hlc, lastTakeover(state, volume) + 1)];
   writeAt(state, 'volume', volumeId(volume), 'home', {
-    ...{ host, since: state.wall, filled: true, isShared, isStandby: true },
+    ...{ host, since: state.wall, filled: true, isShared, isStandby: true, ...how },
     forgotten: [...forgotten.filter(([one]) => one !== TAKEOVER), ...given, stamp].slice(-MAX_FORGOTTEN),
   });
 }
@@ -40,7 +45,8 @@ export function mustInstall(state: State, volume: string, host = state.self): bo
 
 /** True while the host still has the standby that it is to install. */
 export const isTakingOver = (state: State, volume: string, host: HostId): boolean =>
-  mustInstall(state, volume, host) && Boolean(standbyRow(state, volume, host)?.held);
+  mustInstall(state, volume, host) &&
+  Boolean(latestHome(state.table, volume)?.fromAside ?? standbyRow(state, volume, host)?.held);
 
 /** Returns the host whose data the last takeover has given up, as long as that data is in its place. */
 export function formerOwner(state: State, volume: string): HostId | undefined {

@@ -12,7 +12,7 @@ const LOSSES: readonly TroubleKind[] = ['host-failed', 'host-silent', 'engine-do
 /** These troubles mostly follow from another one. */
 const EFFECTS: readonly TroubleKind[] = ['tasks-missing', 'waits-for-data', 'domain-fault'];
 /** Troubles of one of these kinds that begin together have one cause, such as a power cut. */
-const SHARED: readonly TroubleKind[] = ['host-failed', 'host-silent', 'no-room'];
+const SHARED: readonly TroubleKind[] = ['host-failed', 'host-silent', 'no-room', 'taken-over', 'set-aside'];
 
 export const isEffect = ({ kind }: About): boolean => EFFECTS.includes(kind);
 

@@ -22,6 +22,9 @@ const WAITS: Partial<Record<TroubleKind, Millis>> = {
   'host-failed': 0,
   'job-failed': 0,
   'rolled-back': 0,
+  'taken-over': 0,
+  'set-aside': 0,
+  'began-empty': 0,
   'no-room': 0,
   'target-fails': 0,
   // A single crash is healed by then.

@@ -1,20 +1,25 @@
 /** Begins the backup of a stack or volume at each tick and at an operator's request, until one has succeeded (rule G1). */
+
 import { type BackupPlan, backupPlans } from '../../data/backups/plans.ts';
 import {
   BACKUPS,
   type BackupMemory,
   coveredUntil,
   firstSeen,
+  MOST_DELETED,
   MOST_LISTED,
   ticksOf,
 } from '../../data/backups/standing.ts';
+import { happened } from '../../events.ts';
 import { hostBody } from '../../membership/view.ts';
 import { read } from '../../objects/store.ts';
 import { backupRequest } from '../../objects/types/backup-request.ts';
 import { ERROR_LENGTH, readDuty } from '../../records/duty.ts';
 import { jobTime } from '../../schedules/ticks.ts';
 import { BACKUPS_NEED } from '../../services/needs.ts';
+import { fewOf } from '../../shared/few-of.ts';
 import { shorten } from '../../shared/shorten.ts';
+import { secondText } from '../../shared/volume-info.ts';
 import type { Duty } from '../duty.ts';
 
 export interface BackupAction {
@@ -22,7 +27,12 @@ export interface BackupAction {
   /** the start, which also names the run in the repository */
   at: number;
   mayInit: boolean;
+  /** only a backup of the schedule deletes old ones (rule G9) */
+  isScheduled: boolean;
 }
+
+/** `dataAt`: the moment of its newest data; older versions have recorded none */
+type Listed = { id: string; at: number; dataAt?: number | undefined };
 
 export interface BackupResult {
   id: string;
@@ -31,7 +41,9 @@ export interface BackupResult {
   addedBytes: number;
   warning: string | null;
   /** all backups of this name that the repository has now, the oldest first */
-  backups: { id: string; at: number }[];
+  backups: Listed[];
+  /** absent if the host of the data has an older version */
+  deleted?: Listed[];
 }
 
 const NOTHING_YET = { begun: null, asked: null, mayInit: false, last: null, warnings: 0, count: 0 };
@@ -48,23 +60,34 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
     const memory = held ?? { ...NOTHING_YET, since: Math.floor(firstSeen(plan)), backups: [] };
     const request = read(state, backupRequest, plan.name);
     const isUrgent = request?.plan === plan.id && request.id !== memory.asked;
-    const isDue = memory.begun !== null || ticksOf(state, plan).latest > coveredUntil(plan, memory);
-    if (!isUrgent && !isDue) return { memory };
+    const isDue = ticksOf(state, plan).latest > coveredUntil(plan, memory);
+    if (!isUrgent && !isDue && memory.begun === null) return { memory };
     const at = jobTime(state);
     const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;
     const next = { ...memory, begun, ...(isUrgent && { asked: request.id, mayInit: request.mayInit }) };
-    return { memory: next, isUrgent, action: { name: plan.name, at, mayInit: next.mayInit || !memory.last } };
+    const how = { mayInit: next.mayInit || !memory.last, isScheduled: isDue && !isUrgent };
+    return { memory: next, isUrgent, action: { name: plan.name, at, ...how } };
   },
 
-  finish(state, { memory }, { at }, { backups, warning, ...figures }) {
+  finish(state, { memory }, { name, at, isScheduled }, { backups, warning, deleted = [], ...figures }) {
     if (!memory) return null;
+    const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${secondText(one.dataAt ?? one.at)}`);
+    if (deleted.length > 0)
+      happened(state, { kind: 'backup.deleted', detail: name, cause: fewOf(cause, MOST_DELETED) });
+    const withMoment = ({ id, at, dataAt }: Listed) => ({ id, at, dataAt });
     const tookMs = Math.max(0, jobTime(state) - at);
     return {
       ...{ ...memory, begun: null, mayInit: false },
-      last: { ...figures, at, tookMs, warning: warning && shorten(warning, ERROR_LENGTH) },
-      warnings: warning === null ? 0 : memory.warnings + 1,
+      last: {
+        ...figures,
+        at,
+        tookMs,
+        warning: warning && shorten(warning, ERROR_LENGTH),
+        deleted: deleted.slice(-MOST_DELETED).map(withMoment),
+      },
+      warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,
       count: backups.length,
-      backups: backups.slice(-MOST_LISTED).toReversed(),
+      backups: backups.slice(-MOST_LISTED).toReversed().map(withMoment),
     };
   },
 };

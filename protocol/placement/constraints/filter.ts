@@ -67,6 +67,8 @@ export interface Item {
   packing?: Packing;
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
+  /** ids of the services that it keeps apart from (rule C46) */
+  kin?: { alike: readonly string[]; related: readonly string[]; fewestRelated?: number } | undefined;
   /** tasks that must run on the same host as this task */
   followers?: readonly Item[];
   /** the host on which the followers run now */

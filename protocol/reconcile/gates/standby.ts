@@ -1,3 +1,4 @@
+import { whyNoLease } from '../../data/standby/fence.ts';
 import { volumesOf } from '../../data/volumes/of-slot.ts';
 import { formerOwner, mustInstall } from '../../data/volumes/takeover.ts';
 import { hostWord } from '../../membership/view.ts';
@@ -6,11 +7,14 @@ import { type Gate, waitFor } from './gate.ts';
 
 const MAX_ERROR = 200;
 
-/** Waits after a takeover until the standby is in the volume's place (rule F4). */
+/** Waits after a takeover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
 export const standby: Gate = (state, { service, work }) => {
   const volumes = volumesOf(state, service, work.slot).map(({ name }) => name);
   const volume = volumes.find((name) => mustInstall(state, name));
-  if (volume === undefined) return 'go';
+  if (volume === undefined) {
+    const why = whyNoLease(state, volumes);
+    return why === null ? 'go' : { wait: { kind: 'other-writer', text: `waits: ${why}` } };
+  }
   const error = state.standbys.failures.get(volume)?.error;
   if (error === undefined) return waitFor(`the standby copy of ${volume} to be installed`);
   // The former owner does not resume by itself, but has its data until the standby is installed.

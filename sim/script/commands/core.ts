@@ -112,6 +112,7 @@ function askedOf(session: Session, core: Core, effect: Effect): string[] {
   const { op } = effect;
   if (op.op === 'pull') return [`pull ${op.image}`];
   if (op.op === 'inventory') return [];
+  if (op.op === 'fence') return [`${op.isFrozen ? 'freeze' : 'thaw'} ${op.name}`];
   if (op.op === 'look') return [`look for ${op.requirements.join(' ')}`];
   const [slot = '', generation = ''] = (op.op === 'start' ? op.container.claim : op.claim).split('|');
   const name = slotName(session, core.state, slot);

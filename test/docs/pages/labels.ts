@@ -66,10 +66,10 @@ export const labels = (): Blocks => [
     copies: 'How many other hosts keep a [standby copy](../guides/standby-copies.md) of this volume: 0 to 3.',
     every: 'The time between two standby copies. Default: `1m`.',
     failover:
-      '`auto`: a standby [takes over by itself](../guides/standby-copies.md#automatic-failover) when the host of the volume has failed. Default: `manual`.',
-    after: 'For `failover: auto`: how long that host must have been failed. Default: `2m`.',
+      '`fenced`: a standby [takes over by itself](../guides/standby-copies.md#automatic-failover) when the host of the volume has failed, with never two writers. `auto`: the same without that promise. Default: `manual`.',
+    after: 'For `fenced` and `auto`: how long that host must have been failed. Default: `2m`.',
     max_age:
-      'For `failover: auto`: an older standby does not take over. Default: `5m`, or three times `every` if that is more.',
+      'For `fenced` and `auto`: an older standby does not take over. Default: `5m`, or three times `every` if that is more.',
   }),
   '## Labels of services',
   rows('label', 'meaning', under('Set by users on services')),

@@ -22,6 +22,14 @@ const TROUBLES: Record<TroubleKind, string> = {
   crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
   'waits-for-data': 'The host with the volume of a task is away or drained, or the volume is lost.',
   'standby-late': 'A volume has too few standby copies that are younger than three intervals.',
+  frozen:
+    'A task with `failover: fenced` stands still, since its host has no lease. Only that host sees this.',
+  'taken-over': 'A standby has taken a volume over, and no person has accepted the loss.',
+  'set-aside':
+    'The former owner of a volume has set its data aside, and no person has deleted or accepted it.',
+  'began-empty': 'A task has begun without its volume without a name, whose host is lost.',
+  'unsaved-data':
+    'A task whose named volume has a standby or backups also keeps data in a volume without a name.',
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',

@@ -125,6 +125,18 @@ export const APPS = {
     whole: /^etcd-/,
     config: { Cmd: ['/usr/local/bin/etcd'], ExposedPorts: { '2379/tcp': {}, '2380/tcp': {} } },
   },
+  rabbitmq: {
+    tags: ['rabbitmq:3.10-management'],
+    packages: ['rabbitmq-server'],
+    whole: /^(rabbitmq-server|erlang-)/,
+    config: {
+      Entrypoint,
+      Cmd: ['rabbitmq-server'],
+      Env: ['HOME=/var/lib/rabbitmq', 'RABBITMQ_LOGS=-'],
+      Volumes: { '/var/lib/rabbitmq': {} },
+      ExposedPorts: { '5672/tcp': {}, '15672/tcp': {} },
+    },
+  },
   prometheus: {
     tags: ['prom/prometheus:v2.42.0', 'prom/prometheus:latest'],
     packages: ['prometheus'],

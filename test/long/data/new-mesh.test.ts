@@ -7,7 +7,7 @@ import { copyExample } from '../../hosts/apps/examples.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
 import { SHOP_APPS, storedItems } from '../../hosts/apps/shop.ts';
 import { type BackupServer, startS3, startSftp } from '../../hosts/backup-servers.ts';
-import { type Bed, type Host, raiseBed } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, type Host, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { visit } from '../../hosts/public/visitor.ts';
@@ -95,3 +95,46 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
     expect(Object.values(await storedItems(operator))).toContain('milk');
   });
 });
+
+it.skipIf(!available().ok)(
+  'a deploy in a new mesh names the backups of the old one, and how to restore them',
+  async () => {
+    const bed = await raiseBed({ name: 'long-back-told', hosts: 2, agents: true });
+    onTestFinished(() => bed.down());
+    const server = await startS3(bed);
+    onTestFinished(() => server.close());
+    await prepareImages(bed);
+    await prepareResticImage(bed);
+    const db = {
+      image: BUSYBOX_IMAGE,
+      command: 'sleep 9999',
+      stop_grace_period: '1s',
+      volumes: ['data:/data'],
+    };
+    const compose = {
+      'x-shoal': { backup: { to: server.to, schedule: '@yearly', password: 'key', credentials: 'access' } },
+      services: { db },
+      volumes: { data: {} },
+      secrets: { key: { file: './key' }, access: { file: './access' } },
+    };
+    const deployOn = async (host: Host): Promise<string> => {
+      const files = { key: PASSWORD, access: server.credentials, 'blog.yml': JSON.stringify(compose) };
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(host.dir, name), text);
+      await tell(host, 'init');
+      const { code, out, err } = await cli(host, 'deploy', '-f', join(host.dir, 'blog.yml'), 'blog');
+      expect(code, err).toBe(0);
+      return err + out;
+    };
+    const [old, fresh] = [bed.host(1), bed.host(2)];
+    expect(await deployOn(old)).not.toContain('another mesh');
+    await tell(old, 'exec', 'blog_db', 'sh', '-c', 'echo kept > /data/note');
+    await tell(old, 'backups', 'run', 'blog');
+    await bed.kill(1);
+
+    const said = await deployOn(fresh);
+    expect(said).toContain('has 1 backup of blog from another mesh');
+    const advice = /`shoal (volume restore .*?)`/.exec(said)?.[1] ?? '';
+    await tell(fresh, ...advice.replace('VOLUME', 'blog_data').split(' '));
+    expect(await tell(fresh, 'exec', 'blog_db', 'cat', '/data/note')).toBe('kept');
+  },
+);

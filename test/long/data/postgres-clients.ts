@@ -35,7 +35,7 @@ export interface Load {
 let lastId = 0;
 
 /** Unpacks the image for its client programs, so the machine needs no PostgreSQL. Returns the start of a command that runs one. */
-async function clientsOf(bed: Hosts): Promise<string[]> {
+async function clientsOf(bed: Pick<Hosts, 'name' | 'status'>): Promise<string[]> {
   const root = join(bedDir(bed.name), 'postgres-clients');
   const script = `id=$(docker create ${IMAGE}); mkdir -p "$0.new"
     docker export $id | tar -x -C "$0.new" --exclude usr/share; docker rm --volumes $id; mv "$0.new" "$0"`;
@@ -44,10 +44,11 @@ async function clientsOf(bed: Hosts): Promise<string[]> {
   return ['chroot', root];
 }
 
-const hostsWithPower = (bed: Hosts) => bed.status().flatMap(({ on, host }) => (on ? host : []));
+const hostsWithPower = (bed: Pick<Hosts, 'status'>) =>
+  bed.status().flatMap(({ on, host }) => (on ? host : []));
 
 /** The published port of any host. A host that loses its power closes no connection, so the timeouts are short. */
-function addressOf(bed: Hosts): string {
+function addressOf(bed: Pick<Hosts, 'status'>): string {
   const hosts = hostsWithPower(bed).map(({ address }) => address);
   const timeouts = 'connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1';
   return `host=${hosts.join(',')} port=${PORT} user=postgres dbname=postgres sslmode=disable gssencmode=disable ${timeouts}`;
@@ -58,7 +59,7 @@ export async function measureTps(bed: Hosts, seconds: number): Promise<number> {
   return Number(/^tps = ([\d.]+)/m.exec(said)?.[1]);
 }
 
-export function startLoad(bed: Hosts, rate: number): Load {
+export function startLoad(bed: Pick<Hosts, 'name' | 'status'>, rate: number): Load {
   const rows: Row[] = [];
   const stopped = new AbortController();
   const clients = clientsOf(bed);

@@ -206,6 +206,38 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     expect(await inside(LOOK)).toBe(first.look);
   });
 
+  it('sets the replaced files aside, also for a tar, and one command goes back to them', async () => {
+    await inside('echo fourth > /data/note');
+    const tar = ['sh', '-c', 'shoal volume backup beside | shoal volume restore blog_data'];
+    const { code, stderr } = await bed.exec(1, tar);
+    expect([code, await inside('cat /data/note')]).toEqual([0, 'second']);
+    expect(await shoal('volume', 'ls')).toMatch(/(set aside: blog_data before the restore of .*){2}/s);
+    await shoal(...(/`shoal (volume revert \S+)`/.exec(stderr)?.[1]?.split(' ') ?? []));
+    await expect.poll(() => inside('cat /data/note'), { timeout: HEAL_MS }).toBe('fourth');
+  });
+
+  it('takes no backup whose data is from after --at, unless that time names it', async () => {
+    const [last, earlier] = (await api(bed.host(1)).call('GET /backups/:name', { params: { name: 'blog' } }))
+      .data.backups;
+    const restored = async (ms: number, as: string): Promise<string> =>
+      JSON.parse(
+        await shoal(
+          'volume',
+          'restore',
+          'blog_data',
+          '--at',
+          new Date(ms).toISOString(),
+          '--as',
+          as,
+          '--json',
+        ),
+      ).data.at;
+    const start = Math.floor(Date.parse(last!.at) / 1_000) * 1_000;
+    expect(await shoal('backups', 'ls', 'blog')).toContain(`${last!.dataAt?.slice(0, 19)}Z`);
+    expect(Date.parse(await restored(start, 'named'))).toBeGreaterThan(Date.parse(earlier!.dataAt!));
+    expect(Date.parse(await restored(start + 1, 'before'))).toBeLessThanOrEqual(start);
+  });
+
   it('brings a removed stack back, and lets the task of an excluded volume wait', async () => {
     await removeStack();
     await shoal('logout', 'docker.io');
@@ -217,7 +249,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     expect(await tried('stack', 'restore', 'blog', ...flags, '--dry-run')).toMatch(
       /blog_data +would be restored/,
     );
-    expect(await shoal('volume', 'ls')).not.toContain('blog_');
+    expect(await shoal('volume', 'ls')).not.toMatch(/^blog_\w+ /m);
     const said = await tried('stack', 'restore', 'blog', ...flags, '--at', first.at);
     expect(said).toMatch(/^1 .*blog_cache +missing +not in this backup.*login +docker.io +restored/s);
     await expect.poll(() => inside(LOOK), { timeout: HEAL_MS }).toBe(first.look);

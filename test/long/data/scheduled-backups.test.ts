@@ -51,6 +51,15 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     };
     return scene.deploy(bed, 1, 'notes', JSON.stringify(file));
   }
+  /** Lets the schedule make at least one backup, and then ends it. */
+  async function byTheSchedule(backup: object): Promise<BackupInfo> {
+    const before = (await info('notes')).last?.id;
+    await notes({ ...backup, schedule: '*/20 * * * * *' });
+    await until('a tick has its backup', WAIT_MS, async () => (await info('notes')).last?.id !== before);
+    await notes(backup);
+    await until('no backup runs', WAIT_MS, async () => (await info('notes')).state === 'ok');
+    return info('notes');
+  }
   const expectFailure = async (text: string): Promise<void> =>
     expect(await cli('backups', 'run', 'notes')).toMatchObject({
       code: 1,
@@ -106,6 +115,11 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await expectFailure(`the folder ${folder} does not exist`);
     mkdirSync(folder);
     for (const _ of [1, 2]) await tell(bed.host(1), 'backups', 'run', 'notes');
+    expect(await info('notes')).toMatchObject({ count: 2, last: { deleted: [] } });
+    await byTheSchedule({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
+    expect(await tell(bed.host(1), 'events', '--since', '1h')).toMatch(
+      /old backups of notes were deleted.* \w{8} of /,
+    );
     expect(await info('notes')).toMatchObject({
       state: 'ok',
       count: 1,
@@ -123,6 +137,19 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     expect((await restic(folder, 'dump', snapshot, `${path}/dump`)).trim()).toBe('dumped');
     const [b] = await running(bed, 'notes_b');
     expect(ok(await bed.docker(2, 'exec', b!.id, 'ls', '/data'))).toBe('note');
+  });
+
+  it('spare the last 24 hours, and count none as deleted that the store has kept', async () => {
+    const { backups } = await byTheSchedule({ keep: { daily: 1 } });
+    const ids = backups.map(({ id }) => id);
+    expect(ids.length).toBeGreaterThan(1);
+    // Even root cannot delete such a file.
+    const files = ids.map((id) => join(folder, 'snapshots', id));
+    await must(['chattr', '+i', ...files]);
+    const kept = await byTheSchedule({ keep: 1 }).finally(() => must(['chattr', '-i', ...files]));
+    expect(kept.last?.warning).toContain('delete');
+    expect(kept.backups.map(({ id }) => id)).toEqual(expect.arrayContaining(ids));
+    expect(kept.last?.deleted?.filter(({ id }) => ids.includes(id))).toEqual([]);
   });
 
   it('fail with one line, and create no repository in place of one that is gone', async () => {

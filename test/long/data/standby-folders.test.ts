@@ -5,7 +5,7 @@ import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { untilCopied, untilSetAside, VOLUME, volumesAt } from './standby.ts';
+import { untilCopied, untilSetAside, VOLUME } from './standby.ts';
 
 const file = (every: string, image = BUSYBOX_IMAGE, copies = 1): string =>
   JSON.stringify({
@@ -39,13 +39,13 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
 
   afterAll(() => bed?.down());
 
-  it('follows a restore, and sets nothing aside', async () => {
+  it('follows a restore, and is not set aside', async () => {
     await sh(
       owner,
       `shoal volume backup ${VOLUME} >/run/saved.tar; shoal volume restore ${VOLUME} </run/saved.tar`,
     );
     await untilCopied(bed, owner, Date.now() + 3_000);
-    expect((await volumesAt(bed.host(keeper))).map(({ name }) => name)).toEqual([VOLUME]);
+    expect(await sh(keeper, 'docker volume ls -q --filter name=-aside-')).toBe('');
   });
 
   it('stays while the folder is a new, empty one, and is set aside once a task has begun anew in that', async () => {
@@ -79,9 +79,12 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     await copyOnce();
   });
 
-  it('tells that its host cannot get the image', async () => {
-    await sh(owner, `docker tag ${BUSYBOX_IMAGE} 127.0.0.1:1/own:1`);
-    await scene.deploy(bed, owner, 'pg', file('1h', '127.0.0.1:1/own:1'));
+  it('gets its image from another host, and tells when none has it', async () => {
+    const image = '127.0.0.1:1/own:1';
+    await sh(owner, `docker tag ${BUSYBOX_IMAGE} ${image}`);
+    await scene.deploy(bed, owner, 'pg', file('1h', image));
+    await expect.poll(() => sh(keeper, `docker images -q ${image}`), POLL).not.toBe('');
+    for (const index of [owner, keeper]) await sh(index, `docker rmi --force ${image}`);
     await expect.poll(listed, POLL).toContain(`h${keeper} cannot get the image of pg_db`);
   });
 

@@ -209,31 +209,37 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     await shoal('rm', 'old_db', 'api', 'files_app', 'blog_db');
   });
 
-  it('stay behind, and listed, at `order: start-first`, a drain and the loss of a host', async () => {
-    let db = await next('shop_db');
-    let volume = await volumeOf(db);
+  it('stay behind, and listed, at `order: start-first`', async () => {
+    const db = await next('shop_db');
+    const volume = await volumeOf(db);
     const startFirst = redis(3, 'deploy: {update_config: {order: start-first}}');
     const update = await replaced('shop_db', async () =>
       expect(await deploy('shop', startFirst)).toContain(`volume ${volume} on h1`),
     );
     expect(update.order).toEqual(['start', 'die']);
     await expectBeganEmpty(update.after, volume, db.host);
+  });
 
-    db = update.after;
-    volume = await volumeOf(db);
+  it('with an append-only file keep their task through a drain', async () => {
+    const db = await next('shop_db');
     await set(db, 'drained');
-    const drain = await replaced('shop_db', async () =>
-      expect((await scene.cli(bed.host(1), 'host', 'drain', `h${db.host}`)).err).toContain(
-        `stay in volume ${volume}`,
-      ),
-    );
-    await expectBeganEmpty(drain.after, volume, db.host);
+    const volume = await volumeOf(db);
+    const { err } = await scene.cli(bed.host(1), 'host', 'drain', `h${db.host}`);
+    expect(err).toContain(`{external: true, name: ${volume}}`);
+    await expect.poll(() => running(bed, 'shop_db'), { timeout: STEP_MS }).toEqual([]);
     await shoal('host', 'activate', `h${db.host}`);
+    expect(await value(await next('shop_db', db))).toBe('drained');
+  });
 
-    db = drain.after;
-    volume = await volumeOf(db);
+  it('with an append-only file let their task wait for a lost host, until `volume forget`', async () => {
+    const db = await next('shop_db');
+    const [volume, other] = [await volumeOf(db), bed.host(3 - db.host)];
     await set(db, 'lost');
     await bed.kill(db.host);
+    const advice = `volume forget ${volume}`;
+    await expect.poll(() => tell(other, 'ps', 'shop_db'), { timeout: STEP_MS }).toContain(advice);
+    expect(await running(bed, 'shop_db')).toEqual([]);
+    await tell(other, ...advice.split(' '), '--host', `h${db.host}`);
     const after = await next('shop_db', db);
     await bed.raise(db.host);
     await scene.untilAllAlive(bed);

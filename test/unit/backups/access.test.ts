@@ -13,6 +13,14 @@ it('reads keys for S3 as shells and Windows write them, and a CA', () => {
   });
 });
 
+it("hands Amazon's name of the region, and options for S3, on to restic", () => {
+  const text = 'AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b\nAWS_REGION=north\ns3.bucket-lookup=dns';
+  expect(accessTo(at('s3:store.test/bucket', text))).toMatchObject({
+    env: { AWS_DEFAULT_REGION: 'north' },
+    flags: ['--option', 's3.bucket-lookup=dns'],
+  });
+});
+
 it('refuses credentials that lack a key, and quotes none of them', () => {
   for (const text of ['AWS_ACCESS_KEY_ID=hush', 'hush', null])
     expect(() => accessTo(at('s3:store.test/bucket', text))).toThrow(/^(?!.*hush).*have both/);

@@ -23,6 +23,12 @@ it('x-shoal.drill labels all services of a stack', () => {
   expect(services.map(({ Labels }) => JSON.parse(Labels?.[DRILL_LABEL] ?? ''))).toEqual([settings, settings]);
 });
 
+it('warns of a scheduled drill without a check', () => {
+  const notes = (settings: string): string => JSON.stringify(load(file(settings)).notes);
+  expect(notes('schedule: "@daily"')).toContain('without a check');
+  expect(notes('schedule: "@daily", check: {db: ./verify}')).not.toContain('without a check');
+});
+
 it.each([
   ['schedule: daily', 'is no cron expression'],
   ['timezone: UTC', 'only with a schedule'],

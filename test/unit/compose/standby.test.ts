@@ -20,8 +20,13 @@ it.each([
     expect(service?.TaskTemplate).toEqual(load(file('')).services[0]?.TaskTemplate);
 });
 
-it('tells that after needs failover: auto', () => {
-  expect(JSON.stringify(load(file('copies: 1, after: 30s')).notes)).toContain('add failover: auto');
+it('keeps fenced in a label of its own, which an older host reads as manual', () => {
+  const [service] = load(file('copies: 1, failover: fenced')).services;
+  expect(service?.Labels).toMatchObject({ 'shoal.copies': 'st_data:copies=1', 'shoal.fenced': 'st_data' });
+});
+
+it('tells that after needs failover: fenced', () => {
+  expect(JSON.stringify(load(file('copies: 1, after: 30s')).notes)).toContain('add failover: fenced');
   expect(load(file('copies: 1, after: 30s, failover: manual')).notes).toEqual([]);
 });
 
@@ -36,7 +41,7 @@ it.each([
   [file('every: 1m'), /add copies: 1/],
   [file('copies: 1, every: 60'), /x-shoal.every: expected a time with its unit/],
   [file('copies: 1, every: 10m, max_age: 5m'), /max_age must be longer than every/],
-  [file('copies: 1, failover: true'), /x-shoal.failover: expected one of manual, auto/],
+  [file('copies: 1, failover: true'), /x-shoal.failover: expected one of manual, fenced, auto/],
   [file('copy: 1'), /unknown key/],
   [file('copies: 1', 'driver_opts: {type: tmpfs, device: tmpfs}, '), /a tmpfs volume ends with its task/],
 ])('file %# is a mistake', (text, message) => {

@@ -11,9 +11,9 @@ import { listVolumes } from '../../../protocol/queries/volumes.ts';
 import { STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
 import {
   isSetAside,
-  readStandbyLabel,
+  readStandbyLabels,
   standbyFault,
-  standbyLabel,
+  standbyLabels,
 } from '../../../protocol/shared/standby.ts';
 import { noWriteLost } from '../../../sim/checks/anytime-no-write-lost.ts';
 import { type Watcher, watchWith } from '../../../sim/checks/watch.ts';
@@ -310,6 +310,7 @@ describe('a deploy', () => {
         notes: [
           expect.stringMatching(/^data, logs: no host can keep a standby: h2: without .*ssd/),
           expect.stringContaining('needs three hosts'),
+          expect.stringContaining('`failover: fenced` freezes it'),
         ],
       },
     ]);
@@ -323,7 +324,7 @@ describe('a deploy', () => {
 
   it('reads the label that it writes', () => {
     expect(
-      readStandbyLabel(standbyLabel({ a: AUTO, 'b{{.Task.Slot}}': { copies: 2, everyMs: 600_000 } })),
+      readStandbyLabels(standbyLabels({ a: AUTO, 'b{{.Task.Slot}}': { copies: 2, everyMs: 600_000 } })),
     ).toEqual(
       new Map([
         ['a', { ...AUTO, maxAgeMs: 300_000 }],

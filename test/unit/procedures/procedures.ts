@@ -4,8 +4,8 @@ import { readdirSync } from 'node:fs';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import { standbyOf } from '../../../protocol/data/standby/info.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
-import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
-import { isSetAside, standbyLabel } from '../../../protocol/shared/standby.ts';
+import { BACKUP_LABEL } from '../../../protocol/shared/labels.ts';
+import { isSetAside, standbyLabels } from '../../../protocol/shared/standby.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
@@ -85,7 +85,7 @@ const takeover: Procedure = {
   mesh: { hosts: 2 },
   async begin(bed, shop) {
     const settings = { copies: 1, everyMs: 3_600_000 };
-    const labels = { [STANDBY_LABEL]: standbyLabel({ [DB]: settings, [UPLOADS]: settings }) };
+    const labels = standbyLabels({ [DB]: settings, [UPLOADS]: settings });
     const { home: owner, others } = await deploy(bed, shop, labels);
     const [keeper = ''] = others;
     const isKept = () =>

@@ -1,9 +1,11 @@
 /** Freezes containers by the kernel's freezer, with cgroup v1 or v2 (rule M6). */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { accessSync, constants, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { readKernelFile } from '../counters.ts';
 import { groupsOf } from './cgroup.ts';
 
@@ -37,6 +39,13 @@ export function freezerOf(id: string, pid: number): string | null {
   } catch {
     return null;
   }
+}
+
+/** Sends SIGKILL to each process of a container, if this process can reach its group. */
+export function killGroup(id: string, pid: number): void {
+  const file = freezerOf(id, pid);
+  for (const one of file ? (readKernelFile(`${dirname(file)}/cgroup.procs`).match(/^[1-9]\d*$/gm) ?? []) : [])
+    tryOr(false, () => process.kill(Number(one), 'SIGKILL'));
 }
 
 const isFrozen = (file: string): boolean =>

@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { ObservedContainer, VolumePlan } from '../../../../protocol/engine.ts';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { delay, until } from '../../../base/waiting.ts';
 import {
   type BriefFreeze,
@@ -30,6 +31,8 @@ interface Listed {
 export interface Freezes {
   freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
   freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
+  /** Pauses a container for want of a lease, or lets it go on. No copy and no watchdog ends that pause (rule F8). */
+  fence(name: string, isFrozen: boolean): Promise<void>;
   /** throws StartBlocked if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
   /** A freeze waits for the starts that are under way, since the engine does not list their containers yet. */
@@ -63,6 +66,8 @@ interface Freezer extends Parts {
   starts: Map<Promise<unknown>, string[]>;
   /** when containers were told to stop for a copy: Unix ms, by id */
   halted: Map<string, number>;
+  /** ids of the containers that are paused for want of a lease */
+  fenced: Set<string>;
   /** resolves when the last brief freeze is over */
   brief?: Promise<void>;
   /** when the last exec began, by the monotonic clock */
@@ -80,11 +85,19 @@ export function volumeFreezes(parts: Parts): Freezes {
   const launch = (file: string): Promise<void> =>
     launchApart(connection, 'shoal-watchdog', [WATCHDOG, file, JSON.stringify(target)], timing.createMs);
   const list = heldList(parts.file, launch, parts.closing);
-  const freezer: Freezer = { ...parts, list, frozen: new Map(), starts: new Map(), halted: new Map() };
+  const freezer: Freezer = {
+    ...parts,
+    list,
+    frozen: new Map(),
+    starts: new Map(),
+    halted: new Map(),
+    fenced: new Set(),
+  };
   const { frozen, starts, halted } = freezer;
   return {
     freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
     freezeWriters: (volumes, limitMs) => freezeWriters(freezer, volumes, limitMs),
+    fence: (name, isFrozen) => fence(freezer, name, isFrozen),
     refuse(volumes) {
       const found = volumes.find(({ name }) => frozen.has(name));
       if (found) throw new StartBlocked(`waits until ${found.name} is copied`);
@@ -126,6 +139,25 @@ async function resume(freezer: Freezer): Promise<void> {
   await Promise.allSettled([...readHeld(file)].map(takeOver));
 }
 
+async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise<void> {
+  const { observer, list, fenced } = freezer;
+  const found = await observer.find(name);
+  if (found.kind !== 'ours' || found.container.state !== 'running') return;
+  const { id, health } = found.container;
+  if (isFrozen) fenced.add(id);
+  else fenced.delete(id);
+  tryOr(undefined, () => list.remove([id]));
+  // The end of a brief freeze would thaw it behind Docker's back.
+  await freezer.brief;
+  // Docker calls a container unhealthy that an earlier agent has paused.
+  observer.pauses.begin(id, health === 'unhealthy' ? 'healthy' : health);
+  if (!isFrozen) return unpause(freezer, id);
+  await act(freezer, id, 'pause').catch((error) =>
+    // Status 409: it is paused already, or has ended.
+    isStatus(error, 409) ? undefined : Promise.reject(error),
+  );
+}
+
 async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Promise<VolumeFreeze> {
   const { frozen, list, observer } = freezer;
   // A move must not fail because a standby is being taken just now.
@@ -161,6 +193,10 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
   try {
     await startsWith(freezer, [volume]);
     const users = await usersOf(freezer, [volume], means);
+    const still = users.find(
+      ({ Id, State }) => freezer.fenced.has(Id) && (means === 'stop' || State !== 'paused'),
+    );
+    if (still) throw new CallFailed(`${nameOf(still)} is frozen, since this host has no lease on ${volume}`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
@@ -204,6 +240,8 @@ async function freezeWriters(
     const execMs = (freezer.execAt ?? -Infinity) + EXEC_MS - performance.now();
     if (execMs > 0) await delay(execMs);
     const users = await usersOf(freezer, volumes, 'pause');
+    if (users.some(({ Id, State }) => freezer.fenced.has(Id) && State !== 'paused'))
+      throw new CallFailed(`a task with ${volumes.join(', ')} is being frozen`);
     const found = await Promise.all(
       users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),
     );
@@ -316,12 +354,13 @@ async function isPaused({ connection, timing }: Freezer, id: string): Promise<bo
 
 /** Retries until the container runs or is gone. If the agent ends first, the container stays listed. */
 async function unpause(freezer: Freezer, id: string): Promise<void> {
-  const { closing, observer, list } = freezer;
+  const { closing, observer, list, fenced } = freezer;
   const isRunning = async (): Promise<boolean> => {
+    if (fenced.has(id)) return true;
     await act(freezer, id, 'unpause').catch(() => undefined);
     return !(await isPaused(freezer, id));
   };
-  if (!(await until(isRunning, { everyMs: RETRY_MS, signal: closing }))) return;
+  if (!(await until(isRunning, { everyMs: RETRY_MS, signal: closing })) || fenced.has(id)) return;
   observer.pauses.end(id);
   list.remove([id]);
 }

@@ -19,7 +19,12 @@ interface Inspected {
   /** id of the image */
   Image: string;
   State: { Status: string; ExitCode: number; OOMKilled: boolean; FinishedAt: string; Health?: Health };
-  Config: { Labels: Labels | null; Healthcheck?: Healthcheck | null; StopTimeout?: number | null };
+  Config: {
+    Hostname?: string;
+    Labels: Labels | null;
+    Healthcheck?: Healthcheck | null;
+    StopTimeout?: number | null;
+  };
   HostConfig: { PortBindings: Bindings; Dns?: string[] | null } & WithMounts['HostConfig'];
   Mounts?: WithMounts['Mounts'];
   NetworkSettings: { Networks: Networks; Ports: Bindings };
@@ -99,6 +104,8 @@ export function dockerObserver(
       const container = await lastLines.add(fromInspected(found, oomKilled.has(found.Id)));
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
+      if (found.State.Status === 'paused' && !pauses.isOurs(found.Id)) container.isPaused = true;
+      if (found.Config.Hostname) container.hostname = found.Config.Hostname;
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
       const unnamed = await unnamedIn({ connection, owner, callMs }, found);
       if (unnamed.length > 0) container.unnamed = unnamed;

@@ -7,6 +7,7 @@ export interface Pauses {
   begin(id: string, health: Health): void;
   end(id: string): void;
   forget(id: string): void;
+  isOurs(id: string): boolean;
   /** `checkedAt`: begin of the last health check, Unix ms */
   healthOf(id: string, seen: Health, checkedAt: number): Health;
 }
@@ -24,6 +25,7 @@ export function pauseBook(): Pauses {
       if (pause) pause.endedAt = Date.now();
     },
     forget: (id) => void known.delete(id),
+    isOurs: (id) => known.get(id)?.endedAt === Number.POSITIVE_INFINITY,
     healthOf(id, seen, checkedAt) {
       const pause = known.get(id);
       if (!pause || seen !== 'unhealthy') return seen;

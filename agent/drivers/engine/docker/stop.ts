@@ -1,6 +1,7 @@
 import type { ObservedContainer } from '../../../../protocol/engine.ts';
 import type { StopOp } from '../operations.ts';
 import type { Timing } from '../timing.ts';
+import { killGroup } from './cgroup-freezer.ts';
 import { CallFailed, type Connection, nullIfMissing } from './connection.ts';
 import type { Observer } from './observe.ts';
 
@@ -11,7 +12,7 @@ import type { Observer } from './observe.ts';
 export async function stopContainer(
   connection: Connection,
   observer: Observer,
-  { name, claim, graceMs, keep }: StopOp,
+  { name, claim, graceMs, keep, kill }: StopOp,
   timing: Timing,
 ): Promise<void> {
   const holder = await observer.find(name);
@@ -19,7 +20,10 @@ export async function stopContainer(
   const { container } = holder;
   // If the stop fails, go on: the removal kills the container.
   if (container.state === 'running') {
-    await signalStop(connection, container, graceMs, timing).catch(() => undefined);
+    const stopping = kill
+      ? killFrozen(connection, container, timing)
+      : signalStop(connection, container, graceMs, timing);
+    await stopping.catch(() => undefined);
   }
   if (keep && (await hasEnded(observer, container))) return;
   await removeContainer(connection, container, timing.removeMs);
@@ -51,6 +55,19 @@ async function signalStop(
   const deadlineMs = seconds * 1000 + timing.removeMs;
   await connection.call(`stop container ${name}`, deadlineMs, (docker) =>
     docker.getContainer(id).stop({ t: seconds }),
+  );
+}
+
+/** Docker kills only the first process and then thaws the container, in which the others could still acknowledge a write. */
+async function killFrozen(connection: Connection, { id, name }: Target, timing: Timing): Promise<void> {
+  const { State } = await connection.call<{ State: { Pid: number } }>(
+    `show container ${name}`,
+    timing.callMs,
+    (docker) => docker.getContainer(id).inspect(),
+  );
+  killGroup(id, State.Pid);
+  await connection.call(`kill container ${name}`, timing.removeMs, (docker) =>
+    docker.getContainer(id).kill(),
   );
 }
 

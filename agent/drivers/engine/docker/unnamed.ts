@@ -1,4 +1,6 @@
 /** Finds the volumes without a name that a container has, and hands them to the next container (rule D18). */
+
+import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import type {
   ContainerOptions,
@@ -10,6 +12,7 @@ import { isAnonymous, type Mount } from '../../../../protocol/services/options/m
 import { BORROWS_LABEL, UNNAMED_LABEL } from '../../../../protocol/shared/labels.ts';
 import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { StartBlocked } from '../contract.ts';
+import { emptiness } from '../folders.ts';
 import type { Labels, Owner } from '../owner.ts';
 import { type Connection, nullIfMissing } from './connection.ts';
 import { isImageReference } from './image.ts';
@@ -27,6 +30,7 @@ export interface WithMounts {
 interface MountPoint {
   Type: string;
   Name?: string;
+  Source?: string;
   Destination: string;
 }
 
@@ -86,9 +90,19 @@ async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string
     .filter((path) => !anonymous.includes(path));
 }
 
+function holdsOf({ Mounts }: WithMounts, volume: string): Pick<UnnamedVolume, 'holds'> {
+  const folder = Mounts?.find(({ Name }) => Name === volume)?.Source;
+  if (!folder || !existsSync(folder)) return {};
+  if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`)))
+    return { holds: 'aof' };
+  return { holds: emptiness(folder).isEmpty ? 'nothing' : 'files' };
+}
+
 /** Lists the volumes without a name of one of our containers. Containers of older agents have no label, so their image is asked. */
 export async function unnamedIn(lookup: Lookup, found: WithMounts): Promise<UnnamedVolume[]> {
-  const volumes = generated(found.Mounts).sort((a, b) => (a.path < b.path ? -1 : 1));
+  const volumes = generated(found.Mounts)
+    .map((one) => ({ ...one, ...holdsOf(found, one.volume) }))
+    .sort((a, b) => (a.path < b.path ? -1 : 1));
   if (volumes.length === 0) return [];
   const labelled = pathsIn(found.Config.Labels?.[UNNAMED_LABEL]);
   if (labelled)

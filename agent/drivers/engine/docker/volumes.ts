@@ -6,6 +6,7 @@ import { isVolumeName } from '../../../../protocol/records/volume.ts';
 import { deviceOf } from '../../../../protocol/services/options/mounts.ts';
 import { isFolder } from '../../../../protocol/shared/folder.ts';
 import { HOST_LABEL, MESH_LABEL } from '../../../../protocol/shared/labels.ts';
+import { isSetAside } from '../../../../protocol/shared/standby.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
@@ -68,6 +69,23 @@ function create(connection: Connection, { name, labels, made }: NewVolume, ms: n
   });
 }
 
+/** Docker prunes no volume with options. So a set-aside volume is a bind mount of its own folder, which changes nothing else (rule F5). */
+async function againstPrune(
+  connection: Connection,
+  name: string,
+  ms: number,
+): Promise<Pick<VolumePlan, 'made'>> {
+  if (!isSetAside(name)) return {};
+  const root = field(await connection.call('show the engine', ms, { path: '/info' }), 'DockerRootDir');
+  return {
+    made: { driver: 'local', options: { type: 'none', o: 'bind', device: `${root}/volumes/${name}/_data` } },
+  };
+}
+
+/** True if the files of the volume are in its own folder. */
+const isPlain = ({ Driver, Options, Mountpoint }: Inspected): boolean =>
+  Driver === 'local' && (Object.keys(Options ?? {}).length === 0 || Options?.['device'] === Mountpoint);
+
 /**
  * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver or
  * options, whose files are elsewhere.
@@ -84,8 +102,10 @@ export async function volumeFolder(
     return name;
   }
   const labels = { ...given, [MESH_LABEL]: mesh() ?? undefined, [HOST_LABEL]: host };
-  const found = (await inspect(connection, name, ms)) ?? (await create(connection, { name, labels }, ms));
-  if (found.Driver !== 'local' || Object.keys(found.Options ?? {}).length > 0)
+  const found =
+    (await inspect(connection, name, ms)) ??
+    (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
+  if (!isPlain(found))
     throw new CallFailed(`volume ${name} has a driver or options of its own: copy its files where they are`);
   mendFolder(found.Mountpoint);
   if (existsSync(found.Mountpoint)) return found.Mountpoint;
@@ -131,8 +151,9 @@ export async function listVolumes(
 const COMPOSE_KEY = 'com.docker.compose.volume';
 
 /** Docker mounts a volume with a driver or options only for a container, so its folder tells nothing. */
-function contentOf({ Driver, Options, Mountpoint }: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> {
-  if (Driver === 'local' && Object.keys(Options ?? {}).length === 0) return emptiness(Mountpoint);
+function contentOf(volume: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> {
+  const { Options, Mountpoint } = volume;
+  if (isPlain(volume)) return emptiness(Mountpoint);
   const device = Options?.['device'];
   return device === undefined || Options?.['type'] === 'tmpfs' ? {} : { device };
 }

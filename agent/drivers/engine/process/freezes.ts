@@ -103,6 +103,6 @@ function pause(user: Supervised): () => void {
 /** Resumes a process that this or an earlier agent had paused for a copy. SIGCONT does not affect a running process. */
 export const resumeProcess = (container: Supervised): void => signalAll(container, 'SIGCONT');
 
-function signalAll({ stored, observed }: Supervised, signal: NodeJS.Signals): void {
+export function signalAll({ stored, observed }: Supervised, signal: NodeJS.Signals): void {
   if (stored.pid !== undefined && observed().state === 'running') signalGroup(stored.pid, signal);
 }

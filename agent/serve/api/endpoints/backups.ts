@@ -1,4 +1,5 @@
 /** Endpoints that list the backups on a schedule, and ask for one now. */
+
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { BackupInfo } from '../../../../protocol/contract/backups.ts';
@@ -13,11 +14,15 @@ import type { State } from '../../../../protocol/state.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
+import { foreignBackups, secondOf } from '../../../data/restore/find.ts';
+import type { Restoring } from '../../../data/restore/write.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 250;
+/** A deploy waits for this answer. */
+const FOREIGN_MS = 20_000;
 
 function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan {
   const plans = backupPlans(state);
@@ -39,7 +44,13 @@ export const backups = {
   'GET /backups/:name': async (request) => ({
     data: read(request, (state) => backupInfo(state, namedPlan(state, request))),
   }),
-} satisfies Partial<Handlers>;
+  'GET /backups/:name/foreign': async (request) => {
+    const { name } = read(request, (state) => namedPlan(state, request));
+    const found = await foreignBackups(memberOf(request), name, AbortSignal.timeout(FOREIGN_MS));
+    const newest = found.at(-1);
+    return { data: { count: found.length, at: newest ? secondOf(newest.at) : null } };
+  },
+} satisfies Partial<Handlers<Restoring>>;
 
 /** Returns the result of the latest request, or a line about its progress. Throws its failure. */
 function outcomeOf(state: State, request: Request, planId: string): BackupInfo | string {

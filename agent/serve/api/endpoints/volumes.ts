@@ -2,7 +2,9 @@
 
 import { z } from 'zod';
 import type { VolumeInfo } from '../../../../protocol/contract/api.ts';
+import { choiceWarning } from '../../../../protocol/data/standby/fence.ts';
 import { hasStandby } from '../../../../protocol/data/standby/take-over.ts';
+import { forgetAdvice, isOut } from '../../../../protocol/data/volumes/advice.ts';
 import { holdersOf, homeOf } from '../../../../protocol/data/volumes/home.ts';
 import { bestStandby } from '../../../../protocol/data/volumes/standbys.ts';
 import { isTakingOver } from '../../../../protocol/data/volumes/takeover.ts';
@@ -88,6 +90,7 @@ export const volumes = {
     if (isThere && asked.answer.length === 0 && !read(request, (state) => isTakingOver(state, volume, host)))
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${keeperText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
+    notes.push(...read(request, (state) => choiceWarning(state, volume, host)));
     const chosen = { command: 'useVolume', volume, host, isThere } as const;
     return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
   },
@@ -97,12 +100,22 @@ export const volumes = {
       volume: knownVolume(request).name,
       ...readBody(hostBody.partial(), request.body),
     }),
+  'POST /volumes/:volume/accept': (request) =>
+    command(request, { command: 'acceptTakeover', volume: nameIn(request) }),
+  'POST /volumes/:volume/revert': async (request) => {
+    const { name, copies } = (await asFound(request, [knownVolume(request)]))[0]!;
+    if (copies.some(({ isUsed, isMissing }) => isUsed && isMissing))
+      throw new ApiError('NOT_FOUND', `${name} is missing on its host: is its disk mounted?`);
+    return command(request, { command: 'revertVolume', volume: name });
+  },
 } satisfies Partial<Handlers<Parts>>;
 
 const keeperText = (request: Request, volume: string): string =>
   read(request, (state) => {
     const best = bestStandby(state, volume);
-    return best ? `: its standby is on ${hostName(state, best.host)}` : '';
+    if (best) return `: its standby is on ${hostName(state, best.host)}`;
+    const home = homeOf(state, volume);
+    return home !== null && isOut(state, home) ? `: if it is lost, ${forgetAdvice(state, volume, home)}` : '';
   });
 
 async function takeOver(request: Request<Parts>, volume: string, host: HostId): ReturnType<typeof decide> {

@@ -89,6 +89,7 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Dr
         if (!keep) containers.delete(name);
         else if (found.seen.state === 'running') endContainer(found);
       }),
+    fence: async () => undefined,
     list: () => ask(life, () => [...containers.values()].filter(isTask).map(({ seen }) => ({ ...seen }))),
     look: (name) => ask(life, () => containers.get(name)?.seen ?? null),
     traits: async () => ({ runtimes: [], os: 'linux', arch: 'x86_64' }),

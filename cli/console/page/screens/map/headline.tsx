@@ -89,6 +89,7 @@ const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string
   target: () => links.alerts(),
   backup: () => links.volumes(),
   drill: links.stack,
+  volume: () => links.volumes(),
 };
 
 const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({

@@ -1,6 +1,8 @@
 /** The backups on a schedule: the age of the last one, why a try has failed, and a button that makes one now. */
+
 import { useState } from 'preact/hooks';
 import type { BackupInfo } from '../../../../../protocol/contract/backups.ts';
+import { deletedText } from '../../../../../protocol/shared/backups.ts';
 import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { stream } from '../../connection/index.ts';
 import {
@@ -36,6 +38,7 @@ const begin = (name: string): Promise<void> =>
 const remarksOf = ({ error, last, leftOut }: BackupInfo): string[] => [
   ...(error === null ? [] : [`The last try has failed: ${error}`]),
   ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
+  ...(last?.deleted?.length ? [`The last backup has deleted ${deletedText(last.deleted)}`] : []),
   ...leftOut.map(({ name, why }) => `${name} is left out, since ${why}`),
 ];
 
@@ -62,7 +65,10 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
       </>
     ),
   },
-  { title: 'Last', cell: ({ last }) => (last ? <Age at={last.at} /> : 'never') },
+  {
+    title: 'Last',
+    cell: ({ last, backups }) => (last ? <Age at={backups[0]?.dataAt ?? last.at} /> : 'never'),
+  },
   { title: 'Size', isNumber: true, isMinor: true, cell: ({ last }) => last && bytes(last.bytes) },
   { title: 'Kept', isNumber: true, isMinor: true, cell: ({ count }) => count },
   { title: 'Next', isMinor: true, cell: ({ next }) => next && new Date(next).toLocaleString() },
@@ -99,9 +105,7 @@ export function Backups({ isShown }: { isShown: (backup: BackupInfo) => boolean 
           run={() => begin(asked)}
           onClose={() => setAsked(null)}
         >
-          <p>
-            The tasks that write its volumes pause for a moment. Afterwards its oldest backups may be deleted.
-          </p>
+          <p>The tasks that write its volumes pause for a moment. No old backup is deleted.</p>
         </Confirm>
       )}
     </Section>

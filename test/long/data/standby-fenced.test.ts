@@ -1,0 +1,132 @@
+// Three hosts with `failover: fenced`, and writers on both sides of a partition (rules F8, F10).
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { api, cli, HEAL_MS, mesh, tasksAt, untilAllAlive } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { type Load, postgresOn, type Row } from './postgres.ts';
+import { startLoad } from './postgres-clients.ts';
+import { standbyFile, untilCopied, untilSetAside, VOLUME } from './standby.ts';
+
+const WAIT = { timeout: HEAL_MS, interval: 500 };
+
+describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
+  let bed: Bed;
+  const loads: Load[] = [];
+  /** the former owner of the partition, its set-aside volume, and the rows that it has acknowledged */
+  let former: { host: number; aside: string; rows: Row[] };
+  const pg = () => postgresOn(bed);
+  const without = (index: number): number[] => [1, 2, 3].filter((one) => one !== index);
+  const stateOn = async (index: number): Promise<string> =>
+    ok(await bed.docker(index, 'ps', '--filter', 'name=pg_db', '--format', '{{.State}} {{.ID}}'));
+  const troubles = async (index: number) => (await api(bed.host(index)).call('GET /alerts', {})).data;
+
+  /** Starts clients that reach only these hosts. */
+  function loadOn(hosts: number[]): Load {
+    const status = () => bed.status().filter(({ host }) => hosts.includes(host.index));
+    loads.push(startLoad({ name: bed.name, status }, 5));
+    return loads.at(-1)!;
+  }
+
+  /** Waits until the owner has promised to freeze, and returns it. */
+  async function untilFenced(): Promise<number> {
+    const owner = await pg().place();
+    await untilCopied(bed, owner, Date.now());
+    await expect
+      .poll(async () => (await cli(bed.host(owner), 'whatif')).out, WAIT)
+      .toContain('would take over after 20s');
+    return owner;
+  }
+
+  beforeAll(async () => {
+    bed = await mesh('long-fenced', 3, { apps: ['postgres'] });
+    await pg().deploy(standbyFile({ failover: 'fenced', after: '10s' }));
+  });
+
+  afterAll(async () => {
+    await Promise.all(loads.map((load) => load.stop()));
+    await bed?.down();
+  });
+
+  it('freezes nothing while each agent restarts', async () => {
+    const owner = await untilFenced();
+    for (const index of [1, 2, 3]) {
+      await bed.stopAgent(index, 'SIGKILL');
+      await bed.startAgent(index);
+      await untilAllAlive(bed);
+    }
+    expect(await tell(bed.host(owner), 'events', '--since', '1h')).not.toContain('freezes');
+    expect(await stateOn(owner)).toMatch(/^running/);
+  });
+
+  it('freezes a lone survivor through a restart of its agent, until it is chosen', async () => {
+    const owner = await untilFenced();
+    const [before, load] = [await stateOn(owner), loadOn([owner])];
+    await load.more();
+    for (const index of without(owner)) await bed.kill(index);
+    await expect.poll(() => stateOn(owner), WAIT).toBe(before.replace('running', 'paused'));
+    await bed.stopAgent(owner, 'SIGKILL');
+    await bed.startAgent(owner);
+    await expect.poll(async () => (await troubles(owner)).map(({ kind }) => kind), WAIT).toContain('frozen');
+    expect((await tasksAt(bed.host(owner)))[0]?.message).toContain(`shoal volume use ${VOLUME} h${owner}`);
+    expect(await stateOn(owner)).toBe(before.replace('running', 'paused'));
+    expect((await cli(bed.host(owner), 'volume', 'use', VOLUME, `h${owner}`)).err).toContain('both write');
+    await load.more().finally(load.stop);
+    expect(await stateOn(owner)).toBe(before);
+    await pg().check(load.rows);
+    for (const index of without(owner)) await bed.raise(index);
+    await untilAllAlive(bed);
+  });
+
+  it('has never two writers in a partition, and the alert names the span of all missing rows', async () => {
+    const owner = await untilFenced();
+    const [near, far] = [loadOn([owner]), loadOn(without(owner))];
+    await Promise.all([near.more(), far.more()]);
+    await bed.partition([[owner], without(owner)]);
+    await until('the standby runs', HEAL_MS, async () =>
+      (await running(bed, pg().service)).some(({ host }) => host !== owner),
+    );
+    const earlier = far.rows.length;
+    await far.more();
+    // Its clients keep their connections, so the former owner would acknowledge a row if it were thawed.
+    await bed.healAll();
+    const aside = await untilSetAside(bed, owner);
+    await Promise.all([near.stop(), far.stop()]);
+    const stored = new Set((await pg().sql('select id from ledger')).split('\n').map(Number));
+    const missing = [...near.rows, ...far.rows].filter(({ id }) => !stored.has(id));
+    expect(missing.length).toBeGreaterThan(0);
+    expect(Math.max(...missing.map(({ atMs }) => atMs))).toBeLessThan(far.rows[earlier]!.atMs);
+    const { text } = await until('the span is corrected', HEAL_MS, async () =>
+      (await troubles(without(owner)[0]!)).find(({ kind }) => kind === 'set-aside'),
+    );
+    const [since = 0, end = 0] = (text.match(/\d{4}-\S+ \S+ UTC/g) ?? []).map(Date.parse);
+    expect(
+      missing.filter(({ atMs }) => atMs < since || atMs > end),
+      text,
+    ).toEqual([]);
+    former = { host: owner, aside, rows: missing };
+  });
+
+  it("keeps the former data through Docker's prune, and goes back to it by one command", async () => {
+    const { host, aside, rows } = former;
+    ok(await bed.docker(host, 'system', 'prune', '--all', '--force', '--volumes'));
+    const listed = await bed.exec(1, ['sh', '-c', 'shoal volume backup "$0" | tar -t', aside]);
+    expect(ok(listed)).toContain('PG_VERSION');
+    expect(await tell(bed.host(1), 'volume', 'ls')).toContain('pg_data of its former owner, written until');
+    // No registry is in reach, so the image comes from another host once this one is chosen as the keeper.
+    const third = 6 - host - (await pg().place());
+    await tell(bed.host(1), 'host', 'drain', `h${third}`);
+    await expect
+      .poll(async () => (await bed.docker(host, 'images', '-q', 'postgres:15')).stdout, WAIT)
+      .not.toBe('');
+    await tell(bed.host(1), 'volume', 'revert', aside);
+    await expect.poll(() => pg().place(), WAIT).toBe(host);
+    await pg().check(rows);
+    const { subject, text } = await until('the present data is set aside', HEAL_MS, async () =>
+      (await troubles(1)).find((one) => one.kind === 'set-aside' && !one.text.includes(aside)),
+    );
+    await tell(bed.host(1), 'volume', 'accept', /which (\S+) has/.exec(text)![1]!);
+    expect((await troubles(1)).filter((one) => one.subject.name === subject.name)).toEqual([]);
+  });
+});

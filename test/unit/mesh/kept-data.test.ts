@@ -1,0 +1,217 @@
+/** A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19, D24, C46). */
+import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { hostnamesOf } from '../../../protocol/data/volumes/hostnames.ts';
+import { allUnnamed } from '../../../protocol/data/volumes/unnamed.ts';
+import { hostInfo } from '../../../protocol/queries/hosts.ts';
+import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import { stayingLines } from '../../../protocol/shared/moves.ts';
+import { quorumNotes } from '../../../protocol/whatif/quorum.ts';
+import { inventory } from '../../../sim/engine/driver.ts';
+import { die, running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import {
+  addHost,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { AUTO, story, taskAt, troublesAt } from '../standby/story.ts';
+import { readyMesh } from './scenario.ts';
+
+const runners = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => running(engine).length > 0);
+const hostnames = (mesh: Mesh) =>
+  mesh.hosts.flatMap(({ engine }) => running(engine).map(({ hostname }) => hostname));
+const withMounts = (Name: string, Mounts: object[], more: object = {}): ServiceSpec =>
+  serviceSpec(Name, 1, { TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts, ...more } } });
+const DATA = { Type: 'volume', Source: 'data', Target: '/data' };
+
+function started(...specs: ServiceSpec[]) {
+  const mesh = readyMesh(3);
+  deploy(mesh, mesh.hosts[0]!, ...specs);
+  runFor(mesh, 10_000);
+  const home = runners(mesh)[0]!;
+  return { mesh, home, other: mesh.hosts.find((host) => host !== home)! };
+}
+
+/** Changes what the engine shows of the running container, as an older agent or the program would have made it. */
+function show(
+  mesh: Mesh,
+  { engine }: Host,
+  change: (seen: ReturnType<typeof running>[number]) => object,
+): void {
+  for (const seen of running(engine)) Object.assign(seen, change(seen));
+  inventory(engine, engine.driver!);
+  runFor(mesh, 2_000);
+}
+
+describe('the hostname of a task with a volume', () => {
+  it("is Docker's own if a running container has that, and follows a crash, a reboot and a takeover", () => {
+    const { mesh, owner, keeper } = story(3, AUTO);
+    expect(hostnames(mesh)).toEqual([expect.stringMatching(/^[0-9a-f]{12}$/)]);
+    show(mesh, owner, ({ id }) => ({ hostname: id }));
+    const adopted = hostnames(mesh);
+    expect(hostnamesOf(stateOf(keeper), 'data')).toEqual([['db.1', adopted[0]]]);
+    for (const mishap of [
+      () => die(owner.engine, running(owner.engine)[0]!.name, 1),
+      () => [cutPower(owner), boot(owner)],
+      () => cutPower(owner),
+    ]) {
+      mishap();
+      runFor(mesh, 30_000);
+      expect(hostnames(mesh)).toEqual(adopted);
+    }
+    expect(runners(mesh).map(({ name }) => name)).toEqual([keeper.name]);
+  });
+
+  it('differs for tasks that share the volume, and outlives a new name of the service', () => {
+    expect(new Set(hostnames(started(withMounts('a', [DATA]), withMounts('b', [DATA])).mesh)).size).toBe(2);
+    const { mesh, home } = started(withMounts('a', [DATA]));
+    const before = hostnames(mesh);
+    commandOk(mesh, home, { command: 'removeServices', services: ['a'] });
+    deploy(mesh, home, withMounts('b', [DATA]));
+    runFor(mesh, 20_000);
+    expect(hostnames(mesh)).toEqual(before);
+  });
+
+  it.each([
+    ['a hostname', withMounts('db', [DATA], { Hostname: 'mine' }), 'mine'],
+    [
+      "Docker's socket",
+      withMounts('db', [DATA, { Type: 'bind', Source: '/var/run/docker.sock', Target: '/s' }]),
+      undefined,
+    ],
+    ['a volume that it only reads', withMounts('db', [{ ...DATA, ReadOnly: true }]), undefined],
+  ])('is left alone with %s', (_, spec, hostname) => {
+    const { home } = started(spec);
+    expect([...home.engine.containers.values()].map(({ plan }) => plan.options.Hostname)).toEqual([hostname]);
+  });
+});
+
+describe('a volume without a name', () => {
+  const at = (Target: string): ServiceSpec => withMounts('db', [{ Type: 'volume', Target }]);
+  const holding = (holds: string) => (seen: ReturnType<typeof running>[number]) => ({
+    unnamed: seen.unnamed?.map((one) => ({ ...one, holds })),
+  });
+
+  it.each([
+    ['/var/lib/postgresql/data', 'files'],
+    ['/data/db', 'files'],
+    ['/data', 'aof'],
+  ])('at %s with %s makes its task wait for a lost host, until it is given up', (path, holds) => {
+    const { mesh, home, other } = started(at(path));
+    show(mesh, home, holding(holds));
+    cutPower(home);
+    runFor(mesh, 70_000);
+    const { volume } = allUnnamed(stateOf(other))[0]!;
+    expect(taskAt(other)?.message).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
+    expect(troublesAt(other, 'waits-for-data')).toHaveLength(1);
+    commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
+    runFor(mesh, 10_000);
+    expect([runners(mesh).length, troublesAt(other, 'began-empty')]).toEqual([1, []]);
+  });
+
+  it('with a database stays in a drain, which says how to name it', () => {
+    const { mesh, home, other } = started(at('/var/lib/mysql'));
+    const before = running(home.engine)[0]?.unnamed;
+    const state = stateOf(other);
+    expect(stayingLines(listVolumes(state), hostInfo(state, home.id))).toEqual([
+      expect.stringMatching(/^db.1 stops, .*external: true/),
+    ]);
+    commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'drain' });
+    runFor(mesh, 15_000);
+    expect(runners(mesh)).toEqual([]);
+    commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'active' });
+    runFor(mesh, 15_000);
+    expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(before?.[0]?.volume);
+  });
+
+  it('with other files begins empty elsewhere, which is a trouble until its host is back', () => {
+    const { mesh, home, other } = started(at('/data'));
+    cutPower(home);
+    runFor(mesh, 15_000);
+    expect(troublesAt(other, 'began-empty')).toMatchObject([{ text: 'db.1 has begun with an empty /data' }]);
+    boot(home);
+    runFor(mesh, 20_000);
+    expect(troublesAt(other, 'began-empty')).toEqual([]);
+  });
+
+  it('is a trouble below a volume with a standby, once it has files', () => {
+    const spec = withStandbys('db', ['data'], AUTO);
+    spec.TaskTemplate.ContainerSpec['Mounts'] = [DATA, { Type: 'volume', Target: '/data/17' }];
+    const { mesh, home, other } = started(spec);
+    show(mesh, home, holding('nothing'));
+    expect(troublesAt(other, 'unsaved-data')).toEqual([]);
+    show(mesh, home, holding('files'));
+    expect(troublesAt(other, 'unsaved-data')).toMatchObject([
+      { text: expect.stringContaining('keeps data in /data/17') },
+    ]);
+  });
+});
+
+it('the advice for a host that has joined again is to use its data', () => {
+  const { mesh, home, other } = started(withMounts('db', [DATA]));
+  cutPower(home);
+  runFor(mesh, 10_000);
+  commandOk(mesh, other, { command: 'removeHost', host: home.id });
+  const again = addHost(mesh, other);
+  runFor(mesh, 3_000);
+  stateOf(again).facts.name = home.name;
+  again.agent?.loop.post({ kind: 'address', address: again.address });
+  runFor(mesh, 15_000);
+  expect(taskAt(other)?.message).toMatch(
+    new RegExp(
+      `has joined again, and \`shoal volume use data ${home.name}\` goes on with its data(?!.*forget)`,
+    ),
+  );
+});
+
+describe('services of one stack with the same image', () => {
+  const member = (name: string, Args: string[], task: object = {}): ServiceSpec =>
+    serviceSpec(`q_${name}`, 1, {
+      TaskTemplate: {
+        ContainerSpec: { Image: 'redis:7', Args, Mounts: [{ ...DATA, Source: name }] },
+        ...task,
+      },
+    });
+  const onEach = (mesh: Mesh, word: string): number[] =>
+    mesh.hosts.map(({ engine }) => running(engine).filter(({ name }) => name.includes(word)).length);
+
+  it.each([1, 2, 3])('keep apart on hosts with uneven loads, seed %i', (seed) => {
+    const mesh = readyMesh(3, { seed });
+    const Placement = { Constraints: ['node.hostname!=h2'] };
+    deploy(
+      mesh,
+      mesh.hosts[0]!,
+      serviceSpec('busy', 8, { TaskTemplate: { ContainerSpec: { Image: 'web:1' }, Placement } }),
+    );
+    runFor(mesh, 5_000);
+    const services = [1, 2, 3].flatMap((n) => [
+      member(`sentinel${n}`, ['--sentinel']),
+      member(`redis${n}`, [`--name=${n}`]),
+    ]);
+    commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'q', services });
+    runFor(mesh, 10_000);
+    expect([onEach(mesh, 'sentinel'), onEach(mesh, 'redis')]).toEqual([
+      [1, 1, 1],
+      [1, 1, 1],
+    ]);
+  });
+
+  it('get a note from whatif if one host has most of them', () => {
+    const mesh = readyMesh(2);
+    const services = ['h1', 'h1', 'h2'].map((host, n) =>
+      member(`s${n}`, [], { Placement: { Constraints: [`node.hostname==${host}`] } }),
+    );
+    commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'q', services });
+    runFor(mesh, 10_000);
+    expect(mesh.hosts.map(({ id }) => quorumNotes(stateOf(mesh.hosts[0]!), [id]))).toEqual([
+      [expect.stringContaining('2 of the 3 tasks of q_s0, q_s1, q_s2')],
+      [],
+    ]);
+  });
+});

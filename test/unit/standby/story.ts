@@ -1,0 +1,41 @@
+/** A mesh in virtual time whose database has standbys. */
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { GivenStandby } from '../../../protocol/contract/standby.ts';
+import type { Trouble } from '../../../protocol/contract/troubles.ts';
+import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { isSetAside } from '../../../protocol/shared/standby.ts';
+import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { writingPlans } from '../../../sim/engine/writers.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+
+export const AUTO = { copies: 1, everyMs: 2_000, isAuto: true, afterMs: 10_000 };
+export const FENCED = { ...AUTO, isFenced: true };
+
+export function database(given: GivenStandby, volumes = ['data', 'logs']): ServiceSpec {
+  const spec = withStandbys('db', volumes, given);
+  spec.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'] };
+  return spec;
+}
+
+export function story(hosts: number, given: GivenStandby, options: Partial<MeshOptions> = {}) {
+  const mesh = readyMesh(hosts, options);
+  deploy(mesh, mesh.hosts[0]!, database(given));
+  runFor(mesh, 25_000);
+  const owner = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  const keepers = mesh.hosts.filter(({ engine }) => engine.standbys.has('data'));
+  const others = mesh.hosts.filter((host) => host !== owner && !keepers.includes(host));
+  return { mesh, owner, keeper: keepers[0]!, keepers, other: others[0]!, others };
+}
+
+export const writers = (mesh: Mesh): Host[] =>
+  mesh.hosts.filter(({ engine }) => writingPlans(engine).length > 0);
+export const writerNames = (mesh: Mesh): string[] => writers(mesh).map(({ name }) => name);
+export const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAside).sort();
+
+export const taskAt = (host: Host) => tasksOf(stateOf(host), [...stateOf(host).services.values()][0]!)[0];
+
+export const troublesAt = (host: Host, ...kinds: Trouble['kind'][]): Trouble[] =>
+  listTroubles(stateOf(host)).filter(({ kind }) => kinds.includes(kind));

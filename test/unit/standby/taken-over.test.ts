@@ -1,0 +1,163 @@
+/** Every takeover is told with the writes that it gave up, and a person accepts that or goes back (rules F9, F10). */
+import { describe, expect, it } from 'vitest';
+import { planDeploy } from '../../../protocol/commands/dry-run.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { momentNotes } from '../../../protocol/data/standby/together.ts';
+import { volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { copyText } from '../../../protocol/shared/volume-info.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { hasAll, writesIn } from '../../../sim/engine/writes.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
+import { commandOk, heal, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+import { AUTO, asideOn, FENCED, story, troublesAt, writerNames } from './story.ts';
+
+const told = (host: Host) =>
+  troublesAt(host, 'taken-over', 'set-aside').filter(({ subject }) => subject.name === 'data');
+const spanIn = (text = ''): number[] => (text.match(/\d{4}-\S+ \S+ UTC/g) ?? []).map(Date.parse);
+
+function partitioned(given: typeof AUTO) {
+  const it = story(3, given);
+  const { mesh, owner, keeper, other } = it;
+  const [cutAt, copiedAt] = [stateOf(owner).wall, keeper.engine.standbys.get('data')!.copy.takenAt];
+  split(mesh, [owner], [keeper, other]);
+  runFor(mesh, 70_000);
+  const first = told(other);
+  heal(mesh);
+  runFor(mesh, 20_000);
+  return { ...it, cutAt, copiedAt, first, aside: asideOn(owner)[0]! };
+}
+
+it.each([
+  ['stopped', AUTO, 70_000, 80_000],
+  ['froze', FENCED, 10_000, 18_000],
+])('the span ends when the former owner was lost, and then when its task %s', (_, given, least, most) => {
+  const { other, owner, cutAt, copiedAt, first, aside } = partitioned(given);
+  expect(first).toMatchObject([{ kind: 'taken-over', text: expect.stringContaining(`from ${owner.name}`) }]);
+  expect(spanIn(first[0]?.text)[1]! - cutAt).toBeLessThan(10_000);
+  expect(told(other)).toMatchObject([
+    { key: first[0]?.key, kind: 'set-aside', text: expect.stringContaining(aside) },
+  ]);
+  const [since = 0, until = 0] = spanIn(told(other)[0]?.text);
+  expect(Math.abs(copiedAt - since)).toBeLessThan(3_000);
+  expect([until - cutAt > least, until - cutAt < most]).toEqual([true, true]);
+  const info = volumeInfo(stateOf(other), aside);
+  expect(copyText(info, info.copies[0]!)).toMatch(/^set aside: data of its former owner, written until \d/);
+});
+
+it('the trouble ends when a person accepts or deletes the data', () => {
+  const { mesh, other, owner, aside } = partitioned(AUTO);
+  commandOk(mesh, other, { command: 'acceptTakeover', volume: aside });
+  expect(troublesAt(other, 'set-aside').map(({ subject }) => subject.name)).toEqual(['logs']);
+  commandOk(mesh, owner, { command: 'volumeGone', volume: asideOn(owner)[1]! });
+  runFor(mesh, 2_000);
+  expect(troublesAt(other, 'set-aside', 'taken-over')).toEqual([]);
+});
+
+it('one command goes back to all volumes of the former owner, and sets the present data aside', () => {
+  const { mesh, other, owner, keeper, aside } = partitioned(FENCED);
+  const [former, present] = [writesIn(owner.engine, aside), writesIn(keeper.engine, 'data')];
+  commandOk(mesh, other, { command: 'revertVolume', volume: aside });
+  runFor(mesh, 30_000);
+  expect(writerNames(mesh)).toEqual([owner.name]);
+  expect(hasAll(writesIn(owner.engine, 'data'), former)).toBe(true);
+  expect(owner.engine.volumes.has(aside)).toBe(false);
+  expect(hasAll(writesIn(keeper.engine, asideOn(keeper)[0]!), present)).toBe(true);
+  expect(told(other)).toMatchObject([{ text: expect.stringContaining(asideOn(keeper)[0]!) }]);
+});
+
+it('a keeper looks at its images before it takes over, and at once when it has lost a standby', () => {
+  const { mesh, owner, keeper } = story(3, AUTO);
+  keeper.engine.images.clear();
+  keeper.engine.standbys.clear();
+  commandOk(mesh, keeper, { command: 'standbyHeld', copies: [] });
+  runFor(mesh, 5_000);
+  expect(keeper.engine.images).toContain('web:1');
+  keeper.engine.images.clear();
+  keeper.engine.trouble.registryDown = true;
+  cutPower(owner);
+  runFor(mesh, 30_000);
+  expect(keeper.engine.installs.size).toBe(0);
+});
+
+describe('the volumes of a stack', () => {
+  function service(name: string, constraints: string[], everyMs = 2_000): ServiceSpec {
+    const spec = withStandbys(`shop_${name}`, [name], { ...AUTO, everyMs }, { image: `${name}:1` });
+    return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints: constraints } } };
+  }
+  const deployOf = (...services: ServiceSpec[]) => ({ command: 'deploy', stack: 'shop', services }) as const;
+  const ON_H1 = ['node.hostname==h1'];
+
+  function shop(db: string[] = [], uploads: string[] = []) {
+    const mesh = readyMesh(5);
+    const owner = mesh.hosts[0]!;
+    commandOk(mesh, owner, deployOf(service('db', ON_H1), service('uploads', ON_H1)));
+    runFor(mesh, 5_000);
+    commandOk(mesh, owner, deployOf(service('db', db), service('uploads', uploads)));
+    runFor(mesh, 20_000);
+    const copies = () =>
+      ['db', 'uploads'].map((volume) =>
+        mesh.hosts.flatMap(({ name, engine }) =>
+          engine.standbys.has(volume) ? `${name} ${engine.standbys.get(volume)?.copy.takenAt}` : [],
+        ),
+      );
+    return { mesh, owner, copies, notes: () => momentNotes(stateOf(owner), 'shop').map(({ text }) => text) };
+  }
+
+  it('share their pause and their keeper, and take over together', () => {
+    const { mesh, owner, copies, notes } = shop();
+    const [db, uploads] = copies();
+    expect([db?.length, uploads, notes()]).toEqual([1, db, []]);
+    cutPower(owner);
+    const keeper = mesh.hosts.find(({ engine }) => engine.standbys.has('db'))!;
+    runFor(mesh, 8_000);
+    commandOk(mesh, keeper, { command: 'takeOver', volume: 'db', host: keeper.name });
+    runUntilTrue(mesh, 5_000, () => running(keeper.engine).length === 2);
+  });
+
+  it('stay apart if no host suits both, and lose no standby when they are joined later', () => {
+    const not = (...hosts: string[]) => hosts.map((host) => `node.hostname!=${host}`);
+    const { mesh, owner, copies, notes } = shop(not('h2', 'h3'), not('h4', 'h5'));
+    expect(notes()).toEqual([
+      expect.stringMatching(/^db and uploads take over from different moments, since no other host meets/),
+    ]);
+    commandOk(mesh, owner, deployOf(service('db', []), service('uploads', [])));
+    for (let ms = 0; ms < 20_000; ms += 200) {
+      runFor(mesh, 200);
+      expect(copies().map(({ length }) => length > 0)).toEqual([true, true]);
+    }
+    expect(copies()[0]).toEqual(copies()[1]);
+  });
+
+  it('wait together if the keeper lacks the image of one', () => {
+    const { mesh, owner } = shop();
+    const { engine } = mesh.hosts.find((host) => host.engine.standbys.has('db'))!;
+    engine.images.delete('db:1');
+    engine.trouble.registryDown = true;
+    cutPower(owner);
+    runFor(mesh, 30_000);
+    expect(engine.installs.size).toBe(0);
+  });
+
+  it('go apart if their joint pause is too long', () => {
+    const { mesh, owner, notes } = shop();
+    commandOk(mesh, owner, {
+      command: 'standbySent',
+      volumes: ['db', 'uploads'],
+      error: 'too long',
+      isTooLong: true,
+    });
+    runFor(mesh, 3_000);
+    expect(stateOf(owner).standbys.sends?.map(({ volumes }) => volumes)).toEqual([['db'], ['uploads']]);
+    expect(notes()).toEqual([expect.stringContaining('joint pause')]);
+  });
+
+  it('get the move that would join them from the deploy', () => {
+    const planned = planDeploy(
+      stateOf(readyMesh(2).hosts[0]!),
+      deployOf(service('db', ON_H1), service('uploads', ['node.hostname==h2'])),
+    );
+    expect(JSON.stringify(planned)).toContain('`shoal volume move uploads --to h1`');
+  });
+});
