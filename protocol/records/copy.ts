@@ -17,8 +17,8 @@ type Use = ReturnType<typeof unnamed>;
 export type UnnamedUse = Omit<Use, 'holds'> & Partial<Use>;
 
 /**
- * What a set-aside volume is: the data of the former owner at a `takeover`, a copy that a move has left, a standby, or the files that
- * a restore has replaced. It has the writes up to `at` (rule F5).
+ * Describes a set-aside volume. The volume holds the former owner's data after a `takeover`, a copy left by a move, a standby, or files
+ * replaced by a restore. It has the writes up to `at` (rule F5).
  */
 const aside = object({
   of: text(200),
