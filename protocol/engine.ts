@@ -11,9 +11,9 @@ export type ClaimId = string;
 
 /**
  * A host requirement of a service: `path:/dev/ttyUSB0`, `runtime:nvidia`, `platform:linux/arm64`,
- * `gpu:nvidia`.
+ * `gpu:nvidia`, or `mount:` with a shared folder and its mount point.
  */
-export type Requirement = `${'path' | 'runtime' | 'platform' | 'gpu'}:${string}`;
+export type Requirement = `${'path' | 'mount' | 'runtime' | 'platform' | 'gpu'}:${string}`;
 
 /** `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present image. `mesh`: no registry has the image, so another host gives it. */
 export type PullPolicy = 'always' | 'never' | 'mesh';
@@ -50,6 +50,8 @@ export interface ContainerPlan {
   labels: Record<string, string>;
   ports: PortPlan[];
   volumes?: VolumePlan[];
+  /** the files and folders of the host that the container mounts (rule D25) */
+  folders?: FolderPlan[];
   /** volumes without a name, whose paths only the engine knows (rule D18) */
   unnamed?: UnnamedPlan;
   /** the engine starts the container only if no other writer of its volumes blocks it (rule D16) */
@@ -65,6 +67,29 @@ export interface ContainerPlan {
   /** resolver addresses and search domains for the container */
   dns: string[];
   dnsSearch: string[];
+}
+
+export interface FolderPlan {
+  path: string;
+  /** the task keeps data there */
+  isWritten: boolean;
+  /** only for a folder that all hosts share: its mount point (rule D26) */
+  sharedAt?: string;
+}
+
+/** A path that no longer leads to what a running container has mounted. `bare`: its disk is not mounted; `accepted`: replaced, and an operator has agreed. */
+export interface StaleFolder {
+  claim: ClaimId;
+  path: string;
+  isWritten: boolean;
+  change: 'replaced' | 'accepted' | 'gone' | 'bare';
+}
+
+/** The answer of a host about the bind mounts of a deploy. */
+export interface FolderFindings {
+  /** the file systems that the paths lie on */
+  mounts: { path: string; point: string; type: string }[];
+  stale: StaleFolder[];
 }
 
 /** A volume that the image declares, or a mount without a source. `isKept`: it outlives updates, and its container's removal. */
@@ -252,7 +277,7 @@ export type EngineEvent =
   /** `missing`: the requirements that this host lacks, as far as its engine can tell */
   | { event: 'looked'; requirements: Requirement[]; missing: Requirement[] }
   | { event: 'started'; container: ObservedContainer }
-  /** `isBlocked`: another writer of its volumes runs, which is no failure of the task */
+  /** `isBlocked`: its volumes are not ready, as while another writer runs, which is no failure of the task */
   | { event: 'startFailed'; claim: ClaimId; reason: string; isBlocked?: boolean }
   /** the state or health of one of our containers changed */
   | { event: 'changed'; container: ObservedContainer }

@@ -62,6 +62,7 @@ export function hear(state: State, input: Heard): void {
         cpuMille: input.cpuMille,
         memoryMille: input.memoryMille,
         disks: input.disks ?? [],
+        dataDisks: input.dataDisks,
       };
       state.dirty.view = true;
       return;

@@ -16,7 +16,7 @@ import type { EngineEvent } from './engine.ts';
 import type { AgentStart } from './events/start.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
-import type { DiskSpace } from './load.ts';
+import type { DataDisk, DiskSpace } from './load.ts';
 import type { Message } from './message.ts';
 import type { HostNetwork } from './network/state.ts';
 import type { Content } from './objects/files/content.ts';
@@ -124,8 +124,14 @@ type Order =
   | { command: 'nameTasks'; volume: string; hostnames: Hostnames }
   /** all whole standbys on this host's disk, after each change */
   | { command: 'standbyHeld'; copies: HeldCopy[] }
-  /** a pass from this host has ended; `error`: one line with what to do; `isTooLong`: so was its pause, and that of the one before */
-  | { command: 'standbySent'; volumes: string[]; error: string | null; isTooLong?: boolean }
+  /** a pass from this host has ended; `error`, `warning`: one line with what to do; `isTooLong`: its pause was too long, and so was the one before */
+  | {
+      command: 'standbySent';
+      volumes: string[];
+      error: string | null;
+      warning?: string | undefined;
+      isTooLong?: boolean;
+    }
   /** `host` has just got all files of these volumes, which were on this host */
   | { command: 'moveVolumes'; moved: string[]; host: HostId; by?: HostId }
   /** without `host`: ends the wait for a lost volume */
@@ -167,7 +173,13 @@ export type Event =
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
   | { kind: 'duty'; token: number; outcome: Outcome }
   | { kind: 'proxy'; fails: boolean }
-  | { kind: 'load'; cpuMille: number; memoryMille: number; disks?: DiskSpace[] }
+  | {
+      kind: 'load';
+      cpuMille: number;
+      memoryMille: number;
+      disks?: DiskSpace[];
+      dataDisks?: DataDisk[] | undefined;
+    }
   | { kind: 'command'; request: RequestId; command: Command }
   /**
    * The store refused a batch, as with a full disk. The state was loaded from it again, and

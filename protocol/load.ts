@@ -25,6 +25,17 @@ export interface DiskSpace {
   freeBytes: number;
 }
 
+/** A further disk of a host, on which its tasks have data. */
+export interface DataDisk {
+  /** the folders and volumes on it */
+  names: string[];
+  /** it has Docker's folder of volumes, so it counts for the host's load too */
+  isOfVolumes: boolean;
+  bytes: DiskSpace;
+  /** its files, counted as if they were bytes */
+  inodes: DiskSpace;
+}
+
 /** Returns the state of the fullest disk. */
 export function diskLoad(spaces: readonly DiskSpace[], tunables: Tunables): Disk | undefined {
   const disks = spaces

@@ -72,6 +72,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     'package-lock.json',
     'agent/startup/',
     'agent/base/system/',
+    'agent/data/mirror/',
     ...NETWORK,
     ...INSTALL,
   ],
@@ -83,6 +84,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     ...BACKUPS,
     ...STANDBYS,
     ...DOMAINS,
+    ...INSTALL,
   ],
 };
 

@@ -54,6 +54,7 @@ function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images
   const options = {
     processDir: `${settings.dataDir}/containers`,
     pausedFile: `${settings.dataDir}/paused.json`,
+    foldersFile: `${settings.dataDir}/folders.json`,
     agentSocket: settings.socket,
     logins: loginsFrom(inbox),
     watchArrival: images.watch,

@@ -1,30 +1,50 @@
+import { dataOnHost } from '../../protocol/data/volumes/folders.ts';
+import type { DataDisk } from '../../protocol/load.ts';
+import { isFolder } from '../../protocol/shared/folder.ts';
 import type { Settings } from '../base/settings.ts';
-import { diskSpaces } from '../base/system/disks.ts';
+import { type DataPlace, dataDisks, diskSpaces } from '../base/system/disks.ts';
 import { everySeconds } from '../base/system/periodic.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import type { Loop } from '../loop/loop.ts';
 
 const LOAD_EVERY_S = 5;
 
-/** Passes this host's load to the loop every few seconds, until the returned function is called. */
-export function measureLoad(engine: Engine, loop: Loop, settings: Settings): () => void {
-  let isMeasuring = false;
-  // Run only one measurement at a time: each call to a hung disk blocks one of Node's few IO threads.
-  const next = async (): Promise<void> => {
-    if (isMeasuring) return;
-    isMeasuring = true;
-    await measure(engine, loop, settings).finally(() => {
-      isMeasuring = false;
+/** Skips each call while the last one runs: each call to a hung disk blocks one of Node's few IO threads. */
+function oneAtATime(work: () => Promise<void>): () => void {
+  let isBusy = false;
+  return () => {
+    if (isBusy) return;
+    isBusy = true;
+    void work().finally(() => {
+      isBusy = false;
     });
   };
-  void next();
-  return everySeconds(LOAD_EVERY_S, () => void next());
 }
 
-async function measure(engine: Engine, loop: Loop, { dataDir, engine: url }: Settings): Promise<void> {
-  const { root, imagesRoot } = loop.read((state) => state.local.engine) ?? {};
-  // An engine behind a TCP address may run on another machine.
-  const folders = root && url.startsWith('unix:') ? [dataDir, root, imagesRoot ?? []].flat() : [dataDir];
-  const [usage, disks] = await Promise.all([engine.usage(), diskSpaces(folders)]);
-  loop.post({ kind: 'load', ...usage, disks });
+/** Passes this host's load to the loop every few seconds, until the returned function is called. */
+export function measureLoad(engine: Engine, loop: Loop, { dataDir, engine: url }: Settings): () => void {
+  function places(): { own: string[]; volumes: string | null } {
+    const { root, imagesRoot } = loop.read((state) => state.local.engine) ?? {};
+    // An engine behind a TCP address may run on another machine.
+    if (!root || !url.startsWith('unix:')) return { own: [dataDir], volumes: null };
+    return { own: [dataDir, root, imagesRoot ?? []].flat(), volumes: `${root}/volumes` };
+  }
+  let withData: DataDisk[] | undefined;
+  // A disk with data that hangs must not hold up the host's load.
+  const measureData = oneAtATime(async () => {
+    const { own, volumes } = places();
+    if (volumes === null) return;
+    const data = loop
+      .read(dataOnHost)
+      .map((name): DataPlace => ({ name, folder: isFolder(name) ? name : `${volumes}/${name}/_data` }));
+    withData = await dataDisks([{ name: volumes, folder: volumes, isOfVolumes: true }, ...data], own);
+  });
+  const measure = oneAtATime(async () => {
+    measureData();
+    const { own, volumes } = places();
+    const [usage, disks] = await Promise.all([engine.usage(), diskSpaces([own, volumes ?? []].flat())]);
+    loop.post({ kind: 'load', ...usage, disks, dataDisks: withData });
+  });
+  measure();
+  return everySeconds(LOAD_EVERY_S, measure);
 }

@@ -27,7 +27,7 @@ export const PROGRAMS = [
 ];
 
 /** Files that programs start or read. */
-const COPIED = ['cli/install/install.sh'];
+const COPIED = ['cli/install/install.sh', 'cli/install/volumes.sh'];
 
 /** Libraries with machine code, which are loaded from `node_modules`. */
 export const NATIVE = ['classic-level', 'koffi'];

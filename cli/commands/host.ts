@@ -1,4 +1,5 @@
-/** `shoal host add|upgrade|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
+/** `shoal host add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
+
 import { type Command, Option } from 'commander';
 import { type Context, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
@@ -6,6 +7,7 @@ import { UsageError } from '../failure.ts';
 import { tree } from '../output/output.ts';
 import type { AddOptions } from '../provision/add.ts';
 import type { UpgradeOptions } from '../provision/upgrade.ts';
+import type { VolumesOptions } from '../provision/volumes.ts';
 import { type DrainOptions, drain } from '../wait/drain.ts';
 import { parseTimeout, withWaitOptions } from '../wait/settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
@@ -86,6 +88,9 @@ const defineLabel = (command: Command, act: Act): void => {
     );
 };
 
+const SUDO = ['--sudo-password-stdin', 'read the password for sudo from standard input'] as const;
+const USER = ['--user <name>', 'user for ssh on hosts that this machine does not remember'] as const;
+
 const withInstallOptions = (command: Command): Command =>
   command
     .option(
@@ -93,7 +98,7 @@ const withInstallOptions = (command: Command): Command =>
       'the package to install; repeat it for a second processor (default: made from this program)',
       collect,
     )
-    .option('--sudo-password-stdin', 'read the password for sudo from standard input');
+    .option(...SUDO);
 
 const defineAdd = (command: Command, act: Act): void => {
   withInstallOptions(command.command('add'))
@@ -108,6 +113,11 @@ const defineAdd = (command: Command, act: Act): void => {
     .option('--label <key=value>', 'label of the host (repeatable)', collect)
     .option('--advertise <address>', 'address at which the other hosts reach it')
     .addOption(new Option('--role <role>', 'what the new host may do').choices(['operator', 'worker']))
+    .option(
+      '--volumes <size|disk>',
+      "keep Docker's volumes on xfs, in a file of this size or on this empty disk",
+    )
+    .option('--yes', 'do not ask before --volumes restarts containers')
     .option('--new-mesh', 'make a new mesh instead of joining the one in use')
     .option('--encrypt', 'encrypt the network of a new mesh (default: if the host has a public address)')
     .option('--no-encrypt', 'leave the network of a new mesh unencrypted')
@@ -121,16 +131,36 @@ const defineUpgrade = (command: Command, act: Act): void => {
     .description('upgrade hosts by ssh one after the other, and stop at the first that does not come back')
     .argument('[hosts...]', 'names of hosts, or USER@HOST')
     .option('--all', 'upgrade all hosts of the mesh')
-    .option('--user <name>', 'user for ssh on hosts that this machine does not remember')
+    .option(...USER)
     .option('--timeout <duration>', 'longest time to wait for each host (default: 90s)', parseTimeout)
     .action((hosts: string[], options: UpgradeOptions) =>
       act(async (context) => (await import('../provision/upgrade.ts')).upgradeHosts(context, hosts, options)),
     );
 };
 
+const defineVolumes = (command: Command, act: Act): void => {
+  command
+    .command('volumes')
+    .description(
+      "move Docker's volumes on a host to xfs, where copies hardly pause their tasks, or give them more room",
+    )
+    .argument('<host>', 'name of the host, or USER@HOST')
+    .argument('<size|disk>', 'size of a file for them, such as 50G, or an empty disk, such as /dev/sdb')
+    .option('--install-packages', "install xfsprogs and rsync, with the system's package manager")
+    .option('--yes', 'do not ask before Docker restarts')
+    .option(...USER)
+    .option(...SUDO)
+    .action((name: string, room: string, options: VolumesOptions) =>
+      act(async (context) =>
+        (await import('../provision/volumes.ts')).moveHostVolumes(context, name, room, options),
+      ),
+    );
+};
+
 export const examples: CommandModule['examples'] = [
   ['shoal host add ubuntu@203.0.113.7', 'install shoal there, and make the mesh or join it'],
   ['shoal host upgrade --all', 'give all hosts the version of this program'],
+  ['shoal host volumes h2 50G', 'keep its volumes on xfs, so that large ones can have a standby'],
   ['shoal host inspect h2', 'show all details of a host'],
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
@@ -142,6 +172,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   defineAdd(command, act);
   defineUpgrade(command, act);
+  defineVolumes(command, act);
   onHost(command, 'inspect', 'show all details of a host, and how other hosts judge it').action(
     (name: string) => act((context) => inspect(context, name)),
   );

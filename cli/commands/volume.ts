@@ -4,7 +4,7 @@ import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import { isFolder } from '../../protocol/shared/folder.ts';
 import { isSetAside } from '../../protocol/shared/standby.ts';
-import { copyText, standbyLines } from '../../protocol/shared/volume-info.ts';
+import { copyText, pauseWarning, standbyLines } from '../../protocol/shared/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';
@@ -66,9 +66,12 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
         ),
   );
   if (context.json) return;
-  for (const { name, standby } of envelope.data) {
+  for (const volume of envelope.data) {
+    const { name, standby } = volume;
+    const warning = pauseWarning(volume);
     if (standby?.isLate && standby.why !== null)
       context.tell(`note: the standby of ${name} is late: ${standby.why}`);
+    if (warning !== null) context.tell(`warning: ${warning}`);
     for (const { fault } of standby?.copies ?? [])
       if (fault) context.tell(`note: the standby of ${name} could not start its task: ${fault}`);
   }
@@ -171,9 +174,14 @@ const forget = async (context: Context, volume: string, host: string | undefined
   if (!context.json) tellResults(context, [answer.data]);
 };
 
-const accept = async (context: Context, volume: string): Promise<void> => {
-  const answer = await context.call('POST /volumes/:volume/accept', { params: { volume } });
-  show(context, answer, () => `${volume} is no trouble any more`);
+const accept = async (context: Context, volume: string, host?: string): Promise<void> => {
+  const answer = await context.call('POST /volumes/:volume/accept', {
+    params: { volume },
+    query: host === undefined ? {} : { host },
+  });
+  show(context, answer, () =>
+    isFolder(volume) ? `tasks may use the present ${volume}` : `${volume} is no trouble any more`,
+  );
   if (!context.json) tellResults(context, [answer.data]);
 };
 
@@ -261,8 +269,10 @@ export const define: CommandModule['define'] = (command, act) => {
   onVolume(
     command,
     'accept',
-    'end the alert about a takeover or a set-aside volume, and delete nothing',
-  ).action((volume: string) => act((context) => accept(context, volume)));
+    'end the alert about a takeover or a set-aside volume, or take the new folder of a bind mount; deletes nothing',
+  )
+    .option('--host <host>', 'for a bind mount: only on this host')
+    .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));
   onVolume(
     command,
     'revert',

@@ -117,6 +117,8 @@ export interface MountDraft {
   readOnly: boolean;
   /** the SELinux label that a bind mount asks for */
   relabel?: Relabel | undefined;
+  /** `x-shoal: {shared: true}` of a bind mount */
+  isShared?: boolean | undefined;
   /** Docker's options for this type */
   options: object | undefined;
 }

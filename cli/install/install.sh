@@ -409,12 +409,14 @@ uninstall() {
     # A mounted folder cannot be deleted, but it can be emptied.
     rm -rf "$path" 2>/dev/null || [ -z "$(ls -A "$path")" ] || fail "$path cannot be deleted"
   done
+  volumes=$(sed -n 's/^RequiresMountsFor=//p' /etc/systemd/system/docker.service.d/shoal-volumes.conf 2>/dev/null || true)
+  [ -z "$volumes" ] || say "$volumes stays on xfs, with its mount unit and docker.service.d/shoal-volumes.conf, since Docker needs them"
   elsewhere=${SHOAL_DATA_DIR:-}
   case $SHOAL_FLAGS in *--data-dir*) elsewhere="of $SHOAL_FLAGS" ;; esac
   if [ -n "$elsewhere" ]; then
     say "the data folder stays: $elsewhere"
   elif [ -z "$stays" ]; then
-    say "nothing of shoal is left on this host; Docker's volumes and images stay"
+    say "nothing${volumes:+ else} of shoal is left on this host; Docker's volumes and images stay"
   fi
 }
 

@@ -31,11 +31,12 @@ import {
   firewallAdvice,
   isOlder,
   lackOf,
-  runFix,
+  supplyLack,
 } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
+import { placeVolumes, planVolumes, readRoom } from './volumes.ts';
 
 export interface AddOptions extends JobOptions, FlagOptions {
   installPackages?: boolean;
@@ -43,6 +44,8 @@ export interface AddOptions extends JobOptions, FlagOptions {
   /** undefined: a new mesh encrypts if the host has a public address */
   encrypt?: boolean;
   role?: 'operator' | 'worker';
+  volumes?: string;
+  yes?: boolean;
 }
 
 /** The host that is being added. */
@@ -54,8 +57,19 @@ interface Addition extends Reached {
   given: string[];
   /** why the host needs WireGuard, as the end of a sentence; absent: it does not */
   encrypts?: string | undefined;
+  /** `--volumes` makes or grows a file system */
+  needsXfs?: boolean;
   /** the steps that were needed */
-  changes: ('packages' | 'installed' | 'started' | 'created' | 'joined' | 'group' | 'confirmed')[];
+  changes: (
+    | 'packages'
+    | 'volumes'
+    | 'installed'
+    | 'started'
+    | 'created'
+    | 'joined'
+    | 'group'
+    | 'confirmed'
+  )[];
 }
 
 const INVITE_MS = 15 * 60_000;
@@ -68,22 +82,16 @@ async function supply(host: Addition): Promise<void> {
     checkNeighbours(shell.name, host.facts, flags);
     await checkChains(shell, host.facts, flags);
   }
-  const lack = lackOf(host.facts, flags, host.encrypts !== undefined);
+  const uses = { encrypts: host.encrypts !== undefined, volumes: host.needsXfs };
+  const lack = lackOf(host.facts, flags, uses);
   if (!lack) return;
-  const isForWireGuard = lack.what !== lackOf(host.facts, flags)?.what;
-  const { fix } = lack;
+  const isForWireGuard = lack.what !== lackOf(host.facts, flags, { ...uses, encrypts: false })?.what;
   const what = isForWireGuard ? `${lack.what} (WireGuard is needed ${host.encrypts})` : lack.what;
-  if (fix === null)
-    throw badRequest(`${shell.name} ${what}: ${lack.advice ?? 'install that there, and run this again'}`);
-  if (!options.installPackages)
-    throw badRequest(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
-  context.tell(`${shell.name} ${what}: running ${fix}`);
-  const ran = await runFix(shell, fix);
-  if (ran.code !== 0) throw badRequest(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
+  await supplyLack(context, shell, { ...lack, what }, options.installPackages);
   if (!host.changes.includes('packages')) host.changes.push('packages');
   host.facts = await readFacts(shell);
-  const left = lackOf(host.facts, flags, host.encrypts !== undefined);
-  if (left) throw badRequest(`${shell.name} still ${left.what} after \`${fix}\``);
+  const left = lackOf(host.facts, flags, uses);
+  if (left) throw badRequest(`${shell.name} still ${left.what} after \`${lack.fix}\``);
   checkNeighbours(shell.name, host.facts, flags);
 }
 
@@ -337,6 +345,7 @@ export function addHost(
 ): Promise<number> {
   const address = readTarget(target);
   const given = readFlags(options, more);
+  const room = options.volumes === undefined ? null : readRoom(options.volumes);
   return withJob(context, options, async (job) => {
     let mesh: Mesh | null = null;
     const members = (processor: Processor) => membersWith(job, processor, mesh, address.user ?? undefined);
@@ -348,12 +357,18 @@ export function addHost(
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
       throw badRequest('the first host of a mesh is an operator: leave out --role');
     checkName(host, mesh);
+    host.needsXfs = room !== null && (await planVolumes(host, room)) !== 'none';
     host.encrypts = await whyEncrypt(host, mesh);
     await supply(host);
     // Only a host with `ip` tells its addresses.
     if (host.changes.includes('packages') && host.encrypts === undefined) {
       host.encrypts = await whyEncrypt(host, mesh);
       await supply(host);
+    }
+    if (room !== null) {
+      const { plan, text } = await placeVolumes(context, host, room, options.yes);
+      context.tell(`${address.name}: ${text}`);
+      if (plan === 'move') host.changes.push('volumes');
     }
     await setUpAgent(host, packages);
     if (!host.facts.agent?.mesh) await enter(host, mesh);

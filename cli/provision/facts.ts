@@ -49,7 +49,8 @@ export interface Facts {
   agent: Ping | null;
 }
 
-const PROGRAMS = 'tar gzip ip nft iptables wg wireguard-go dockerd docker apt-get dnf yum zypper pacman';
+const PROGRAMS =
+  'tar gzip ip nft iptables wg wireguard-go mkfs.xfs rsync dockerd docker apt-get dnf yum zypper pacman';
 const PROCESSORS: Readonly<Record<string, Processor>> = { 'Linux x86_64': 'x64', 'Linux aarch64': 'arm64' };
 
 /** Loads the agent's settings. The socket is always named, so that no context of root's applies. */

@@ -1,4 +1,4 @@
-/** The parts that `host add` and `host upgrade` share during one run: a folder, connections, sudo's password. */
+/** The parts that `host add`, `upgrade` and `volumes` share during one run: a folder, connections, sudo's password. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

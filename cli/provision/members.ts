@@ -1,6 +1,8 @@
 /** Finds the mesh that a command means, and the way by ssh to each of its hosts. */
+
 import { existsSync } from 'node:fs';
 import type { HostInfo } from '../../protocol/contract/api.ts';
+import { hint } from '../../protocol/shared/nearest.ts';
 import { DEFAULT_SOCKET } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { readContexts } from '../contexts/store.ts';
@@ -20,6 +22,10 @@ export interface Mesh {
 export interface Reached {
   shell: Shell;
   facts: Facts;
+}
+
+export interface Member extends Reached {
+  host: HostInfo;
 }
 
 /** True if a flag, a variable or a context names an agent, or this machine has one, even a stopped one. */
@@ -74,4 +80,31 @@ export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostIn
         : `no agent of ${host.name} answers at ${first.shell.name}`,
     );
   };
+}
+
+/** Logs in to the hosts that the command names, by their name in the mesh or as USER@HOST. No name stands for all hosts. */
+export async function reachMembers(job: Job, mesh: Mesh, names: string[], user?: string): Promise<Member[]> {
+  const find = memberFinder(job, mesh, user);
+  const members = new Map<string, Member>();
+  for (const name of names.length > 0 ? names : mesh.hosts.map(({ id }) => id)) {
+    const direct = name.includes('@') ? await reach(job, readTarget(name)) : null;
+    const host = mesh.hosts.find((one) => [one.id, one.name].includes(direct?.facts.agent?.id ?? name));
+    const known = mesh.hosts.map((one) => one.name);
+    if (!host)
+      throw badRequest(
+        direct ? `no agent of this mesh answers at ${name}` : `there is no host ${name}${hint(name, known)}`,
+      );
+    if (!direct && host.state !== 'alive')
+      throw badRequest(
+        `${host.name} is not alive but ${host.state}: bring it back, remove it, or name the other hosts`,
+      );
+    const reached =
+      direct ??
+      (await find(host).catch((error) => {
+        if (!(error instanceof CommandError)) throw error;
+        throw badRequest(`${error.message}; add --user, or name the host as USER@HOST`);
+      }));
+    members.set(host.id, { ...reached, host });
+  }
+  return [...members.values()];
 }

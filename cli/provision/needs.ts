@@ -2,11 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NO_CHAIN } from '../../protocol/shared/docker-chains.ts';
+import type { Context } from '../context.ts';
 import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
 import type { Facts } from './facts.ts';
 import { isSet } from './flags.ts';
-import { quote, type Ran, type Shell } from './shell.ts';
+import { quote, type Ran, reasonOf, type Shell } from './shell.ts';
 
 export interface Lack {
   /** `has no Docker, nft` */
@@ -112,7 +113,11 @@ const SHOWN: Readonly<Record<string, string>> = {
   xt_addrtype: 'kernel modules for iptables',
 };
 
-export function lackOf(facts: Facts, flags: readonly string[], encrypts = false): Lack | null {
+export function lackOf(
+  facts: Facts,
+  flags: readonly string[],
+  { encrypts = false, volumes = false } = {},
+): Lack | null {
   const has = (program: string): boolean => facts.programs.includes(program);
   const manager = Object.keys(INSTALL).find(has) ?? '';
   const isDockerOff = !facts.docker && !isSet('--engine', flags, facts);
@@ -135,6 +140,7 @@ export function lackOf(facts: Facts, flags: readonly string[], encrypts = false)
     gzip: 'gzip',
     ...(encrypts && { wg: 'wireguard-tools' }),
     ...(encrypts && !facts.hasKernelWireGuard && { 'wireguard-go': 'wireguard-go' }),
+    ...(volumes && { 'mkfs.xfs': 'xfsprogs', rsync: 'rsync' }),
   };
   const missing = Object.keys(packages).filter((program) => !has(program));
   if (missing.length === 0 && !isDockerOff) return null;
@@ -159,13 +165,29 @@ const LOCKED = /^E: (?:Could not get lock|Unable to lock|Unable to acquire)/m;
 const LOCKED_MS = 10 * 60_000;
 
 /** Runs the command of a `Lack`, and repeats it while another apt holds a lock. */
-export async function runFix(shell: Shell, fix: string): Promise<Ran> {
+async function runFix(shell: Shell, fix: string): Promise<Ran> {
   shell.doing('installing packages');
   for (const end = performance.now() + LOCKED_MS; ; await sleep(3_000)) {
     const ran = await shell.run(`export LC_ALL=C; ${fix}`);
     if (ran.code === 0 || !LOCKED.test(ran.words) || performance.now() > end) return ran;
     shell.doing('installing packages, once another apt has ended');
   }
+}
+
+/** Installs what a host lacks, or throws CommandError with the command for that. */
+export async function supplyLack(
+  context: Context,
+  shell: Shell,
+  { what, fix, advice }: Lack,
+  mayInstall = false,
+): Promise<void> {
+  if (fix === null)
+    throw badRequest(`${shell.name} ${what}: ${advice ?? 'install that there, and run this again'}`);
+  if (!mayInstall)
+    throw badRequest(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
+  context.tell(`${shell.name} ${what}: running ${fix}`);
+  const ran = await runFix(shell, fix);
+  if (ran.code !== 0) throw badRequest(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
 }
 
 /** Names the command that lets the other hosts through this host's firewall. shoal never opens one itself. */

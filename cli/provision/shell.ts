@@ -27,8 +27,8 @@ export interface Shell {
   /** the user who logs in */
   user: string;
   needsPassword: boolean;
-  /** Names the step that runs on this host now. */
-  doing(step: string): void;
+  /** Names the step that runs on this host now; null: none, as before a question. */
+  doing(step: string | null): void;
   /** Runs a script of `sh` as root. Its lines `step: TEXT` name further steps. Throws only if ssh fails. */
   run(script: string, input?: string | Readable): Promise<Ran>;
 }
@@ -140,7 +140,7 @@ export async function openShell(job: Job, address: SshAddress | null): Promise<S
     address,
     user,
     needsPassword: first !== '',
-    doing: (step) => job.doing(`${name}: ${step}`),
+    doing: (step) => job.doing(step && `${name}: ${step}`),
     run: (script, input = '') => send(`${sudo}${shellCommand(script)}`, first, input),
   });
   if (login.code === 0) return shellBy(id === '0' ? '' : 'sudo -n ');

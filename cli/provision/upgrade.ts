@@ -1,15 +1,14 @@
 /** `shoal host upgrade`: checks all hosts, then upgrades one after the other, and stops at the first that does not come back. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../protocol/contract/api.ts';
-import { hint } from '../../protocol/shared/nearest.ts';
 import { type Context, sayJson } from '../context.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { OWN, type Versioned, versionText } from '../process/own-version.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
-import { type Job, type JobOptions, readTarget, withJob } from './job.ts';
-import { type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
+import { type JobOptions, withJob } from './job.ts';
+import { type Member, type Mesh, reachMembers, readMesh } from './members.ts';
 import { checkMachine, isOlder } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
@@ -21,8 +20,7 @@ export interface UpgradeOptions extends JobOptions {
   timeout?: number;
 }
 
-interface Step extends Reached {
-  host: HostInfo;
+interface Step extends Member {
   /** null: the host runs the version already */
   found: Package | null;
 }
@@ -34,35 +32,11 @@ const STEADY_MS = 5_000;
 const isSame = (one: Versioned, other: Versioned): boolean =>
   one.build !== undefined && versionText(one) === versionText(other);
 
-/** Logs in to the hosts that the command names, by their name in the mesh or as USER@HOST. */
-async function reachAll(job: Job, mesh: Mesh, names: string[], user?: string): Promise<Step[]> {
-  const find = memberFinder(job, mesh, user);
-  const steps = new Map<string, Step>();
-  for (const name of names.length > 0 ? names : mesh.hosts.map(({ id }) => id)) {
-    const direct = name.includes('@') ? await reach(job, readTarget(name)) : null;
-    const host = mesh.hosts.find((one) => [one.id, one.name].includes(direct?.facts.agent?.id ?? name));
-    const known = mesh.hosts.map((one) => one.name);
-    if (!host)
-      throw badRequest(
-        direct ? `no agent of this mesh answers at ${name}` : `there is no host ${name}${hint(name, known)}`,
-      );
-    if (!direct && host.state !== 'alive')
-      throw badRequest(
-        `${host.name} is not alive but ${host.state}: bring it back, remove it, or name the other hosts`,
-      );
-    const reached =
-      direct ??
-      (await find(host).catch((error) => {
-        if (!(error instanceof CommandError)) throw error;
-        throw badRequest(`${error.message}; add --user, or name the host as USER@HOST`);
-      }));
-    steps.set(host.id, { ...reached, host, found: null });
-  }
-  // The host that answers this command comes last, since it judges the others.
-  return [...steps.values()].toSorted(
-    ({ host: a }, { host: b }) => Number(a.self) - Number(b.self) || a.name.localeCompare(b.name),
-  );
-}
+/** The host that answers this command comes last, since it judges the others. */
+const inOrder = (members: readonly Member[]): Step[] =>
+  members
+    .map((member) => ({ ...member, found: null }))
+    .toSorted(({ host: a }, { host: b }) => Number(a.self) - Number(b.self) || a.name.localeCompare(b.name));
 
 async function packageFor(
   { host, facts }: Step,
@@ -189,7 +163,7 @@ export function upgradeHosts(context: Context, names: string[], options: Upgrade
           yield shell;
     };
     const packages = await openPackages(job, sources, members);
-    steps = await reachAll(job, mesh, names, user);
+    steps = inOrder(await reachMembers(job, mesh, names, user));
     for (const step of steps) step.found = await packageFor(step, packages, sources.length > 0);
     await upgradeAll(context, steps, mesh, timeout);
     return EXIT.done;

@@ -41,6 +41,7 @@ import { backupNotes, refuseBackups } from './backups.ts';
 import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
+import { folderNotes, refuseFolders, withFolders } from './folders.ts';
 import { withoutDeclared } from './networks.ts';
 import { type Prepared, prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
@@ -79,6 +80,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     : (refuseOrder(state, specs) ??
       refusePorts(state, specs, stack, prune) ??
       refuseAutoUpdates(state, checked, command) ??
+      refuseFolders(state, command, checked) ??
       refuseBackups(state, checked, prepared) ??
       refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null));
@@ -86,6 +88,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   if (refusal) return refusal;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
   const ofBackups = exact ? [] : backupNotes(state, checked);
+  const ofFolders = checked.map((wanted) => (exact ? [] : folderNotes(state, command, wanted)));
   prepared.write();
   endAutoUpdates(state, checked, command);
   const ended = prune ? removeOthers(state, stack, checked) : [];
@@ -107,6 +110,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     result.notes = [
       ...(result.notes ?? []),
       ...(byHand[at] ?? []),
+      ...(ofFolders[at] ?? []),
       ...(exact ? [] : replicaNotes(state, held?.spec, spec, specs)),
       ...storePlatforms(state, result.id, checked[at]!, command.platforms),
       ...writerNotes(state, result.id, command.volumes, removed),
@@ -186,7 +190,8 @@ interface Checked extends Settled {
 }
 
 /** Completes a specification to what will be stored, since its rows must have room for that. */
-function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: Deploy): Checked {
+function asStored(state: State, given: ServiceSpec, command: Deploy): Checked {
+  const { exact, edit, tags = {} } = command;
   const held = serviceNamed(state, given.Name);
   const isRollback = typeof edit === 'object' && edit.isRollback;
   const whole = exact ? given : withoutDeclared(state, held ? withUnsaid(held, given) : given);
@@ -196,7 +201,10 @@ function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: 
   // Docker's clients send the whole specification to scale a service, which must replace no container.
   const isKept = exact || isRollback || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
   const settled = settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags);
-  const spec = former ? withHeldPlatforms(former, settled.spec) : settled.spec;
+  const spec = withFolders(state, command, {
+    held,
+    spec: former ? withHeldPlatforms(former, settled.spec) : settled.spec,
+  });
   const ofPorts = ports?.notes ?? [];
   return { held, ...settled, ofPorts, spec: exact || edit ? spec : withRerun(state, held, spec) };
 }

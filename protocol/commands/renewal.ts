@@ -42,7 +42,12 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
     desiredSlots(state, held).some((slot) =>
       wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
     );
-  if (!hasFailed || makesVersion(groupsToWrite(state, held.id, spec))) return spec;
+  return hasFailed ? renewed(state, held, spec) : spec;
+}
+
+/** Returns the specification so that it replaces the containers, if it does not do that anyway. */
+export function renewed(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
+  if (makesVersion(groupsToWrite(state, held.id, spec))) return spec;
   const { TaskTemplate } = spec;
   return { ...spec, TaskTemplate: { ...TaskTemplate, ForceUpdate: (TaskTemplate.ForceUpdate ?? 0) + 1 } };
 }

@@ -17,7 +17,7 @@ import { isOperator } from '../objects/readers.ts';
 import { isGlobal } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
 import { isFolder } from '../shared/folder.ts';
-import { FENCED_LABEL, STANDBY_LABEL } from '../shared/labels.ts';
+import { FENCED_LABEL, MAX_PAUSE_LABEL, STANDBY_LABEL } from '../shared/labels.ts';
 import { failoverOf, readStandbyLabels } from '../shared/standby.ts';
 import type { State } from '../state.ts';
 
@@ -26,12 +26,15 @@ export function refuseStandbys(state: State, command: Command): Failure | null {
   if (command.command !== 'deploy' || command.exact) return null;
   const has = (label: string): boolean =>
     command.services.some((spec) => spec?.Labels?.[label] !== undefined);
-  if (!has(STANDBY_LABEL) && !has(FENCED_LABEL)) return null;
+  if (![STANDBY_LABEL, FENCED_LABEL, MAX_PAUSE_LABEL].some(has)) return null;
   for (const spec of specsAfter(state, command)) {
     const fault = faultOf(spec);
     if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}: ${fault}`);
   }
-  return has(FENCED_LABEL) ? refuseBelowLevel(state, 'fences') : null;
+  return (
+    (has(MAX_PAUSE_LABEL) ? refuseBelowLevel(state, 'longPauses') : null) ??
+    (has(FENCED_LABEL) ? refuseBelowLevel(state, 'fences') : null)
+  );
 }
 
 function faultOf(spec: ServiceSpec): string | null {

@@ -15,6 +15,8 @@ export interface StandbySettings {
   afterMs: number;
   /** for `isAuto`: the most writes that a takeover may give up */
   maxAgeMs: number;
+  /** the longest pause of a sync; absent: 2 s */
+  maxPauseMs?: number | undefined;
 }
 
 /** Settings as a compose file has them. */
@@ -39,6 +41,7 @@ export interface StandbySend {
   volumes: string[];
   to: HostId[];
   everyMs: number;
+  maxPauseMs?: number | undefined;
   /** tells this data from earlier volumes of the same names on this host (rule F6) */
   line: number;
 }

@@ -16,6 +16,7 @@ export type TroubleKind =
   | 'crashing'
   | 'waits-for-data'
   | 'standby-late'
+  | 'long-pause'
   | 'frozen'
   | 'taken-over'
   | 'set-aside'

@@ -3,6 +3,15 @@ import type { HostId } from '../identity.ts';
 import type { HostState } from './hosts.ts';
 import type { StandbyHost } from './standby.ts';
 
+/** The time for which a copy has made the tasks of a volume stand still. */
+export interface VolumePause {
+  ms: number;
+  /** a pause that reaches this time is given up */
+  limitMs: number;
+  /** only from half of the limit on: how to make the pause shorter */
+  advice?: string | undefined;
+}
+
 /**
  * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
  * bind mount counts as a volume too, named by its path.
@@ -29,6 +38,8 @@ export interface VolumeInfo {
   lostOn?: string;
   /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */
   partialMoves?: { host: string; hostId: HostId; until: string }[];
+  /** The last pause for a standby, backup or clone since the agent of its host has started. Only the routes below `GET /volumes` have it. */
+  lastPause?: VolumePause;
   /** hosts with data; after a partition there may be several */
   copies: {
     host: string;

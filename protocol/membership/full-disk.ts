@@ -1,5 +1,8 @@
 /** Heartbeats carry the state of a disk only to nearby hosts. So in a larger mesh a host records a disk that is nearly full (rule R11). */
-import type { Disk, Load } from '../load.ts';
+import { type Disk, diskLoad, type Load } from '../load.ts';
+import { type HostBody, MAX_DATA_DISKS, MAX_DISK_NAMES } from '../records/host.ts';
+import { fewOf } from '../shared/few-of.ts';
+import { shorten } from '../shared/shorten.ts';
 import type { State } from '../state.ts';
 import { knownHosts } from './view.ts';
 
@@ -13,3 +16,20 @@ export const recordsDisks = (state: State): boolean =>
 
 export const diskToRecord = (state: State): Disk | undefined =>
   recordsDisks(state) ? fullDiskIn(state.membership.load) : undefined;
+
+/** Heartbeats tell of no disk with data, so the record has those in any mesh. It keeps `held` until they are measured after a start. */
+export function dataDisksToRecord(
+  { local, config }: State,
+  held: HostBody | undefined,
+): HostBody['fullDataDisks'] {
+  if (!local.usage.dataDisks) return held?.fullDataDisks;
+  const full = local.usage.dataDisks.flatMap(({ names, isOfVolumes, bytes, inodes }) => {
+    const disk = diskLoad([bytes, inodes], config.tunables);
+    if (!disk || disk.usedMille < NEARLY_FULL_MILLE) return [];
+    const isOfFiles = disk.usedMille > (diskLoad([bytes], config.tunables)?.usedMille ?? 0);
+    return { ...disk, names: shorten(fewOf(names, 3), MAX_DISK_NAMES), isOfFiles, isOfVolumes };
+  });
+  return full.length > 0
+    ? full.sort((a, b) => b.usedMille - a.usedMille).slice(0, MAX_DATA_DISKS)
+    : undefined;
+}

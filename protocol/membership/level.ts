@@ -27,6 +27,10 @@ const FEATURES = {
   jointStandbys: { level: 3, title: 'copying the volumes of a stack in one pause' },
   /** rule D19 */
   keptDatabases: { level: 3, title: 'waiting for a database in a volume without a name' },
+  /** rule M5 */
+  longPauses: { level: 4, title: '`max_pause`' },
+  /** rule D26 */
+  sharedFolders: { level: 4, title: 'a folder with `shared: true`' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

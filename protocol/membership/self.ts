@@ -9,7 +9,7 @@ import { writeRow } from '../records/write.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
-import { diskToRecord } from './full-disk.ts';
+import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
 import { boundedWall, nonceOf } from './twin.ts';
 import { hostBody, knownHosts } from './view.ts';
 
@@ -40,7 +40,11 @@ export function publishHost(state: State): void {
 }
 
 export function publishDisk(state: State): void {
-  if (!sameValue(diskToRecord(state), hostBody(state, state.self)?.fullDisk)) publishHost(state);
+  const held = hostBody(state, state.self);
+  const isSame =
+    sameValue(diskToRecord(state), held?.fullDisk) &&
+    sameValue(dataDisksToRecord(state, held), held?.fullDataDisks);
+  if (!isSame) publishHost(state);
 }
 
 function describeHost(state: State, held: HostBody | undefined): HostBody {
@@ -71,6 +75,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     noOverlay: state.network.failure?.slice(0, 300),
     fullDisk: diskToRecord(state),
+    fullDataDisks: dataDisksToRecord(state, held),
     proxyFails: state.local.proxyFails || undefined,
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };

@@ -151,6 +151,11 @@ function troublesOf(state: State, host: HostId): string[] {
     ...(disk?.isFull
       ? [`the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full: the host takes no new tasks`]
       : []),
+    ...(hostBody(state, host)?.fullDataDisks ?? []).flatMap(({ names, usedMille, isFull }) =>
+      isFull && hostState(state, host) !== 'failed'
+        ? `the disk of ${names} on ${hostName(state, host)} is ${usedMille / 10} % full`
+        : [],
+    ),
     ...(hostBody(state, host)?.shut ?? []).map((line) => `${hostName(state, host)}: ${line}`),
   ];
 }

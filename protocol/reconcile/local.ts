@@ -2,7 +2,7 @@
 import type { Work } from '../claims/work.ts';
 import type { ClaimId, EngineInfo, ObservedContainer, Requirement } from '../engine.ts';
 import type { HostId } from '../identity.ts';
-import type { DiskSpace } from '../load.ts';
+import type { DataDisk, DiskSpace } from '../load.ts';
 import { type Arrivals, createArrivals } from '../placement/newcomers.ts';
 import type { Failure } from '../reasons/reason.ts';
 import type { Slot } from '../slot.ts';
@@ -68,7 +68,7 @@ export interface LocalState {
   failures: Map<ClaimId, Failures>;
   /** host requirements of services: which are met here, which checks are pending, and when to check again */
   requirements: { known: Map<Requirement, boolean>; asked: Set<Requirement>; lookAt: Millis };
-  usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[] };
+  usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[]; dataDisks?: DataDisk[] | undefined };
   /**
    * epoch to begin once the inventory is known, because other hosts have rows of this host that its store has
    * lost (rule R5)

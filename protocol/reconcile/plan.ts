@@ -1,6 +1,7 @@
 /** Turns the specification of a service and a slot into the container to create. */
 
 import type { Work } from '../claims/work.ts';
+import { foldersOf } from '../data/volumes/folders.ts';
 import { hasData } from '../data/volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../data/volumes/of-slot.ts';
 import { soleWriterOf } from '../data/volumes/writers.ts';
@@ -13,6 +14,7 @@ import { dnsOf } from '../services/options/dns.ts';
 import { containerOptions } from '../services/options/index.ts';
 import { isRemote, type Mount } from '../services/options/mounts.ts';
 import { hostPortsOf, isGlobal, type Service, shortName } from '../services/read.ts';
+import { isFolder } from '../shared/folder.ts';
 import {
   JOINED_LABEL,
   NODE_LABEL,
@@ -39,7 +41,8 @@ export function containerPlan(
   joined: readonly Joined[],
 ): ContainerPlan {
   const template = service.spec.TaskTemplate.ContainerSpec;
-  const volumes = [...volumesOf(state, service, work.slot), ...freeVolumesOf(service, work.slot)];
+  const [tied, free] = [volumesOf(state, service, work.slot), freeVolumesOf(service, work.slot)];
+  const volumes = [...tied, ...free];
   const unnamed = unnamedPlan(state, service, work);
   const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
   const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);
@@ -50,6 +53,7 @@ export function containerPlan(
   };
   const run = ownRun(state, service, work.slot) ?? dueTaskIn(state, service, work.slot);
   const fill = filler(state, service, work);
+  const folders = foldersOf(service.spec).map((folder) => ({ ...folder, path: fill(folder.path) }));
   const Hostname = hostnameFor(state, service, work.slot, unnamed.inherited);
   const options = filledOptions(
     withVolumes({ ...containerOptions(service.spec), ...(Hostname && { Hostname }) }, volumes),
@@ -66,7 +70,10 @@ export function containerPlan(
     env: [...ownEnvironment(own, run?.at, template.Env ?? []), ...(template.Env ?? []).map(fill)],
     labels: { ...filledLabels(template.Labels, fill), ...own },
     ports: portPlans(service),
-    ...(volumes.length > 0 && { volumes: volumes.map((volume) => volumePlan(state, volume)) }),
+    ...(volumes.length > 0 && {
+      volumes: volumes.map((volume) => volumePlan(state, volume, free.includes(volume))),
+    }),
+    ...(folders.length > 0 && { folders }),
     unnamed,
     ...(soleWriter && { soleWriter }),
     ...(files.length > 0 && { files }),
@@ -97,10 +104,10 @@ function resolving({ config }: State, service: Service): Pick<ContainerPlan, 'dn
   return { dns: containerDns, dnsSearch: [...searchDomains(service, domain), ...others] };
 }
 
-/** A file server keeps its files when the engine forgets the volume, so that volume may always be created again. */
-const volumePlan = (state: State, { name, how }: SlotVolume): VolumePlan => ({
+/** A file server keeps its files when the engine forgets the volume, so that volume may always be created again. A shared folder never is. */
+const volumePlan = (state: State, { name, how }: SlotVolume, isFree: boolean): VolumePlan => ({
   name,
-  mayCreate: isRemote(how.made) || !hasData(state, name),
+  mayCreate: isFree ? !isFolder(name) : isRemote(how.made) || !hasData(state, name),
   ...how,
 });
 

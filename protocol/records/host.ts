@@ -27,6 +27,18 @@ export function shortenLacks(requirements: Requirement[]): Requirement[] {
 /** Requirements of kinds that only later versions know are kept unchanged. */
 const requirement = (value: unknown, path: string): Requirement => text(4_200)(value, path) as Requirement;
 
+export const MAX_DATA_DISKS = 5;
+export const MAX_DISK_NAMES = 600;
+
+/** `names`: its folders and volumes, in words; `isOfFiles`: it lacks inodes, not bytes */
+const dataDisk = object({
+  names: text(MAX_DISK_NAMES),
+  usedMille: integer(0, 1000),
+  isFull: flag,
+  isOfFiles: flag,
+  isOfVolumes: flag,
+});
+
 const parse = object({
   name: text(253),
   address: text(253),
@@ -72,6 +84,8 @@ const parse = object({
   noOverlay: optional(text(300)),
   /** the fullest disk while it is nearly full, in a mesh too large for heartbeats to tell all hosts */
   fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
+  /** the further disks with data that are nearly full, the fullest first (rule R11) */
+  fullDataDisks: optional(list(dataDisk, MAX_DATA_DISKS)),
   /** true while the proxy of this host does not run as planned; the reason may change with each try, so it is left out */
   proxyFails: optional(flag),
   /** true if this host has an IPv6 address that clients can reach */

@@ -18,6 +18,8 @@ const plan = object({
   everyMs: integer(),
   /** why the last sync has failed, or why keepers are missing */
   error: nullable(text(MAX_WHY)),
+  /** set while the pauses take half of their limit or more: what to do (rule M5) */
+  warning: optional(text(MAX_WHY)),
   /** for `failover: fenced`: the hosts that may take over, and the `since` of the home that they were counted for (rule F8) */
   fence: optional(object({ heirs: list(text(40), 100), home: time })),
   /** the pause together with other volumes of the stack was too long (rule F9) */

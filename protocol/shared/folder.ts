@@ -9,6 +9,10 @@ const SYSTEM =
 
 export const isSystemPath = (path: string): boolean => SYSTEM.test(path);
 
+/** True for the paths of the kernel and for sockets, which hold no files of users. */
+export const isVolatilePath = (path: string): boolean =>
+  /^\/$|^\/(?:proc|sys|dev|run|var\/run)(?:\/|$)|\.sock$/.test(path);
+
 /** Normalizes an absolute path: without `.`, `..` and needless slashes. One folder must not count as two. */
 export function cleanPath(path: string): string {
   const parts: string[] = [];
@@ -19,12 +23,19 @@ export function cleanPath(path: string): string {
   return `/${parts.join('/')}`;
 }
 
+/** Also true for the folder itself. */
+export const isBelow = (path: string, folder: string): boolean =>
+  folder === '/' || `${path}/`.startsWith(`${folder}/`);
+
 /** Tells a bind mount from a named volume, as in `shoal volume ls`. Volume names contain no slash. */
 export const isFolder = (name: string): boolean => name.startsWith('/');
 
+/** True for the types of file systems that other machines may have too. */
+export const isServerType = (type: string): boolean =>
+  /^(nfs4?|cifs|smb3?|9p|ceph|glusterfs|fuse\..+)$/.test(type);
+
 /** True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins count as file servers. */
-export const isOnServer = (driver: string, type = ''): boolean =>
-  driver !== 'local' || /^(nfs4?|cifs|smb3?|9p|ceph|glusterfs|fuse\..+)$/.test(type);
+export const isOnServer = (driver: string, type = ''): boolean => driver !== 'local' || isServerType(type);
 
 /** Docker's bind propagation modes: how later mounts below a folder spread between host and container. */
 export const PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;

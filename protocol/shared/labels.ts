@@ -45,6 +45,12 @@ export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 export const STANDBY_LABEL = 'shoal.copies'; // rule F1
 /** `x-shoal: {failover: fenced}` at its volumes: their names, separated by commas. `shoal.copies` has their other settings. */
 export const FENCED_LABEL = 'shoal.fenced'; // rule F8
+/** `x-shoal: {max_pause: ...}` at its volumes: such as `shop_data=10s`, separated by commas. `shoal.copies` has their other settings. */
+export const MAX_PAUSE_LABEL = 'shoal.max-pause'; // rule M5
+/** `x-shoal: {shared: true}` at its bind mounts, and at volumes that bind a folder: the paths, as a list in JSON */
+export const SHARED_FOLDERS_LABEL = 'shoal.shared-folders'; // rule D26
+/** written by each deploy: the mount point that hosts have for each shared folder, as JSON */
+export const MOUNT_POINTS_LABEL = 'shoal.mount-points';
 /** `x-shoal: {drill: ...}` of the file: its settings as JSON, with `timeoutMs` for `timeout` */
 export const DRILL_LABEL = 'shoal.drill'; // rule Q6
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
@@ -136,6 +142,8 @@ export const CONTAINER_LABEL = 'shoal.container';
 export const BORROWS_LABEL = 'shoal.borrows-data';
 /** the paths of its volumes without a name, as JSON: `true` for those that outlive updates */
 export const UNNAMED_LABEL = 'shoal.unnamed';
+/** the files and folders that its bind mounts led to at its start, as JSON */
+export const FOLDERS_LABEL = 'shoal.folders';
 /** the containers whose network, processes or volumes this one shares, if any */
 export const JOINED_LABEL = 'shoal.joined';
 

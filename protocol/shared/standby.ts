@@ -2,16 +2,20 @@
 
 import type { GivenStandby, StandbySettings } from '../contract/standby.ts';
 import { timeMs, timeWord } from './auto-update.ts';
-import { FENCED_LABEL, STANDBY_LABEL } from './labels.ts';
+import { FENCED_LABEL, MAX_PAUSE_LABEL, STANDBY_LABEL } from './labels.ts';
 
 export const MAX_COPIES = 3;
 const LEAST_AFTER_MS = 10_000;
+const LONGEST_PAUSE_MS = 600_000;
 const LONGEST_MS = 365 * 86_400_000;
 
 function withDefaults({ copies, everyMs = 60_000, ...given }: GivenStandby): StandbySettings {
   const { isAuto = false, afterMs = 120_000, maxAgeMs = Math.max(300_000, 3 * everyMs) } = given;
   return { copies, everyMs, isAuto, afterMs, maxAgeMs };
 }
+
+const isPause = (ms: number): boolean => ms % 1_000 === 0 && ms > 0 && ms <= LONGEST_PAUSE_MS;
+const PAUSES = 'whole seconds, from 1s to 10m';
 
 /** Returns what is wrong with the settings, or null. */
 export function standbyFault(given: GivenStandby): string | null {
@@ -22,6 +26,7 @@ export function standbyFault(given: GivenStandby): string | null {
   const odd = Object.entries(times).find(([, ms = 0]) => ms % 1_000 !== 0 || ms > LONGEST_MS);
   if (odd) return `${odd[0]} must be whole seconds, and at most ${timeWord(LONGEST_MS)}`;
   if (everyMs < 1_000) return 'every must be 1s or more';
+  if (!isPause(given.maxPauseMs ?? 1_000)) return `max_pause must be ${PAUSES}`;
   if (afterMs < LEAST_AFTER_MS) return `after must be ${timeWord(LEAST_AFTER_MS)} or more`;
   return maxAgeMs > everyMs ? null : `max_age must be longer than every, which is ${timeWord(everyMs)}`;
 }
@@ -48,23 +53,38 @@ const standbyLabel = (bySource: Readonly<Record<string, GivenStandby>>): string 
 /** Writes the labels for these sources of a service's mounts. Older hosts know only the first, and take `fenced` for `manual`. */
 export function standbyLabels(bySource: Readonly<Record<string, GivenStandby>>): Record<string, string> {
   const fenced = Object.keys(bySource).filter((source) => bySource[source]?.isFenced);
+  const pauses = Object.entries(bySource).flatMap(([source, { maxPauseMs }]) =>
+    maxPauseMs ? `${source}=${timeWord(maxPauseMs)}` : [],
+  );
   return {
     [STANDBY_LABEL]: standbyLabel(bySource),
+    ...(pauses.length > 0 && { [MAX_PAUSE_LABEL]: pauses.join() }),
     ...(fenced.length > 0 && { [FENCED_LABEL]: fenced.join() }),
   };
 }
+
+const wordsIn = (label: unknown): string[] =>
+  typeof label === 'string' ? label.split(',').map((one) => one.trim()) : [];
 
 /** Reads the settings from the labels of a service. A string names the label, and what is wrong with it. */
 export function readStandbyLabels(
   labels: Record<string, string> = {},
 ): Map<string, StandbySettings> | string {
-  const [label, fenced] = [labels[STANDBY_LABEL], labels[FENCED_LABEL]];
+  const label = labels[STANDBY_LABEL];
   const found = typeof label === 'string' ? readCopies(label) : new Map<string, StandbySettings>();
   if (typeof found === 'string') return `label ${STANDBY_LABEL}: ${found}`;
-  for (const source of typeof fenced === 'string' ? fenced.split(',').map((one) => one.trim()) : []) {
+  for (const source of wordsIn(labels[FENCED_LABEL])) {
     const settings = found.get(source);
     if (!settings) return `label ${FENCED_LABEL}: give '${source}' a standby in the label ${STANDBY_LABEL}`;
     found.set(source, { ...settings, isAuto: true, isFenced: true });
+  }
+  for (const word of wordsIn(labels[MAX_PAUSE_LABEL])) {
+    const [, source = word, time = ''] = /^(.*)=(.*)$/.exec(word) ?? [];
+    const [settings, maxPauseMs] = [found.get(source), timeMs(time) ?? 0];
+    if (!isPause(maxPauseMs)) return `label ${MAX_PAUSE_LABEL}: write '${word}' as VOLUME=10s, in ${PAUSES}`;
+    if (!settings)
+      return `label ${MAX_PAUSE_LABEL}: give '${source}' a standby in the label ${STANDBY_LABEL}`;
+    found.set(source, { ...settings, maxPauseMs });
   }
   return found;
 }
@@ -85,6 +105,8 @@ function readCopies(label: string): Map<string, StandbySettings> | string {
       else if (key === 'failover' && ['auto', 'manual'].includes(value)) given.isAuto = value === 'auto';
       else if (key === 'failover' && value === 'fenced')
         return `leave out '${part}', and name the volume in the label ${FENCED_LABEL}`;
+      else if (key === 'max_pause')
+        return `leave out '${part}', and write VOLUME=${value} in the label ${MAX_PAUSE_LABEL}`;
       else if (Object.hasOwn(TIMES, key) && ms !== null) given[TIMES[key as keyof typeof TIMES]] = ms;
       else return `'${part}' is none of copies=1, every=1m, failover=auto, after=2m and max_age=5m`;
     }

@@ -34,6 +34,14 @@ const TONES = { first: 'busy', current: 'ok', behind: 'idle', former: 'idle' } a
 export const secondText = (time: string | number): string =>
   `${(typeof time === 'string' ? time : isoText(time)).slice(0, 19).replace('T', ' ')} UTC`;
 
+const seconds = (ms: number): string => `${Number((ms / 1_000).toFixed(2))} s`;
+
+/** Null unless the last pause took half of its limit or more. */
+export const pauseWarning = ({ name, lastPause }: VolumeInfo): string | null =>
+  lastPause?.advice
+    ? `the last pause of ${name} took ${seconds(lastPause.ms)}, and a copy is given up at ${seconds(lastPause.limitMs)}: ${lastPause.advice}`
+    : null;
+
 const ASIDE = {
   owner: (of: string) => `${of} of its former owner, written until`,
   copy: (of: string) => `an older copy of ${of}, as of`,
@@ -64,6 +72,7 @@ export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
         ? 'waits for its task'
         : 'no service',
     copy.state === 'alive' ? '' : `host ${copy.state}`,
+    copy.isUsed && volume.lastPause ? `last pause ${seconds(volume.lastPause.ms)}` : '',
   ];
   return parts.filter((part) => part !== '').join(', ');
 };

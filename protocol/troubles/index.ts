@@ -16,7 +16,7 @@ import type { State } from '../state.ts';
 import { backupTrouble } from './backups.ts';
 import { certificate } from './certificate.ts';
 import { crashing } from './crashing.ts';
-import { diskFull } from './disk-full.ts';
+import { dataDiskFull, diskFull } from './disk-full.ts';
 import { domainFault } from './domain-fault.ts';
 import { drillFailed } from './drill-failed.ts';
 import { engineDown } from './engine-down.ts';
@@ -27,6 +27,7 @@ import { hostFault } from './host-fault.ts';
 import { hostSilent } from './host-silent.ts';
 import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
+import { longPause } from './long-pause.ts';
 import { noRoom } from './no-room.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
@@ -53,6 +54,7 @@ const OF_HOSTS = {
   host: [hostFailed, hostSilent],
   engine: [engineDown],
   disk: [diskFull],
+  data: [dataDiskFull],
   encryption: [hostUnencrypted],
   agent: [dispute, hostFault],
   revocation: [revocationIgnored],
@@ -63,7 +65,7 @@ const OF_SERVICES = {
   tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
-  standby: [standbyLate],
+  standby: [standbyLate, longPause],
   emptied: [beganEmpty],
   unsaved: [unsavedData],
   images: [imageCheck],

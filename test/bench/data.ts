@@ -9,7 +9,7 @@ import { untilCopied } from '../long/data/standby.ts';
 import { childrenCpuSeconds, cpuSeconds } from './cost.ts';
 import type { Figures } from './figures.ts';
 
-export const DATA_TOOLS = { nc: 'netcat-openbsd', 'mkfs.xfs': 'xfsprogs' };
+export const DATA_TOOLS = { nc: 'netcat-openbsd', 'mkfs.xfs': 'xfsprogs', rsync: 'rsync' };
 
 /** Size of the large file. The database's tables take a quarter of that. */
 const MEGABYTES = Number(process.env['SHOAL_TEST_MEGABYTES'] ?? 1_000);
@@ -18,25 +18,26 @@ const PAUSE_EVERY_S = 4;
 /** Each run of pgbench lasts one interval, so it includes one pass. */
 const TPS_EVERY_S = 15;
 
-type Add = (name: string, unit: string, value: number) => void;
+export type Add = (name: string, unit: string, value: number) => void;
+
+export const adder =
+  (figures: Figures, suffix = ''): Add =>
+  (name, unit, value) => {
+    const full = name.replace(/(_s)?$/, `${suffix}$1`);
+    figures.add(full, unit, value);
+    process.stderr.write(`data: ${full} ${value.toFixed(2)}\n`);
+  };
 
 export async function data(bed: Bed, runs: number, figures: Figures): Promise<void> {
-  const adder =
-    (suffix: string): Add =>
-    (name, unit, value) => {
-      const full = name.replace(/(_s)?$/, `${suffix}$1`);
-      figures.add(full, unit, value);
-      process.stderr.write(`data: ${full} ${value.toFixed(2)}\n`);
-    };
   await startMesh(bed);
-  await largeFile(bed, runs, adder(''));
-  await database(bed, runs, adder(''));
+  await largeFile(bed, runs, adder(figures));
+  await database(bed, runs, adder(figures));
   await raiseBed({ name: bed.name, hosts: 2, apps: ['postgres'], xfs: [1, 2] });
   await startMesh(bed);
-  await database(bed, runs, adder('_xfs'));
+  await database(bed, runs, adder(figures, '_xfs'));
 }
 
-async function startMesh(bed: Bed): Promise<void> {
+export async function startMesh(bed: Bed): Promise<void> {
   await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index)));
   await formMesh(bed);
   await untilAllAlive(bed);
@@ -81,7 +82,7 @@ async function largeFile(bed: Bed, runs: number, add: Add): Promise<void> {
 }
 
 /** Returns the longest time without an acknowledged row during an action, in seconds. */
-async function gapOf(load: Load, action: () => Promise<unknown>): Promise<number> {
+export async function gapOf(load: Load, action: () => Promise<unknown>): Promise<number> {
   await load.more();
   const since = Date.now();
   await action();

@@ -10,6 +10,7 @@ import { apps } from './apps.ts';
 import { bulk } from './bulk.ts';
 import { webConsole } from './console.ts';
 import { DATA_TOOLS, data } from './data.ts';
+import { largeData } from './data-large.ts';
 import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
@@ -26,6 +27,8 @@ import { start } from './start.ts';
 
 interface Bench {
   run(bed: Bed, runs: number, figures: Figures): Promise<void>;
+  /** runs instead with `--large` */
+  large?: Bench['run'];
   hosts: number;
   /** runs only when it is named, since it is long or part of another benchmark */
   isExtra?: true;
@@ -51,7 +54,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
-  data: { run: data, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
+  data: { run: data, large: largeData, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {
     run: entry,
@@ -76,7 +79,7 @@ async function main(args: string[]): Promise<number> {
   if (Object.hasOwn(SIMULATED, first)) return (await SIMULATED[first]!()).main(flags);
   const { values, positionals } = parseArgs({
     args,
-    options: { runs: { type: 'string' } },
+    options: { runs: { type: 'string' }, large: { type: 'boolean' } },
     allowPositionals: true,
   });
   const whole = Object.keys(BENCHES).filter((name) => !BENCHES[name]?.isExtra);
@@ -100,7 +103,10 @@ async function main(args: string[]): Promise<number> {
   }
   // Benchmarks measure until the containers run, and leave out the watch that follows.
   process.env['SHOAL_MONITOR'] = '0';
-  for (const name of names) await runBench(name, BENCHES[name]!, runs);
+  for (const name of names) {
+    const bench = BENCHES[name]!;
+    await runBench(name, { ...bench, run: (values.large && bench.large) || bench.run }, runs);
+  }
   return 0;
 }
 

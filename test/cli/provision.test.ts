@@ -80,9 +80,13 @@ describe('a machine', () => {
   });
 
   it('that must encrypt needs wg, and wireguard-go only without the module', () => {
-    expect(lackOf(facts({}), [], true)?.fix).toMatch(/-y --no-install-recommends wireguard-tools$/);
-    expect(lackOf(facts({ hasKernelWireGuard: false }), [], true)?.what).toBe('has no wg, wireguard-go');
-    expect(lackOf(facts({ programs: [...TOOLS, 'wg'] }), [], true)).toBeNull();
+    expect(lackOf(facts({}), [], { encrypts: true })?.fix).toMatch(
+      /-y --no-install-recommends wireguard-tools$/,
+    );
+    expect(lackOf(facts({ hasKernelWireGuard: false }), [], { encrypts: true })?.what).toBe(
+      'has no wg, wireguard-go',
+    );
+    expect(lackOf(facts({ programs: [...TOOLS, 'wg'] }), [], { encrypts: true })).toBeNull();
   });
 
   it('is public by an address of its own or of its NAT, unless it advertises a private one', () => {
@@ -106,7 +110,10 @@ describe('a machine', () => {
       "dnf install -y 'kernel-modules-extra-6.12.0-55.el10' docker-ce &&",
     );
     const old = facts({ ...rocky, systemVersion: 8, hasKernelWireGuard: false });
-    expect(lackOf(old, [], true)).toMatchObject({ fix: null, advice: expect.stringContaining('version 9') });
+    expect(lackOf(old, [], { encrypts: true })).toMatchObject({
+      fix: null,
+      advice: expect.stringContaining('version 9'),
+    });
     expect(lackOf(old, [])).toBeNull();
   });
 

@@ -1,8 +1,11 @@
 /** The Docker driver's removal of a volume whose ended container is being removed too, against an engine with fixed answers. */
+
 import { expect, it } from 'vitest';
 import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
 import { removeVolume } from '../../agent/drivers/engine/docker/volumes.ts';
 import { VolumeInUse } from '../../agent/drivers/engine/engine.ts';
+import { FolderBook } from '../../agent/drivers/engine/folder-book.ts';
+import { TIMING } from '../../agent/drivers/engine/timing.ts';
 import { HOST_LABEL, MESH_LABEL } from '../../protocol/shared/labels.ts';
 
 const Labels = { [MESH_LABEL]: 'mesh', [HOST_LABEL]: 'host' };
@@ -16,7 +19,8 @@ async function lastCall(failing: string, status: number): Promise<string> {
     if (what === 'list containers') return [{ Id: '527e', Names: ['/db.1'], State: 'exited', Labels }];
     return { Id: '527e', Config: { Labels }, HostConfig: {}, Mounts: [] };
   }
-  await removeVolume({ call } as unknown as Connection, { mesh: () => 'mesh', host: 'host' }, 'data', 1_000);
+  const [connection, owner] = [{ call } as unknown as Connection, { mesh: () => 'mesh', host: 'host' }];
+  await removeVolume({ connection, owner, timing: TIMING, book: new FolderBook(undefined) }, 'data');
   return last;
 }
 

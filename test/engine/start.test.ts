@@ -1,4 +1,5 @@
 /** Starts whose name the engine refuses, before a connection that answers as Docker does. */
+
 import { expect, test } from 'vitest';
 import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
 import { volumeFreezes } from '../../agent/drivers/engine/docker/freezes.ts';
@@ -6,6 +7,7 @@ import { logLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
 import type { Holder, Observer } from '../../agent/drivers/engine/docker/observe.ts';
 import { pauseBook } from '../../agent/drivers/engine/docker/pauses.ts';
 import { startContainer } from '../../agent/drivers/engine/docker/start.ts';
+import { FolderBook } from '../../agent/drivers/engine/folder-book.ts';
 import { TIMING } from '../../agent/drivers/engine/timing.ts';
 import type { ObservedContainer } from '../../protocol/engine.ts';
 import { HOST, MESH, plan } from './beds.ts';
@@ -52,6 +54,7 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     freezes,
     leaveToMesh: async () => undefined,
     confinement: () => ({}),
+    book: new FolderBook(undefined),
   };
   return startContainer(starter, plan('web.1', 'sleep 1000'), () => false);
 }

@@ -56,7 +56,10 @@ export function fileCopier({ engine }: BackingUp, files: string[]): Copier {
     async take() {
       await remove();
       for (const { source } of copies) mkdirSync(dirname(source), { mode: 0o700 });
-      const { takenAtMs: takenAt, pauseMs } = await whileFrozen(engine, files, PAUSE_LIMIT_MS, async () => {
+      const advice = () =>
+        `without reflinks each file is read whole, so put ${files.join(', ')} on xfs or btrfs`;
+      const pause = { volumes: files, limitMs: PAUSE_LIMIT_MS, advice };
+      const { takenAtMs: takenAt, pauseMs } = await whileFrozen(engine, pause, async () => {
         for (const { real, source } of copies) await runTool('cp', '-a', '--reflink=auto', real, source);
         return true;
       });

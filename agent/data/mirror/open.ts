@@ -1,13 +1,16 @@
 /** The sending host's side of a mirror: copies volumes by blocks, to another host or to this one. */
+
 import { realpathSync } from 'node:fs';
 import type { HostId } from '../../../protocol/identity.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
 import { type Channel, localChannel, openChannel } from '../../between/bulk/channel.ts';
 import { begin, CallRefused, isUnknownCall } from '../../between/calls/opening.ts';
 import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { missingVolume } from '../../drivers/engine/missing-volume.ts';
+import { pauseAdvice } from './advice.ts';
 import type { Progress } from './blocks/sender.ts';
-import { whileFrozen } from './pause.ts';
+import { tooLong, whileFrozen } from './pause.ts';
 import type { Program } from './program.ts';
 import { isAble, receiveMirror, UNABLE } from './serve.ts';
 import { PROGRAM, type Purpose } from './store.ts';
@@ -68,7 +71,8 @@ const LONG_SYNC_MS = 5_000;
 /** Throws one line if a volume is missing, or if the other host has no room. */
 export async function openMirror(context: Mirroring, options: MirrorOptions): Promise<Mirror> {
   const { engine } = context;
-  const { volumes, signal, bytesPerSecond, pauseLimitMs = PAUSE_LIMIT_MS } = options;
+  const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = PAUSE_LIMIT_MS } = options;
+  const host = context.loop.read((state) => hostName(state, state.self));
   if (!(await isAble())) throw new NoMirror(`this host ${UNABLE}`);
   const folders = await foldersOf(engine, volumes);
   signal?.throwIfAborted();
@@ -90,10 +94,24 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
 
   async function takeFrozen(): Promise<Omit<Sync, 'bytes'>> {
     const began = performance.now();
-    await child.send(false);
-    await child.end(null);
-    if (performance.now() - began > LONG_SYNC_MS) await child.send(false).then(() => child.end(null));
-    return whileFrozen(engine, volumes, pauseLimitMs, (leftMs) => child.capture(leftMs));
+    const run = async (): Promise<number> => {
+      const ms = await child.send(false);
+      return child.end(null).then(() => ms);
+    };
+    let lookMs = await run();
+    if (performance.now() - began > LONG_SYNC_MS || lookMs > limitMs) lookMs = await run();
+    const paused = {
+      host,
+      volumes,
+      folders,
+      bytes: totalBytes,
+      lookMs,
+      isStandby: options.purpose === 'standby',
+    };
+    const pause = { volumes, limitMs, advice: (ms: number) => pauseAdvice(paused, ms) };
+    // A busy host may slow one look down, but hardly by this much.
+    if (lookMs > 1.5 * limitMs) throw tooLong(pause);
+    return whileFrozen(engine, pause, (leftMs) => child.capture(leftMs));
   }
 
   async function sync(kind: SyncKind): Promise<Sync> {

@@ -1,20 +1,34 @@
 /** Makes all writers of some volumes stand still for a moment (rules M3, M5). */
+
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
+import { notePause } from '../volumes/last-pause.ts';
 import { type InTurn, inTurns } from './turns.ts';
 
 /** The changes of a sync could not be put aside within the limit of the pause. */
 export class PauseTooLong extends Error {}
 
+export interface Pause {
+  volumes: readonly string[];
+  limitMs: number;
+  /** says how to make a pause of this length shorter */
+  advice(ms: number): string;
+}
+
 /** One freeze at a time: two may concern one container, and the first thaw would end both. */
 const turns = new WeakMap<Engine, InTurn>();
+
+export const tooLong = ({ volumes, limitMs, advice }: Pause): PauseTooLong =>
+  new PauseTooLong(
+    `the tasks would pause for more than ${limitMs / 1_000} s to copy ${volumes.join(', ')}: ${advice(limitMs)}`,
+  );
 
 /** Runs `capture` during one freeze. `capture` gets the time that is left, and returns false if that was too short. */
 export function whileFrozen(
   engine: Engine,
-  volumes: readonly string[],
-  limitMs: number,
+  pause: Pause,
   capture: (leftMs: number) => Promise<boolean>,
 ): Promise<{ takenAtMs: number; pauseMs: number }> {
+  const { volumes, limitMs } = pause;
   const inTurn = turns.get(engine) ?? inTurns();
   turns.set(engine, inTurn);
   return inTurn(async () => {
@@ -29,10 +43,9 @@ export function whileFrozen(
       return freeze.thaw();
     });
     const pauseMs = passedMs();
-    if (!isCaptured)
-      throw new PauseTooLong(
-        `the tasks would pause for more than ${limitMs / 1_000} s to copy ${volumes.join(', ')}: keep the data on xfs or btrfs, where large files are not read during the pause`,
-      );
+    const advice = (!isCaptured || 2 * pauseMs >= limitMs) && { advice: pause.advice(pauseMs) };
+    for (const volume of volumes) notePause(engine, volume, { ms: pauseMs, limitMs, ...advice });
+    if (!isCaptured) throw tooLong(pause);
     await freeze.check();
     return { takenAtMs: freeze.sinceMs, pauseMs };
   });

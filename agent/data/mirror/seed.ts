@@ -1,14 +1,13 @@
 /** Gives a new mirror a head start, on file systems with reflinks. */
 
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync, statfsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { UNSPARE } from '../../base/system/oom.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
+import { hasReflinks } from './advice.ts';
 import { dataIn } from './home.ts';
 import { homeOf, type Purpose, type Store } from './store.ts';
 
-/** xfs and btrfs */
-const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
 /** No sync would remove a socket, since syncs do not see any. */
 const REFLINK = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type s -delete';
 
@@ -19,7 +18,7 @@ const REFLINK = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type 
  */
 export async function seed(engine: Engine, store: Store, volume: string, purpose: Purpose): Promise<boolean> {
   const folder = dataIn(homeOf(store, volume, purpose));
-  if (purpose === 'standby' || !WITH_REFLINKS.includes(statfsSync(folder).type)) return false;
+  if (purpose === 'standby' || !hasReflinks(folder)) return false;
   if (readdirSync(folder).length > 0) return false;
   let from: string | null = dataIn(homeOf(store, volume, 'standby'));
   if ((await engine.volumes([volume], false)).length > 0)

@@ -106,7 +106,9 @@ async function whileRunning(
   tell({ message: `copying ${size(totalBytes)} to ${name}${services && ` without stopping ${services}`}` });
   const lastMs = await catchUp((isFirst) => sync(isFirst ? 'first' : 'changes'));
   if (lastMs < LONG_STOP_MS || !services) return;
-  const advice = bytesPerSecond ? 'a higher bandwidth limit' : 'a move at a quieter time, or xfs or btrfs,';
+  const advice = bytesPerSecond
+    ? 'a higher bandwidth limit'
+    : 'a move at a quieter time, or `shoal host volumes`,';
   const seconds = Math.round(lastMs / 1_000);
   tell({
     note: `copying the changes took ${seconds} s, so expect that much downtime: ${advice} shortens it`,

@@ -12,10 +12,13 @@ export interface Sending {
   volumes: string[];
   to: HostId;
   everyMs: number;
+  maxPauseMs: number | undefined;
   line: number;
   stop: AbortController;
   /** why the last sync has failed */
   error: string | null;
+  /** set while the pauses are near their limit */
+  warning?: string | undefined;
 }
 
 export interface Standby {

@@ -1,12 +1,14 @@
 /** The note that is stored with a standby: the host, the line and the folders that it was made from (rule F6). */
-import { type BigIntStats, lstatSync } from 'node:fs';
+
+import { type BigIntStats, lstatSync, readFileSync } from 'node:fs';
 import type { HeldCopy } from '../../../protocol/contract/standby.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { emptiness } from '../../drivers/engine/folders.ts';
-import { formerOf } from '../../drivers/engine/replace-folder.ts';
+import { beside, formerOf } from '../../drivers/engine/replace-folder.ts';
 
 interface Source {
   id: string;
-  /** the folder that a restore has replaced by this one; empty: none */
+  /** the folder that a restore or `shoal host volumes` has replaced by this one; empty: none */
   formerId: string;
   isEmpty: boolean;
 }
@@ -25,11 +27,19 @@ function isSame(a: string, b: string): boolean {
   return inodeA === inodeB && (birthA === birthB || birthA === '0' || birthB === '0');
 }
 
+/** `cli/install/volumes.sh` notes the id of each folder that it has made, and then the id of the original. */
+function originalOf(folder: string, id: string): string {
+  const note = tryOr('', () => readFileSync(beside(folder, 'was'), 'latin1'));
+  const [copy, original = ''] = note.split('\n').map((one) => one.replace(/:0+$/, ':0'));
+  return copy && isSame(copy, id) ? original : '';
+}
+
 export function sourceAt(folder: string): Source {
   const former = formerOf(folder);
+  const id = idOf(lstatSync(folder, { bigint: true }));
   return {
-    id: idOf(lstatSync(folder, { bigint: true })),
-    formerId: former ? idOf(former) : '',
+    id,
+    formerId: originalOf(folder, id) || (former ? idOf(former) : ''),
     isEmpty: emptiness(folder).isEmpty === true,
   };
 }

@@ -1,9 +1,11 @@
 /** Copies this host's volumes to the hosts of their standbys, again and again. */
+
 import type { StandbySend } from '../../../protocol/contract/standby.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
+import { lastPauseOf } from '../volumes/last-pause.ts';
 import type { Keeping, Sending } from './open.ts';
 import { noteOf, sourceAt } from './origin.ts';
 
@@ -12,17 +14,22 @@ const OPEN_UP_TO_MS = 10_000;
 /** On xfs and btrfs an open mirror reads only the changed parts of a changed file. */
 const OPEN_FROM_BYTES = 1024 ** 3;
 const RETRY_MS = 1_000;
-/** A pause that was given up has held the tasks in vain, so each one in a row adds this to the wait for the next. */
-const AFTER_LONG_PAUSE_MS = 8_000;
-const MOST_STEPS = 8;
+/** A pause that was given up has held the tasks in vain, so each one in a row doubles the wait for the next. */
+const AFTER_LONG_PAUSE = { firstMs: 8_000, mostMs: 3_600_000 };
 /** The tasks run at least this many times as long as they were paused. */
 const RUN_PER_PAUSE = 4;
 /** Begins the syncs that are new in `sends`, and ends those that it lacks. */
 export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
   const wanted = new Map<string, Omit<Sending, 'stop' | 'error'>>(
-    sends.flatMap(({ volumes, to: hosts, everyMs, line }) =>
-      hosts.map((to) => [`${volumes} ${to} ${everyMs} ${line}`, { volumes, to, everyMs, line }] as const),
+    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line }) =>
+      hosts.map(
+        (to) =>
+          [
+            `${volumes} ${to} ${everyMs} ${maxPauseMs} ${line}`,
+            { volumes, to, everyMs, maxPauseMs, line },
+          ] as const,
+      ),
     ),
   );
   for (const [key, { stop }] of sendings) {
@@ -45,10 +52,14 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
   let note = '';
   let mirror: Mirror | null = null;
   let failures = 0;
+  let longPauses = 0;
+  /** no sync begins before this time, unless the folders change */
+  let restsUntil = 0;
   const close = async (): Promise<void> => {
     await mirror?.close().catch(() => undefined);
     mirror = null;
   };
+  const watchPause = pauseWatch(member, volumes);
   while (!signal.aborted) {
     const began = performance.now();
     let waitMs: number;
@@ -56,6 +67,11 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
       const before = note;
       note = await describeOrigin(member, sending);
       if (note !== before) await close();
+      else if (began < restsUntil) {
+        await delay(Math.min(restsUntil - began, AFTER_LONG_PAUSE.firstMs), signal, false);
+        continue;
+      }
+      restsUntil = 0;
       mirror ??= await openMirror(member, {
         volumes,
         host,
@@ -63,26 +79,48 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
         call: 'standby',
         note,
         signal,
+        pauseLimitMs: sending.maxPauseMs,
       });
       const { bytes, pauseMs } = await mirror.sync('frozen');
       log('debug', 'copied volumes to their standby', { volumes, to: host, bytes, pauseMs });
       if (everyMs > OPEN_UP_TO_MS && mirror.totalBytes < OPEN_FROM_BYTES) await close();
+      sending.warning = watchPause();
       tell(member, sending, null);
-      failures = 0;
+      [failures, longPauses] = [0, 0];
       waitMs = Math.max(everyMs - (performance.now() - began), RUN_PER_PAUSE * pauseMs);
     } catch (error) {
       await close();
       const why = `the copy to ${peerOf(member, host).name} has failed: ${oneLineOf(error)}`;
-      tell(member, sending, why, error instanceof PauseTooLong && failures > 0);
-      failures = Math.min(failures + 1, MOST_STEPS);
-      waitMs =
-        error instanceof PauseTooLong
-          ? Math.max(everyMs, failures * AFTER_LONG_PAUSE_MS)
-          : Math.min(everyMs, RETRY_MS * 2 ** (failures - 1));
+      const isTooLong = error instanceof PauseTooLong;
+      tell(member, sending, why, isTooLong && longPauses > 0);
+      if (isTooLong) restsUntil = performance.now() + restAfter(++longPauses, sending);
+      waitMs = Math.min(everyMs, RETRY_MS * 2 ** failures++);
     }
     await delay(waitMs, signal, false);
   }
   await close();
+}
+
+/** The wait after so many pauses in a row that were given up. */
+export function restAfter(
+  longPauses: number,
+  { everyMs, maxPauseMs = 0 }: Pick<Sending, 'everyMs' | 'maxPauseMs'>,
+): number {
+  const firstMs = Math.max(everyMs, AFTER_LONG_PAUSE.firstMs, RUN_PER_PAUSE * maxPauseMs);
+  return Math.min(firstMs * 2 ** (longPauses - 1), Math.max(firstMs, AFTER_LONG_PAUSE.mostMs));
+}
+
+/** Returns a function to call after each sync. Its warning begins and ends only when two pauses in a row agree, so that one slow moment is no alert. */
+function pauseWatch({ engine }: Keeping, [volume = '']: string[]): () => string | undefined {
+  let wasLong = false;
+  let warning: string | undefined;
+  return () => {
+    const { advice, limitMs = 0 } = lastPauseOf(engine, volume) ?? {};
+    if (wasLong === (advice !== undefined))
+      warning = advice && `they take half of ${limitMs / 1_000} s or more: ${advice}`;
+    wasLong = advice !== undefined;
+    return warning;
+  };
 }
 
 async function describeOrigin({ engine, identity }: Keeping, { volumes, line }: Sending): Promise<string> {
@@ -102,6 +140,8 @@ function tell(
   if (stop.signal.aborted || closing.aborted) return;
   if (error !== null && error !== sending.error) log('warn', `standby of ${volumes.join(', ')}: ${error}`);
   sending.error = error;
-  const failed = [...standby.sendings.values()].find((one) => one.error && `${one.volumes}` === `${volumes}`);
-  loop.command({ command: 'standbySent', volumes, error: failed?.error ?? null, isTooLong }, () => undefined);
+  const all = [...standby.sendings.values()].filter((one) => `${one.volumes}` === `${volumes}`);
+  const failed = all.find((one) => one.error)?.error ?? null;
+  const warning = all.find((one) => one.warning)?.warning;
+  loop.command({ command: 'standbySent', volumes, error: failed, warning, isTooLong }, () => undefined);
 }

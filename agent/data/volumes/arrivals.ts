@@ -2,11 +2,13 @@
  * Keeps a list of the volumes whose files are being written on this host, and cleans up after each copy, also after a
  * loss of power. A volume that a copy has created is hidden from deploys and tasks until it has all its files (rule D21).
  */
+
 import { readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEvent } from '../../../protocol/engine.ts';
 import { isFolder } from '../../../protocol/shared/folder.ts';
+import { shellWord } from '../../../protocol/shared/shell-word.ts';
 import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
@@ -107,6 +109,12 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
     if (isTaken || busy.has(volume) || entries.has(volume))
       throw new Error(`another copy into ${volume} has not ended yet: try again`);
+    const book = engine.folders?.book;
+    // The disk would hide the new files when it comes back (rule D25).
+    if (book?.isBare(volume))
+      throw new Error(
+        `${volume} lies on a bare mount point: mount its disk, or run \`shoal volume accept ${shellWord(volume)}\` first`,
+      );
     busy.add(volume);
     try {
       const stage = (await engine.volumes([volume], false)).length === 0 ? 'new' : 'existing';
@@ -117,6 +125,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
       const { promise, resolve } = Promise.withResolvers<boolean>();
       ends.set(volume, promise);
       const finish = async (isWhole: boolean): Promise<void> => {
+        if (isWhole && book?.knows(volume)) tryOr(undefined, () => book.accept(volume));
         await tidy(volume, { stage: isWhole ? 'whole' : stage, real });
         if (ends.get(volume) === promise) ends.delete(volume);
         resolve(isWhole);

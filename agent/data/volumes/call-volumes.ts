@@ -1,4 +1,5 @@
 /** The calls `volumes` and `removeVolume`: look up or delete volumes on another host. */
+import type { VolumePause } from '../../../protocol/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import {
@@ -20,6 +21,7 @@ import { order } from '../../between/calls/order.ts';
 import { question } from '../../between/calls/question.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
+import { lastPauseOf, notePause } from './last-pause.ts';
 
 /** Most volumes in one request: a message has a size limit. */
 export const MOST_VOLUMES = 10_000;
@@ -34,6 +36,7 @@ const stored = object({
   bytes: nullable(integer()),
   isEmpty: optional(flag),
   device: optional(text(4096)),
+  pause: optional(object({ ms: integer(), limitMs: integer(), advice: optional(text(5_000)) })),
 });
 /** Longer than Docker's default stop timeout. A service may set a longer stop timeout. */
 const ENDING_MS = 15_000;
@@ -44,13 +47,18 @@ const request = object({
   keys: optional(list(text(), MOST_VOLUMES)),
 });
 
+export type FoundVolume = StoredVolume & { pause?: VolumePause };
+
 export const volumesCall = question({
   call: 'volumes',
   wanted: request,
   key: 'volumes',
-  answer: list<StoredVolume>(stored, MOST_VOLUMES),
-  here: ({ engine }: { engine: Engine }, { names, isMeasured, keys }) =>
-    engine.volumes(names, isMeasured, keys),
+  answer: list<FoundVolume>(stored, MOST_VOLUMES),
+  here: async ({ engine }: { engine: Engine }, { names, isMeasured, keys }) =>
+    (await engine.volumes(names, isMeasured, keys)).map((volume) => {
+      const pause = lastPauseOf(engine, volume.name);
+      return pause ? { ...volume, pause } : volume;
+    }),
 });
 
 export type Looking = Asking & { engine: Engine };
@@ -62,7 +70,7 @@ export const askVolumes = (
   ms: number,
   names: readonly string[],
   { isMeasured = false, keys = [] }: { isMeasured?: boolean; keys?: string[] } = {},
-): Promise<Asked<StoredVolume[]>[]> =>
+): Promise<Asked<FoundVolume[]>[]> =>
   volumesCall.ask(member, hosts, ms, { names: [...names], isMeasured, keys });
 
 /** Deletes a volume of this host, then records the deletion. Throws ApiError. */
@@ -76,6 +84,7 @@ export async function removeVolumeHere(member: Core & { engine: Engine }, volume
   await retry(() => member.engine.removeVolume(volume), pace).catch((error) => {
     throw new ApiError('BUSY', firstLineOf(error));
   });
+  notePause(member.engine, volume, undefined);
   await commandAt(member, { command: 'volumeGone', volume });
 }
 

@@ -3,16 +3,21 @@
  * D3).
  */
 
+import { serviceNamed } from '../../../protocol/commands/pin.ts';
+import { foldersOf } from '../../../protocol/data/volumes/folders.ts';
 import {
   externalToFind,
+  specsAfter,
   type VolumeFindings,
   volumesDeployed,
   volumesToFind,
 } from '../../../protocol/data/volumes/search.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { obeys } from '../../../protocol/membership/level.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { foldersCall } from './call-folders.ts';
 import { askVolumes, type Looking } from './call-volumes.ts';
 import { writersCall } from './call-writers.ts';
 
@@ -20,8 +25,32 @@ import { writersCall } from './call-writers.ts';
 const SEARCH_MS = 2_000;
 
 export async function findVolumes(member: Looking, wanted: Command): Promise<VolumeFindings> {
-  const [findings, writers] = await Promise.all([findCopies(member, wanted), findWriters(member, wanted)]);
-  return { ...findings, writers };
+  const [findings, writers, folders] = await Promise.all([
+    findCopies(member, wanted),
+    findWriters(member, wanted),
+    findFolders(member, wanted),
+  ]);
+  return { ...findings, writers, ...folders };
+}
+
+async function findFolders(
+  member: Looking,
+  wanted: Command,
+): Promise<Pick<VolumeFindings, 'folders' | 'unjudged'>> {
+  const { paths, services, hosts } = member.loop.read((state) => {
+    const specs = wanted.command === 'deploy' ? specsAfter(state, wanted) : [];
+    return {
+      paths: [...new Set(specs.flatMap(foldersOf).map(({ path }) => path))],
+      services: specs.flatMap(({ Name }) => serviceNamed(state, Name)?.id ?? []),
+      hosts: liveHosts(state).filter((host) => obeys(state, host, 'sharedFolders')),
+    };
+  });
+  if (paths.length === 0) return {};
+  const asked = await foldersCall.ask(member, hosts, SEARCH_MS, { paths, services });
+  return {
+    folders: answersOf(asked).map(({ host, answer }) => ({ ...answer, host })),
+    unjudged: asked.flatMap((one) => ('reason' in one ? one.host : [])),
+  };
 }
 
 /** A host that does not answer is left out: its engine is asked again before each start. */

@@ -1,7 +1,13 @@
 import type { Readable } from 'node:stream';
 import type { TagFinding } from '../../../protocol/commands/pin.ts';
 import type { TagQuery } from '../../../protocol/commands/tags.ts';
-import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../../protocol/engine.ts';
+import type {
+  ContainerOptions,
+  EngineEvent,
+  EngineOp,
+  FolderFindings,
+  Writer,
+} from '../../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Counters } from './counters.ts';
 import type { DockerTarget } from './docker/connection.ts';
@@ -157,6 +163,11 @@ export interface Engine {
   freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<Writer[]>;
+  /** The bind mounts of this host. `find` describes these paths, and the running containers of these services. Absent: the engine mounts nothing. */
+  folders?: {
+    book: { knows(path: string): boolean; isBare(path: string): boolean; accept(path: string): void };
+    find(paths: readonly string[], services: readonly string[]): Promise<FolderFindings>;
+  };
   /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
   /** Faults of the engine's installation, one line each, for `shoal doctor`. */
@@ -174,6 +185,8 @@ export interface EngineOptions {
   processDir?: string;
   /** file that lists the containers that are paused or stopped for a copy, for the watchdog and the next agent */
   pausedFile?: string;
+  /** file that lists the folders which bind mounts have led to */
+  foldersFile?: string;
   /** the agent's socket; the socket that containers get in place of Docker's lies beside it */
   agentSocket?: string;
   /** finds the mesh-wide login for a registry */
@@ -190,10 +203,11 @@ export interface EngineSetup {
   log: (line: string) => void;
   timing: Timing;
   pausedFile: string | undefined;
+  foldersFile?: string | undefined;
   agentSocket: string | undefined;
   logins: EngineOptions['logins'];
   watchArrival?: WatchArrival | undefined;
 }
 
-/** A volume of the container that was to start is written by another container, or is being copied (rules D16, D14). */
+/** A volume of the container that was to start is written by another container, is being copied, or is not the folder with its data (rules D16, D14, D25). */
 export class StartBlocked extends Error {}

@@ -8,6 +8,7 @@ import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
+import { findFolders } from './docker/folders.ts';
 import { volumeFreezes } from './docker/freezes.ts';
 import { hostNames } from './docker/host-names.ts';
 import { makePresent } from './docker/image.ts';
@@ -27,6 +28,7 @@ import { dockerUsage } from './docker/usage.ts';
 import { listVolumes, removeVolume, volumeFolder } from './docker/volumes.ts';
 import { watchDocker } from './docker/watch.ts';
 import { guardStarts, listWriters } from './docker/writers.ts';
+import { FolderBook } from './folder-book.ts';
 import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';
 import { reporter } from './reporter.ts';
@@ -58,10 +60,9 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   }
 
   const pull = puller(connection, timing, logins, setup.watchArrival);
-  const logLimit = logLimiter(connection, timing.createMs);
-  const leaveToMesh = hostNames(connection);
-  const confinement = () => confined;
-  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit, confinement };
+  const [logLimit, leaveToMesh] = [logLimiter(connection, timing.createMs), hostNames(connection)];
+  const [book, confinement] = [new FolderBook(setup.foldersFile), () => confined];
+  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit, confinement, book };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
@@ -124,11 +125,12 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
     counters: dockerCounters(connection, log),
-    volumes: (names, isMeasured, keys) => listVolumes(connection, names, isMeasured, timing, keys),
+    volumes: (names, isMeasured, keys) => listVolumes(starter, names, isMeasured, keys),
     unnamedPaths: (image, options) =>
       pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),
     writers: (names) => listWriters(connection, names, timing.callMs),
-    removeVolume: (name) => removeVolume(connection, owner, name, timing.removeMs),
+    removeVolume: (name) => removeVolume(starter, name),
+    folders: { book, find: (paths, services) => findFolders(starter, paths, services) },
     volumeFolder: (name, labels) => volumeFolder(connection, name, owner, timing.createMs, labels),
     freezeVolume: freezes.freeze,
     freezeWriters: freezes.freezeWriters,

@@ -33,6 +33,7 @@ export function openEngine(url: string, owner: Owner, options: EngineOptions = {
     log: options.log ?? (() => undefined),
     timing: { ...TIMING, ...options.timing },
     pausedFile: options.pausedFile,
+    foldersFile: options.foldersFile,
     agentSocket: options.agentSocket,
     logins: options.logins,
     watchArrival: options.watchArrival,

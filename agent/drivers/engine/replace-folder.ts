@@ -11,7 +11,8 @@ import {
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
-const beside = (folder: string, what: string): string =>
+/** The path of a hidden file or folder that belongs to a folder. */
+export const beside = (folder: string, what: string): string =>
   join(dirname(folder), `.${basename(folder)}.shoal-${what}`);
 
 /** The staging folder for new files. It is on the same file system, so that a rename can replace the folder. */

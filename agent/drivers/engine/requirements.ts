@@ -1,8 +1,12 @@
-/** Finds the host requirements of services that this host does not meet: paths, GPUs, runtimes and platforms. */
+/** Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs, runtimes and platforms. */
+
 import { stat } from 'node:fs/promises';
 import type { Requirement } from '../../../protocol/engine.ts';
+import { partsOfMount } from '../../../protocol/services/shared-folders.ts';
 import { emulatorNames, type Machine, runsOn } from '../../../protocol/shared/platform.ts';
+import { answers } from '../../base/system/mounts.ts';
 import { settledWithin } from '../../base/waiting.ts';
+import { hasSharedFolder } from './shared-folder.ts';
 
 /** Facts that only the engine knows. */
 export interface Traits extends Machine {
@@ -29,6 +33,10 @@ async function isHere(requirement: Requirement, traits: Traits | null, exists: L
   const at = requirement.indexOf(':');
   const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return exists(name);
+  if (kind === 'mount') {
+    const { path, point } = partsOfMount(name);
+    return (await answers(path)) && hasSharedFolder(path, point);
+  }
   if (kind === 'gpu') return hasGpu(exists);
   // Without an engine the host takes no tasks. The check runs again once the engine is back.
   if (traits === null) return true;

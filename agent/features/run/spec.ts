@@ -7,9 +7,11 @@ import type { RunRequest } from '../../../protocol/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import {
   LABEL_PREFIX,
+  MOUNT_POINTS_LABEL,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
   SELINUX_LABEL,
+  SHARED_FOLDERS_LABEL,
 } from '../../../protocol/shared/labels.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
 
@@ -29,7 +31,9 @@ const withVariables = (held: string[] = [], given: string[]): string[] => {
 };
 
 const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
-  Object.entries(Labels).filter(([key]) => [STACK_LABEL, PULL_POLICY_LABEL, SELINUX_LABEL].includes(key));
+  Object.entries(Labels).filter(([key]) =>
+    [STACK_LABEL, PULL_POLICY_LABEL, SELINUX_LABEL, SHARED_FOLDERS_LABEL, MOUNT_POINTS_LABEL].includes(key),
+  );
 
 /** Drops network aliases. Otherwise requests to the service would reach the one-off command. */
 const withoutAliases = (networks: unknown): unknown =>

@@ -36,6 +36,7 @@ import { serveStandbyFolder } from '../../data/standby/folders.ts';
 import type { Keeping } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { Arrivals } from '../../data/volumes/arrivals.ts';
+import { acceptFolderCall, foldersCall } from '../../data/volumes/call-folders.ts';
 import { removeVolumeCall, volumesCall } from '../../data/volumes/call-volumes.ts';
 import { writersCall } from '../../data/volumes/call-writers.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
@@ -140,6 +141,8 @@ export const CALLS: Record<string, Call> = {
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
+  folders: forAdmins('ask other hosts for their folders', foldersCall.serve),
+  acceptFolder: forAdmins('accept a folder on another host', acceptFolderCall.serve),
   writers: forAdmins('ask other hosts for their containers', writersCall.serve),
   removeVolume: forAdmins('remove the volumes of other hosts', onceStarted(removeVolumeCall.serve)),
   volumeData: forAdmins('read or write the volumes of other hosts', onceStarted(serveVolumeData)),

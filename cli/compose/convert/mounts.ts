@@ -1,10 +1,15 @@
 /** Translates mounts into Docker's form. */
 
-import { SAME_HOST_LABEL, SELINUX_LABEL, SHARED_LABEL } from '../../../protocol/shared/labels.ts';
+import {
+  SAME_HOST_LABEL,
+  SELINUX_LABEL,
+  SHARED_FOLDERS_LABEL,
+  SHARED_LABEL,
+} from '../../../protocol/shared/labels.ts';
 import { isSocketPath } from '../../../protocol/shared/socket.ts';
 import { standbyLabels } from '../../../protocol/shared/standby.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
-import { isMade } from '../resolve/volumes.ts';
+import { isBound, isMade } from '../resolve/volumes.ts';
 
 const sorted = (pairs: Map<string, string>): Record<string, string> =>
   Object.fromEntries([...pairs].toSorted(([a], [b]) => (a < b ? -1 : 1)));
@@ -87,4 +92,16 @@ export const convertMount = (
 export const selinuxLabel = ({ volumes = [] }: ServiceDraft): [string, string][] => {
   const relabels = new Map(volumes.flatMap(({ source, relabel }) => (relabel ? [[source, relabel]] : [])));
   return relabels.size > 0 ? [[SELINUX_LABEL, JSON.stringify(sorted(relabels))]] : [];
+};
+
+/** The label that lists the folders which all hosts share, if there are any. */
+export const sharedLabel = (
+  { volumes = [] }: ServiceDraft,
+  declared: ProjectDraft['volumes'],
+): [string, string][] => {
+  const paths = volumes.flatMap(({ type, source, isShared }) => {
+    const volume = type === 'volume' ? declared?.get(source) : undefined;
+    return (isShared ? source : volume?.isShared && isBound(volume) && volume.options?.get('device')) || [];
+  });
+  return paths.length > 0 ? [[SHARED_FOLDERS_LABEL, JSON.stringify([...new Set(paths)].sort())]] : [];
 };

@@ -43,7 +43,14 @@ import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
 import { exposedPort } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
 import { byText } from './by-text.ts';
-import { convertMount, copiesLabel, externalVolumes, selinuxLabel, socketMounts } from './mounts.ts';
+import {
+  convertMount,
+  copiesLabel,
+  externalVolumes,
+  selinuxLabel,
+  sharedLabel,
+  socketMounts,
+} from './mounts.ts';
 import { convertPorts, PORT_ADDRESSES, portAddresses } from './ports.ts';
 import { sharesAsLabels } from './shares.ts';
 
@@ -274,6 +281,7 @@ export const convertService = (
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...selinuxLabel(draft),
+    ...sharedLabel(draft, volumes),
     ...copiesLabel(stack, draft, volumes),
     ...networksWith('attachable', ATTACHABLE_LABEL),
     ...networksWith('encrypted', ENCRYPTED_LABEL),

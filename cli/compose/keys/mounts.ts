@@ -91,6 +91,7 @@ interface Long {
   source?: string;
   target?: string;
   readOnly?: boolean;
+  isShared?: boolean;
   volume?: object;
   bind?: object;
   tmpfs?: object;
@@ -104,6 +105,9 @@ const optionsOf = <T extends object>(type: MountDraft['type'], keys: Keys<T>): K
     draft[type] = options;
   });
 
+/** Settings that only shoal knows. */
+const OWN_KEYS: Keys<Long> = { shared: field('isShared', readFlag) };
+
 export const LONG_MOUNT_KEYS: Keys<Long> = {
   type: field('type', readText),
   source: field('source', readText),
@@ -114,6 +118,7 @@ export const LONG_MOUNT_KEYS: Keys<Long> = {
   tmpfs: optionsOf('tmpfs', MEMORY_KEYS),
   image: refused('use a named volume'),
   consistency: needless('every volume is consistent'),
+  'x-shoal': honoured((value, draft, scope) => readKeys(OWN_KEYS, value, draft, scope)),
 };
 
 const TYPES = ['volume', 'bind', 'tmpfs'] as const;
@@ -133,7 +138,7 @@ const sourceFault = (type: MountDraft['type'], source: string | undefined): stri
 const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   const draft: Long = {};
   readKeys(LONG_MOUNT_KEYS, value, draft, scope);
-  const { source, target, readOnly = false } = draft;
+  const { source, target, readOnly = false, isShared } = draft;
   const type = TYPES.find((known) => known === (draft.type ?? 'volume'));
   if (!type) return refuse(value, scope, `type ${draft.type} is not supported; use a named volume`);
   const foreign = TYPES.find((other) => other !== type && draft[other] !== undefined);
@@ -142,6 +147,12 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   if (fault !== undefined) return reject(value, scope, fault);
   if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that begins with /');
   if (type === 'tmpfs' && readOnly) return reject(value, scope, 'remove read_only: memory begins empty');
+  if (isShared && type !== 'bind')
+    return reject(
+      value,
+      scope,
+      'only a bind mount is shared here: for a volume, write `x-shoal: {shared: true}` under volumes of the file',
+    );
   const { relabel, ...given }: Pick<MountDraft, 'relabel'> = draft[type] ?? {};
   if (type === 'volume' && source === undefined && (readOnly || 'Subpath' in given))
     return reject(value, scope, NOTHING_TO_READ);
@@ -154,6 +165,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
     target,
     readOnly,
     relabel,
+    isShared,
     options,
   };
 };

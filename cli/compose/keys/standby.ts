@@ -35,4 +35,5 @@ export const STANDBY_SETTINGS: Keys<VolumeDraft> = {
   failover,
   after: setting('afterMs', readTime),
   max_age: setting('maxAgeMs', readTime),
+  max_pause: setting('maxPauseMs', readTime),
 };

@@ -51,10 +51,11 @@ export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
   project.secrets = declared.secret;
 };
 
-const canTravel = ({ type, source, target, readOnly, options }: MountDraft): boolean =>
+const canTravel = ({ type, source, target, readOnly, isShared, options }: MountDraft): boolean =>
   type === 'bind' &&
   source.startsWith('.') &&
   readOnly &&
+  !isShared &&
   options === undefined &&
   /[^/]/.test(target) &&
   !target.split('/').includes('..');

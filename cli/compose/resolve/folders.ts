@@ -60,10 +60,12 @@ export const resolveFolders = (
       );
   }
   noteFolders(uses, report);
-  const sources = uses.map(({ mount: { source: path, folder }, written }): BindSource => {
-    const isOfProject = written.startsWith('.') || `${path}/`.startsWith(`${resolve(folder)}/`);
-    return { path, written, isOfProject };
-  });
+  const sources = uses
+    .filter(({ mount }) => !mount.isShared)
+    .map(({ mount: { source: path, folder }, written }): BindSource => {
+      const isOfProject = written.startsWith('.') || `${path}/`.startsWith(`${resolve(folder)}/`);
+      return { path, written, isOfProject };
+    });
   const wanted = sources.filter(({ path, isOfProject }) => isOfProject || !isSystemPath(path));
   return [...new Map(wanted.map((source) => [source.path, source])).values()];
 };
@@ -90,13 +92,16 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
     );
     note(report, first.mount.at, 'volumes', text);
   };
-  const own = uses.filter(({ mount }) => !isSystemPath(mount.source));
+  const own = uses.filter(({ mount }) => !isSystemPath(mount.source) && !mount.isShared);
   const written = own.filter(({ mount }) => !mount.readOnly);
+  const sharing = written.some(({ hasReplicas }) => hasReplicas)
+    ? '. If all hosts share the folder, write `x-shoal: {shared: true}` at its mount'
+    : '';
   const relative = listed(written.filter(isRelative).map((use) => use.written));
   add(
     written,
     (services) =>
-      `bind mounts that ${services} may write to stay with the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones travel`}`,
+      `bind mounts that ${services} may write to stay with the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones travel`}${sharing}`,
   );
   add(
     own.filter(({ mount }) => mount.readOnly),

@@ -9,6 +9,10 @@ const wordsOf = ({ options }: VolumeDraft): string[] => (options?.get('o') ?? ''
 
 const isLocal = ({ driver = 'local' }: VolumeDraft): boolean => driver === 'local';
 
+/** True if the volume is a folder of the host, which `device` names. */
+export const isBound = (volume: VolumeDraft): boolean =>
+  isLocal(volume) && wordsOf(volume).some((word) => word === 'bind' || word === 'rbind');
+
 /** True if Docker must hand the volume to a driver with options, instead of making a plain folder. */
 export const isMade = (volume: VolumeDraft): boolean => !isLocal(volume) || (volume.options?.size ?? 0) > 0;
 
@@ -22,7 +26,11 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
     if (!first || !isMade(volume)) continue;
     if (mounts.length === 1 && isLocal(volume) && volume.options?.get('type') === 'tmpfs')
       keepInMemory(first, volume);
-    else if (!isOnServer(volume.driver ?? 'local', volume.options?.get('type'))) made.push([name, first]);
+    else if (
+      !(volume.isShared && isBound(volume)) &&
+      !isOnServer(volume.driver ?? 'local', volume.options?.get('type'))
+    )
+      made.push([name, first]);
     const device = volume.options?.get('device');
     if (device?.startsWith('.') && wordsOf(volume).includes('bind'))
       volume.options = new Map([...(volume.options ?? []), ['device', resolve(volume.folder, device)]]);
@@ -39,7 +47,7 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
   const { at, copies } = standby;
   const fault =
     copies === undefined
-      ? 'every, failover, after and max_age concern standby copies: add copies: 1'
+      ? 'every, failover, after, max_age and max_pause concern standby copies: add copies: 1'
       : options?.get('type') === 'tmpfs'
         ? 'a tmpfs volume ends with its task: remove copies'
         : standbyFault({ ...standby, copies });

@@ -1,4 +1,5 @@
 /** Tells which volumes a backup holds, on which hosts they are, and in which containers its commands run (rule G2). */
+
 import type { BackupInfo } from '../../contract/backups.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { VolumeInfo } from '../../contract/volume-info.ts';
@@ -8,6 +9,7 @@ import { desiredSlots, publishedClaim } from '../../placement/slots.ts';
 import { volumeInfo } from '../../queries/volumes.ts';
 import { BACKUPS_NEED } from '../../services/needs.ts';
 import { isGlobal, type Service } from '../../services/read.ts';
+import { sharedFoldersOf } from '../../services/shared-folders.ts';
 import { kindOfAddress } from '../../shared/backups.ts';
 import type { State } from '../../state.ts';
 import { standbyOf } from '../standby/info.ts';
@@ -30,6 +32,7 @@ export const mountedBy = (spec: ServiceSpec): string[] => [
 export function whyLeftOut({ spec }: Pick<Service, 'spec'>, source: string): string | null {
   if (systemPathsOf(spec).includes(source))
     return 'each host has its own files at this system path: keep data in a volume, or under /srv';
+  if (sharedFoldersOf(spec).includes(source)) return 'all hosts share it: back it up on its file server';
   if (madeOf(spec).some(([name, made]) => name === source && made))
     return 'it has a driver or options, so its files are elsewhere';
   return isGlobal(spec) ? `the global service ${spec.Name} has other data on each host` : null;

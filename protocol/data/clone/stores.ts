@@ -3,6 +3,7 @@
 import { desiredSlots } from '../../placement/slots.ts';
 import { hash32 } from '../../random.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../../services/read.ts';
+import { sharedFoldersOf } from '../../services/shared-folders.ts';
 import { isFolder } from '../../shared/folder.ts';
 import { withSlot } from '../../shared/templates.ts';
 import { slotIndex } from '../../slot.ts';
@@ -60,6 +61,8 @@ const mountedBy = ({ spec }: Service): string[] => [...sourcesOf(spec), ...freeS
 function obstacleOf(source: string, users: readonly Service[]): string | undefined {
   if (users.some(({ spec }) => madeOf(spec).some(([name, made]) => name === source && made)))
     return 'it has a driver or options, so its files are elsewhere';
+  if (users.some(({ spec }) => sharedFoldersOf(spec).includes(source)))
+    return 'all hosts share it, so no host can hold it still';
   const global = users.find(({ spec }) => isGlobal(spec));
   return global && `the global service ${global.name} has other data on each host`;
 }

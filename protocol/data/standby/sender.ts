@@ -38,6 +38,7 @@ export function planSends(state: State): StandbySend[] {
       volumes,
       to: keepers.filter(isReady),
       everyMs: set.settings.everyMs,
+      ...(set.settings.maxPauseMs && { maxPauseMs: set.settings.maxPauseMs }),
       line: lineOf(state, volumes),
     };
   });
@@ -46,6 +47,7 @@ export function planSends(state: State): StandbySend[] {
     if (homeOf(state, volume) === self && fencesFor(state, [volume], false)[0]) continue;
     writeOwn(state, volume, { plan: null });
     state.standbys.errors.delete(volume);
+    state.standbys.warnings.delete(volume);
   }
   return sends.filter(({ to }) => to.length > 0);
 }
@@ -56,15 +58,18 @@ function writePlan(
   wanted: Pick<StandbyPlan, 'keepers' | 'everyMs' | 'fence'>,
 ): void {
   const { keepers, everyMs } = wanted;
-  const { errors, tooLong } = state.standbys;
+  const { errors, warnings, tooLong } = state.standbys;
   const before = standbyRow(state, volume, state.self)?.plan;
   const isSame = before && sameValue(before.keepers, keepers) && before.everyMs === everyMs;
   if (!isSame) errors.set(volume, null);
   // After a start the error of the last sync stays, until the next sync has ended.
   const error = errors.has(volume) ? (errors.get(volume) ?? null) : (before?.error ?? null);
+  const warning = warnings.has(volume) ? warnings.get(volume) : before?.warning;
   const since = isSame ? before.since : Math.max(0, Math.floor(state.wall));
   if (state.now - (tooLong.get(volume) ?? state.now) >= APART_MS) tooLong.delete(volume);
-  writeOwn(state, volume, { plan: { ...wanted, since, error, isApart: tooLong.has(volume) || undefined } });
+  writeOwn(state, volume, {
+    plan: { ...wanted, since, error, warning, isApart: tooLong.has(volume) || undefined },
+  });
   for (const host of keepers.filter((one) => !before?.keepers.includes(one)))
     happened(state, { kind: 'volume.standby', host, detail: volume });
 }
@@ -72,9 +77,12 @@ function writePlan(
 /** Notes the end of a sync. The next look writes a row only if the error has changed. */
 export function noteSent(
   state: State,
-  { volumes, error, isTooLong }: Extract<Command, { command: 'standbySent' }>,
+  { volumes, error, warning, isTooLong }: Extract<Command, { command: 'standbySent' }>,
 ): void {
   if (isTooLong && setsOf(state, volumes).length > 1)
     for (const volume of volumes) state.standbys.tooLong.set(volume, state.now);
-  for (const volume of volumes) state.standbys.errors.set(volume, error && shorten(error, MAX_WHY));
+  for (const volume of volumes) {
+    state.standbys.errors.set(volume, error && shorten(error, MAX_WHY));
+    state.standbys.warnings.set(volume, warning && shorten(warning, MAX_WHY));
+  }
 }

@@ -41,10 +41,12 @@ export function askedBy(spec: ServiceSpec): typeof NONE {
   return asked;
 }
 
-/** Joins settings so that each of them gets at least the safety that it asks for. */
+/** Joins settings so that each of them gets at least the safety that it asks for. The pause is one for all, so the longest that is allowed counts. */
 const joined = (a: StandbySettings, b: StandbySettings): StandbySettings => {
   const ofAuto = failoverOf(a) === failoverOf(b) ? [a, b] : [a.isFenced || !b.isAuto ? a : b];
+  const maxPauseMs = Math.max(a.maxPauseMs ?? 0, b.maxPauseMs ?? 0);
   return {
+    ...(maxPauseMs > 0 && { maxPauseMs }),
     copies: Math.max(a.copies, b.copies),
     everyMs: Math.min(a.everyMs, b.everyMs),
     isAuto: a.isAuto || b.isAuto,

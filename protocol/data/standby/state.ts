@@ -15,6 +15,8 @@ export interface StandbysState {
   failures: Map<string, { error: string; at: Millis }>;
   /** the result of the last sync from this host, by volume */
   errors: Map<string, string | null>;
+  /** what to do about pauses that are near their limit, by volume */
+  warnings: Map<string, string | undefined>;
   /** why the last automatic takeover was refused, by volume */
   refusals: Map<string, string>;
   /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the registry's, while other hosts are asked */
@@ -55,6 +57,7 @@ export const createStandbys = (leases = createLeases()): StandbysState => ({
   actions: new Map(),
   failures: new Map(),
   errors: new Map(),
+  warnings: new Map(),
   refusals: new Map(),
   pulls: new Map(),
   majority: { since: null, lookedAt: Number.NEGATIVE_INFINITY },

@@ -36,7 +36,7 @@ function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
   if (!allObey(state, 'jointStandbys'))
     return 'some hosts have an older version: run `shoal host upgrade --all`';
   if (sets.some(({ volumes }) => volumes.some((volume) => planOf(state, volume)?.isApart)))
-    return 'their joint pause would be too long: keep the data on xfs or btrfs';
+    return 'their joint pause would be too long: `shoal host volumes` or `max_pause` makes it fit';
   const others = presentHosts(state).filter((host) => host !== homeOfSet(state, sets[0]!));
   const keepers = (set: VolumeSet): number =>
     Math.min(set.settings?.copies ?? 0, others.filter((host) => whyUnfit(state, set, host) === null).length);

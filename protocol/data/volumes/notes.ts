@@ -2,7 +2,9 @@
  * Returns notes for a deploy: which hosts may write volumes on file servers, and which changes of a volume
  * have no effect.
  */
+
 import type { ServiceSpec } from '../../contract/spec.ts';
+import { isRemote } from '../../services/options/mounts.ts';
 import { isGlobal } from '../../services/read.ts';
 import type { State } from '../../state.ts';
 import { sameValue } from '../../wire/same.ts';
@@ -11,8 +13,10 @@ import { freeSourcesOf, madeOf, remoteVolumesOf } from './of-slot.ts';
 
 export function volumeNotes(state: State, held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
   const remote = remoteVolumesOf({ spec });
+  const isOnServer = (source: string): boolean =>
+    madeOf(spec).some(([name, made]) => name === source && isRemote(made));
   // Each host runs a task of a global service.
-  const free = isGlobal(spec) ? remote : freeSourcesOf(spec);
+  const free = isGlobal(spec) ? remote : freeSourcesOf(spec).filter(isOnServer);
   const alone = isGlobal(spec) ? [] : remote;
   const before = new Map(held ? madeOf(held) : []);
   const changed = madeOf(spec).filter(

@@ -6,7 +6,9 @@ import type { UnnamedUse } from '../../records/copy.ts';
 import { entriesOf, idsOf, latest } from '../../records/table.ts';
 import { joinsOf } from '../../services/options/joins.ts';
 import {
+  allMountsIn,
   driverOf,
+  folderOf,
   hasAnonymousVolumes,
   isAnonymous,
   isRemote,
@@ -14,6 +16,7 @@ import {
   mounts,
 } from '../../services/options/mounts.ts';
 import { isGlobal, replicasOf, type Service } from '../../services/read.ts';
+import { sharedFoldersOf } from '../../services/shared-folders.ts';
 import { isFolder, isSystemPath } from '../../shared/folder.ts';
 import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../../shared/labels.ts';
 import { hasTemplate, withSlot } from '../../shared/templates.ts';
@@ -40,10 +43,11 @@ const mountsOf = (spec: ServiceSpec): readonly DataMount[] =>
   allMountsOf(spec).filter((mount) => !isFree(spec, mount));
 
 /**
- * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rule D7).
+ * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rules D7, D26).
  */
 const isFree = (spec: ServiceSpec, mount: DataMount): boolean =>
-  isRemote(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_LABEL] === 'true');
+  sharedFoldersOf(spec).includes(folderOf(mount) ?? '') ||
+  (isRemote(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_LABEL] === 'true'));
 
 const labelsOf = (mount: DataMount): Record<string, string> | undefined =>
   mount.Type === 'volume' ? mount.VolumeOptions?.Labels : undefined;
@@ -73,7 +77,7 @@ export const sourcesOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ 
 
 /** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
 export const systemPathsOf = ({ TaskTemplate }: ServiceSpec): string[] =>
-  (readStored(mounts.check, TaskTemplate.ContainerSpec['Mounts'], mounts.key) ?? []).flatMap((mount) =>
+  allMountsIn(TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' && !mount.ReadOnly && isSystemPath(mount.Source) ? mount.Source : [],
   );
 
@@ -254,6 +258,9 @@ export const foldersReadBy = (state: State, { requirements }: Service): string[]
     .flatMap((requirement) => (requirement.startsWith(PATH) ? requirement.slice(PATH.length) : []))
     .filter((path) => {
       const writers = usersOf(state, path);
-      return writers.length > 0 && !writers.some((writer) => isGlobal(writer.spec));
+      return (
+        writers.length > 0 &&
+        !writers.some(({ spec }) => isGlobal(spec) || sharedFoldersOf(spec).includes(path))
+      );
     });
 const PATH = 'path:';

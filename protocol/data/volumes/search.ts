@@ -1,7 +1,7 @@
 /** Looks for volumes that exist already, before a command makes new ones (rule D3). Otherwise a database would start empty. */
 import type { Failure } from '../../contract/errors.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
-import type { Writer } from '../../engine.ts';
+import type { FolderFindings, Writer } from '../../engine.ts';
 import type { HostId } from '../../identity.ts';
 import type { Command } from '../../input.ts';
 import { sortedNames } from '../../membership/view.ts';
@@ -32,6 +32,10 @@ export interface VolumeFindings {
   silent: HostId[];
   /** running containers that write volumes of a deploy (rule D16) */
   writers?: (Writer & { host: HostId })[];
+  /** the bind mounts of a deploy (rules D25, D26) */
+  folders?: (FolderFindings & { host: HostId })[];
+  /** hosts that did not answer about those */
+  unjudged?: HostId[];
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Requirement } from '../../engine.ts';
+import { partsOfMount } from '../../services/shared-folders.ts';
 import type { Filter, Item } from './filter.ts';
 
 /** Refuses a host that lacks a file, device, runtime or processor which the task needs. */
@@ -17,6 +18,7 @@ function inWords(requirement: Requirement): string {
   const at = requirement.indexOf(':');
   const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return name;
+  if (kind === 'mount') return `the mounted shared folder ${partsOfMount(name).path}`;
   if (kind === 'gpu') return 'a GPU';
   return kind === 'platform' ? `a processor for ${name}` : `the ${kind} ${name}`;
 }

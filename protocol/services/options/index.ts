@@ -5,6 +5,7 @@ import type { ContainerOptions, Requirement } from '../../engine.ts';
 import { namesIn } from '../../shared/spec.ts';
 import { readStored, ShapeError } from '../../wire/shape.ts';
 import { isObject } from '../parts.ts';
+import { mountRequirement, sharedFoldersOf } from '../shared-folders.ts';
 import { isAbsent } from '../unapplied.ts';
 import { annotations } from './annotations.ts';
 import { blkio } from './blkio.ts';
@@ -43,7 +44,7 @@ import { memoryReservation } from './memory-reservation.ts';
 import { memorySwap } from './memory-swap.ts';
 import { memorySwappiness } from './memory-swappiness.ts';
 import { meshSocket, readOnlySocket } from './mesh-socket.ts';
-import { mounts } from './mounts.ts';
+import { allMountsIn, folderOf, mounts } from './mounts.ts';
 import { networkMode } from './network-mode.ts';
 import { oomKillDisable } from './oom-kill-disable.ts';
 import { oomScore } from './oom-score.ts';
@@ -176,7 +177,12 @@ export function requirementsOf(spec: ServiceSpec): Requirement[] {
     const value = option.requirements && readOption(option, whole);
     return value === undefined ? [] : (option.requirements?.(value) ?? []);
   });
-  return [...new Set(requirements)];
+  const shared = sharedFoldersOf(spec);
+  const mounted = shared.length > 0 ? allMountsIn(spec.TaskTemplate).map(folderOf) : [];
+  const ofShared = shared
+    .filter((path) => mounted.includes(path))
+    .map((path) => mountRequirement(spec, path));
+  return [...new Set([...ofShared, ...requirements])];
 }
 
 /** All options of a specification, merged into one part of Docker's create call. */

@@ -15,6 +15,7 @@ import {
   only,
   optional,
   plain,
+  readStored,
   ShapeError,
   text,
 } from '../../wire/shape.ts';
@@ -167,6 +168,13 @@ export function deviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER): s
   const isBind = driver === 'local' && o.split(',').some((word) => word === 'bind' || word === 'rbind');
   return isBind && device.startsWith('/') ? cleanPath(device) : undefined;
 }
+
+/** The file or folder of the host that a mount leads to: the source of a bind mount, or the `device` of a volume. */
+export const folderOf = (mount: Mount): string | undefined =>
+  mount.Type === 'bind' ? mount.Source : deviceOf(driverOf(mount));
+
+export const allMountsIn = ({ ContainerSpec }: TaskTemplate): Mount[] =>
+  readStored(mounts.check, ContainerSpec['Mounts'], mounts.key) ?? [];
 
 /** True if every host reaches the same files, since a file server or a plugin has them. */
 export const isRemote = (made: VolumePlan['made']): boolean =>

@@ -75,7 +75,10 @@ export const REMARKS: Record<string, Record<string, string>> = {
     'deploy.update_config': see('Rolling updates', 'rolling-updates.md#options'),
   },
   'Services: ports and networks': { 'networks.NAME.aliases': ALIASES },
-  'Services: mounts': { 'volumes[].volume.subpath': 'Needs Docker 26.' },
+  'Services: mounts': {
+    'volumes[].volume.subpath': 'Needs Docker 26.',
+    'volumes[].x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-bind-mount).',
+  },
   Networks: {
     driver_opts: `Only \`encrypted\`. ${see('Encryption', 'encryption.md#encrypted-networks')}`,
     external: see('Connect two stacks', 'networks.md#connect-two-stacks'),

@@ -62,14 +62,21 @@ export const labels = (): Blocks => [
     same_host:
       '`true`: all replicas use this one volume, and so run on its host. By default each replica has its own.',
     shared:
-      '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin.',
+      '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin, and those that bind [a folder that all hosts share](../guides/share-volumes.md#a-folder-that-all-hosts-share).',
     copies: 'How many other hosts keep a [standby copy](../guides/standby-copies.md) of this volume: 0 to 3.',
     every: 'The time between two standby copies. Default: `1m`.',
+    max_pause:
+      'The [longest pause](../guides/large-volumes.md#the-pause) of its tasks for a standby copy. Default: `2s`.',
     failover:
       '`fenced`: a standby [takes over by itself](../guides/standby-copies.md#automatic-failover) when the host of the volume has failed, with never two writers. `auto`: the same without that promise. Default: `manual`.',
     after: 'For `fenced` and `auto`: how long that host must have been failed. Default: `2m`.',
     max_age:
       'For `fenced` and `auto`: an older standby does not take over. Default: `5m`, or three times `every` if that is more.',
+  }),
+  '## x-shoal of a bind mount',
+  rows('setting', 'meaning', {
+    shared:
+      '`true`: [all hosts share this folder](../guides/share-volumes.md#a-folder-that-all-hosts-share), so its tasks spread and move.',
   }),
   '## Labels of services',
   rows('label', 'meaning', under('Set by users on services')),

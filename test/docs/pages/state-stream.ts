@@ -10,7 +10,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',
   'revocation-ignored': 'A host was removed, and this one is too old to obey revocations.',
   'engine-down': 'The container engine of a host does not answer.',
-  'disk-full': 'A disk of a host is at least 90 % full.',
+  'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
   'proxy-fault': 'The proxy of a host does not run as planned. Agents of 0.2 do not report this.',
   'overlay-fault':
     'A host has no overlay network, or the answering host does not reach the containers of another host over it. It tries each path once a minute.',
@@ -22,6 +22,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
   'waits-for-data': 'The host with the volume of a task is away or drained, or the volume is lost.',
   'standby-late': 'A volume has too few standby copies that are younger than three intervals.',
+  'long-pause': 'The pauses for a standby copy take half of their limit or more.',
   frozen:
     'A task with `failover: fenced` stands still, since its host has no lease. Only that host sees this.',
   'taken-over': 'A standby has taken a volume over, and no person has accepted the loss.',

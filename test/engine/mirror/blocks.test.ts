@@ -1,11 +1,14 @@
 /** The copy by blocks on plain folders, with both ends in this process. */
+
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import koffi from 'koffi';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { readIndex } from '../../../agent/data/mirror/blocks/index-file.ts';
 import { setXattr } from '../../../agent/data/mirror/blocks/linux.ts';
+import { scan } from '../../../agent/data/mirror/blocks/scan.ts';
 import { BLOCK, newKey, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
 import { BLANK, type Change, type Entry, Tree } from '../../../agent/data/mirror/blocks/tree.ts';
 import { bytesBy, described, diceOf, keepingTime } from './folders.ts';
@@ -94,6 +97,31 @@ describe('a change that size and mtime do not show (rule M1)', () => {
     fs.closeSync(fd);
     await pair.close();
   });
+});
+
+it('passes over unchanged files, and still finds each change beside them', async () => {
+  const { pair, file } = await copied(10);
+  const sh = (script: string): Buffer => execFileSync('sh', ['-ec', script], { cwd: pair.source });
+  sh('mkdir a; for name in kept edited removed linked; do echo 1 >a/$name; done');
+  await age();
+  const sender = await pair.open();
+  await sender.send(true);
+  await sender.end(1);
+  await pair.catchUp();
+  const index = readIndex(pair.home, pair.numbers.at(-1)!);
+  expect([...scan(pair.source, () => undefined, undefined, index).keys()]).toEqual(['', '/a']);
+  for (const change of [
+    'true',
+    `echo 2 >a/edited; rm a/removed; ln a/linked second; rm ${file}; mkdir ${file}`,
+    'mv a b',
+  ]) {
+    sh(change);
+    await sender.send(true);
+    await sender.end(1);
+    await pair.catchUp();
+    expect(described(pair.copy)).toEqual(described(pair.source));
+  }
+  await pair.close();
 });
 
 it('sends no block again after a first copy broke off', async () => {

@@ -6,7 +6,7 @@ folder=$1 root=$1/root
 shift
 
 SERVER=linux-image-cloud-amd64,systemd-sysv,udev,dbus,libpam-systemd,openssh-server,sudo,apparmor,iproute2,procps,curl,ca-certificates
-OFFERED='docker.io docker-cli iptables nftables wireguard-tools ufw'
+OFFERED='docker.io docker-cli iptables nftables wireguard-tools ufw xfsprogs rsync nfs-kernel-server'
 
 # The initrd holds only the modules for the disk, since an emulated processor unpacks it slowly.
 mmdebstrap --quiet --variant=apt --include=$SERVER --skip=cleanup/apt/lists --dpkgopt=force-unsafe-io --dpkgopt=force-confold \

@@ -16,6 +16,9 @@ export const SYSTEM = join(BEDS_DIR, '.vm', recipe);
 
 export const diskOf = (host: Host): string => join(host.dir, 'disk.raw');
 
+/** An empty disk, which the machine sees as /dev/vdb. */
+export const spareDiskOf = (host: Host): string => join(host.dir, 'spare.raw');
+
 /** Makes the system unless it is kept, and announces that in one line. */
 export async function buildSystem(say: (line: string) => void): Promise<void> {
   if (existsSync(SYSTEM)) return;
@@ -46,6 +49,7 @@ export async function makeDisk(host: Host, gateway: string, laptop: Laptop): Pro
   };
   mkdirSync(host.dir, { recursive: true });
   await must(['cp', '--sparse=always', join(SYSTEM, 'disk'), diskOf(host)]);
+  await must(['truncate', '--size=3G', spareDiskOf(host)]);
   const commands = Object.entries(files).map(([path, text], at) => {
     const source = join(host.dir, `etc-${at}`);
     writeFileSync(source, text, { mode: path === 'ssh/host_key' ? 0o600 : 0o644 });

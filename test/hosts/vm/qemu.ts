@@ -4,7 +4,7 @@ import { linkOf, macOf } from '../network.ts';
 import { marker } from '../power.ts';
 import { must } from '../run.ts';
 import { type BedState, hostOf } from '../state.ts';
-import { diskOf, SYSTEM } from './disk.ts';
+import { diskOf, SYSTEM, spareDiskOf } from './disk.ts';
 
 export const QEMU = 'qemu-system-x86_64';
 
@@ -31,7 +31,10 @@ export async function startQemu(state: BedState, index: number): Promise<void> {
     ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps'],
     ...['-serial', `file:${consoleOf(state, index)}`],
     // Writes to the disk outlive QEMU in this machine's page cache, so QEMU need not sync them.
-    ...['-drive', `file=${diskOf(hostOf(state, index))},format=raw,if=virtio,cache=unsafe`],
+    ...[diskOf, spareDiskOf].flatMap((of) => [
+      '-drive',
+      `file=${of(hostOf(state, index))},format=raw,if=virtio,cache=unsafe`,
+    ]),
     ...['-netdev', `tap,id=net,ifname=${linkOf(subnet, index)},script=no,downscript=no`],
     ...['-device', `virtio-net-pci,netdev=net,romfile=,mac=${macOf(subnet, index)}`],
   ]);

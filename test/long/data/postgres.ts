@@ -1,6 +1,8 @@
 // A real PostgreSQL on the hosts of a bed, and checks that its data is whole. The bed needs `apps: ['postgres']`.
+
 import { type Hosts, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
+import { run } from '../../hosts/run.ts';
 import { deploy, HEAL_MS } from '../../hosts/scenario.ts';
 import { IMAGE, type Load, measureTps, PORT, type Row, startLoad } from './postgres-clients.ts';
 
@@ -11,6 +13,9 @@ export const SUMS_AGREE = `select count(distinct total) = 1 from (
   select sum(abalance) from pgbench_accounts union all select sum(tbalance) from pgbench_tellers
   union all select sum(bbalance) from pgbench_branches
   union all select coalesce(sum(delta), 0) from pgbench_history) sums (total)`;
+
+/** Filling or reading 10 GB takes minutes. */
+const LARGE_MS = 1_500_000;
 
 /** The first server of a new database listens only on its socket file, so clients use TCP. */
 const LOGIN = ['-h', '127.0.0.1', '-U', 'postgres'];
@@ -54,7 +59,10 @@ export interface Postgres {
 export function postgresOn(bed: Hosts, stack = 'pg'): Postgres {
   const service = `${stack}_db`;
   const exec = ({ host, id }: Container, program: string, ...args: string[]) =>
-    bed.docker(host, 'exec', id, program, ...LOGIN, ...args);
+    run(
+      ['docker', '--host', `unix://${bed.host(host).dockerSocket}`, 'exec', id, program, ...LOGIN, ...args],
+      { timeoutMs: LARGE_MS },
+    );
   const find = (): Promise<Container> =>
     until(`${service} answers on one host`, HEAL_MS, async () => {
       const [only, ...others] = await running(bed, service);
@@ -65,7 +73,7 @@ export function postgresOn(bed: Hosts, stack = 'pg'): Postgres {
   const sql = (text: string): Promise<string> => must('psql', '-qAt', '-c', text);
   const place = async (): Promise<number> => (await find()).host;
   const prepare = async (scale = 1): Promise<void> => {
-    await must('pgbench', '--initialize', '--init-steps=dtGvp', `--scale=${scale}`, 'postgres');
+    await must('pgbench', '--initialize', '--init-steps=dtgvp', `--scale=${scale}`, 'postgres');
     await sql('create table ledger (id bigint primary key)');
   };
   return {

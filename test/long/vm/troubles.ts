@@ -40,3 +40,11 @@ export async function wgProfile(): Promise<string> {
     rmSync(work, { recursive: true, force: true });
   }
 }
+
+/** Lets a program create /run/reached and hang, the first time that the condition holds. All but `mv` do their work first. */
+export const stopAt = (program: string, condition: string): string => `cat >/usr/local/sbin/${program} <<'END'
+#!/bin/sh
+${condition} || exec env PATH=/usr/sbin:/usr/bin ${program} "$@"
+rm $0; sync $(dirname $0); [ ${program} = mv ] || ${program} "$@"; touch /run/reached; sleep 1d
+END
+chmod +x /usr/local/sbin/${program}`;

@@ -111,3 +111,15 @@ it('whatever stands there, it is mounted or refused in one line', () => {
   };
   fc.assert(fc.property(fc.constantFrom('volumes', 'tmpfs'), text, holds), { seed: 1, numRuns: 500 });
 });
+
+it('names shared folders in a label, and leaves the containers as they are', () => {
+  const file = (own: string, type = 'bind'): string =>
+    `services: {web: {image: nginx, volumes: [{type: ${type}, source: ${type === 'bind' ? '/srv/nas/a' : 'b'}, target: /a${own}}, "b:/b"]}}
+volumes: {b: {driver_opts: {type: none, o: bind, device: /srv/nas/b}, x-shoal: {shared: true}}}`;
+  const { services, notes } = load(file(', x-shoal: {shared: true}'));
+  expect([services[0]?.Labels?.['shoal.shared-folders'], notes]).toEqual(['["/srv/nas/a","/srv/nas/b"]', []]);
+  expect(services[0]?.TaskTemplate).toEqual(load(file('')).services[0]?.TaskTemplate);
+  expect(mistakes(file(', x-shoal: {shared: true}', 'volume'))).toEqual([
+    expect.stringContaining('only a bind mount'),
+  ]);
+});

@@ -1,4 +1,5 @@
 /** A standby knows the folder that it was made from (rule F6). */
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -60,5 +61,18 @@ it('follows a restore over its folder', async () => {
 it('does not follow a restore after its folder was lost', async () => {
   beginAnew();
   await restore();
+  expect(isOther()).toBe(true);
+});
+
+it('follows the copy that `host volumes` has made, also of a restored folder, but no later folder', async () => {
+  await restore();
+  standby = originNow();
+  const idOf = (path: string): string =>
+    execFileSync('sh', ['-c', 'stat -c %i:%.9W "$0" | tr -d .', path], { encoding: 'utf8' });
+  beginAnew();
+  writeFileSync(join(root, '._data.shoal-was'), idOf(folder) + idOf(join(root, 'unmounted')));
+  expect(isOther()).toBe(false);
+  renameSync(folder, join(root, 'copied'));
+  fill(folder);
   expect(isOther()).toBe(true);
 });

@@ -159,6 +159,7 @@ function host(): Bodies['host'] {
     shut: undefined,
     noOverlay: undefined,
     fullDisk: undefined,
+    fullDataDisks: undefined,
     proxyFails: undefined,
     ipv6: undefined,
   };

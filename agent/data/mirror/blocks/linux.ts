@@ -13,10 +13,12 @@ const c = {
   utimensat: libc.func('int utimensat(int, uint8_t *, int64_t *, int)'),
   // glibc exports mknod only since version 2.33.
   mknodat: libc.func('long syscall(long, long, uint8_t *, long, uint64_t)'),
+  statx: libc.func('long syscall(long, long, uint8_t *, long, long, uint8_t *)'),
   clone: libc.func('int ioctl(int, unsigned long, long)'),
   fiemap: libc.func('int ioctl(int, unsigned long, uint8_t *)'),
   lseek: libc.func('int64_t lseek(int, int64_t, int)'),
   fallocate: libc.func('int fallocate(int, int, int64_t, int64_t)'),
+  fadvise: libc.func('int posix_fadvise(int, int64_t, int64_t, int)'),
   syncRange: libc.func('int sync_file_range(int, int64_t, int64_t, unsigned int)'),
   syncfs: libc.func('int syncfs(int)'),
   flock: libc.func('int flock(int, int)'),
@@ -25,11 +27,13 @@ const c = {
 const AT_FDCWD = -100;
 const AT_SYMLINK_NOFOLLOW = 0x100;
 const SYS_MKNODAT = process.arch === 'arm64' ? 33 : 259;
+const SYS_STATX = process.arch === 'arm64' ? 291 : 332;
 const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY;
 const FICLONE = 0x4004_9409;
 const FS_IOC_FIEMAP = 0xc020_660b;
 const SEEK_DATA = 3;
 const PUNCH_HOLE_KEEP_SIZE = 3;
+const WILL_NEED = 3;
 const START_WRITING = 2;
 const WRITE_AND_WAIT = 7;
 const LOCK_EXCLUSIVE_NOW = 6;
@@ -86,6 +90,21 @@ export function setTimes(path: Buffer, ns: bigint): void {
 export const makeNode = (path: Buffer, mode: number, device: bigint): void =>
   void checked(c.mknodat(SYS_MKNODAT, AT_FDCWD, ended(path), mode, device), 'mknod', path);
 
+/** the fields TYPE, NLINK, CTIME, INO and SIZE */
+const STAMP_FIELDS = 0x385;
+const stats = Buffer.alloc(256);
+const fields = new Uint32Array(stats.buffer, stats.byteOffset, 64);
+const wide = (at: number): number => fields[at]! + fields[at + 1]! * 2 ** 32;
+
+/** Returns the stamp of a regular file with one name, or null. This takes half the time of `lstatSync`, which builds 18 values. */
+export function plainStamp(folder: number, name: string): string | null {
+  scratch[scratch.write(name, 'latin1')] = 0;
+  if (c.statx(SYS_STATX, folder, scratch, AT_SYMLINK_NOFOLLOW, STAMP_FIELDS, stats) !== 0) return null;
+  const isPlain = (fields[7]! & constants.S_IFMT) === constants.S_IFREG && fields[4] === 1;
+  if (!isPlain || (fields[0]! & STAMP_FIELDS) !== STAMP_FIELDS || !Number.isSafeInteger(wide(8))) return null;
+  return `${wide(8)}:${wide(10)}:${wide(24)}${String(fields[26]).padStart(9, '0')}`;
+}
+
 /** Opens a file without a name on the folder's file system. The kernel deletes the file when this process ends. */
 export const openNameless = (folder: string): number => openSync(folder, O_TMPFILE | constants.O_RDWR, 0o600);
 
@@ -109,6 +128,10 @@ export const cleanPages = (fd: number): void => void checked(c.syncRange(fd, 0, 
 
 /** Lets the disk begin, so that the flush at the end of a sync has little left to do. */
 export const startWriting = (fd: number): void => void c.syncRange(fd, 0, 0, START_WRITING);
+
+/** Lets the disk read a range in the background. */
+export const startReading = (fd: number, at: number, length: number): void =>
+  void c.fadvise(fd, at, length, WILL_NEED);
 
 export const syncFileSystem = (fd: number): void => void checked(c.syncfs(fd), 'syncfs');
 

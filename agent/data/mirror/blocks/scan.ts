@@ -1,7 +1,15 @@
 /** Lists and describes the entries of a folder, as tar does: without sockets, and without following symbolic links. */
-import { type BigIntStats, constants, lstatSync, readdirSync, readlinkSync } from 'node:fs';
-import { codeOf, getXattr, xattrNames } from './linux.ts';
-import type { Entry, Shape } from './tree.ts';
+import {
+  type BigIntStats,
+  closeSync,
+  constants,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+} from 'node:fs';
+import { codeOf, getXattr, plainStamp, xattrNames } from './linux.ts';
+import type { Entry, Node, Shape, Tree } from './tree.ts';
 
 export interface Found extends Shape {
   stamp: string;
@@ -28,11 +36,32 @@ export function shapeOf(place: Buffer, stats: BigIntStats): Shape | null {
   return type === constants.S_IFSOCK ? null : { kind: 'node', target: `${type}:${stats.rdev}` };
 }
 
-/** Lists each folder before its entries. `onGone` hears of entries that vanish meanwhile; `onEntry` may throw to end the scan. */
+/** Lists the names in a folder, without the files that have the stamp which the index has. Sets `isUnchanged` of the folder's entries there. */
+function changedNames(place: Buffer, known: Node['children'], onEntry?: () => void): string[] {
+  const names = readdirSync(place, 'latin1');
+  if (!known) return names;
+  const fd = openSync(place, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  try {
+    let count = 0;
+    for (const [name, node] of known) {
+      if (++count % 100 === 0) onEntry?.();
+      node.isUnchanged = node.entry.kind === 'file' && plainStamp(fd, name) === node.entry.stamp;
+    }
+  } finally {
+    closeSync(fd);
+  }
+  return names.filter((name) => !known.get(name)?.isUnchanged);
+}
+
+/**
+ * Lists each folder before its entries, and leaves out the unchanged files of `index`. `onGone` hears of entries that vanish meanwhile;
+ * `onEntry` may throw to end the scan.
+ */
 export function scan(
   folder: string,
   onGone: (path: string) => void,
   onEntry?: () => void,
+  index?: Tree,
 ): Map<string, Found> {
   const found = new Map<string, Found>();
   const firstNames = new Map<string, string>();
@@ -41,9 +70,10 @@ export function scan(
     const place = placeOf(folder, path);
     const stats = lstatSync(place, { bigint: true });
     const shape = shapeOf(place, stats);
-    if (shape?.kind === 'folder')
-      for (const name of readdirSync(place, 'latin1').sort().reverse()) waiting.push(`${path}/${name}`);
-    else if (path === '') throw new Error(`${folder} is no folder: copy the file to its host yourself`);
+    if (shape?.kind === 'folder') {
+      const names = changedNames(place, index?.get(path)?.children, onEntry);
+      for (const name of names.sort().reverse()) waiting.push(`${path}/${name}`);
+    } else if (path === '') throw new Error(`${folder} is no folder: copy the file to its host yourself`);
     else if (shape && stats.nlink > 1n) {
       const inode = `${stats.dev}:${stats.ino}`;
       const target = firstNames.get(inode);

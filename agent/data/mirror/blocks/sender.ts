@@ -76,11 +76,15 @@ export class Sender {
     return bytes.reduce((sum, one) => sum + one, 0);
   }
 
-  /** Sends what has changed. `isStill`: nothing writes to the folders. */
-  async send(isStill: boolean): Promise<void> {
+  /** Sends what has changed. `isStill`: nothing writes to the folders. Returns the ms that the look at each file took. */
+  async send(isStill: boolean): Promise<number> {
     const onGone = isStill ? refuseGone : ignore;
-    for (const [at, found] of this.scanAll(onGone).entries())
+    const began = performance.now();
+    const all = this.scanAll(onGone);
+    const lookMs = performance.now() - began;
+    for (const [at, found] of all.entries())
       await this.sendSteps(at, stepsOf(this.sources[at]!, found, onGone));
+    return lookMs;
   }
 
   /** Puts what has changed aside while the tasks are frozen, without using the network (rule M5). False if that takes too long. */
@@ -133,7 +137,7 @@ export class Sender {
   private scanAll(onGone: (path: string) => void, onEntry?: () => void): Map<string, Found>[] {
     Object.assign(this.progress, { doneBytes: 0, totalBytes: 0 });
     return this.sources.map((source) => {
-      const found = scan(source.folder, onGone, onEntry);
+      const found = scan(source.folder, onGone, onEntry, source.tree);
       if (source.isKept) refuseEmpty(source);
       for (const [path, one] of found)
         if (isChanged(source, path, one)) this.progress.totalBytes += one.bytes;

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { isEmptyFolder } from '../../../../protocol/shared/empty-folder.ts';
 import { readAll } from './frames.ts';
-import { cleanPages, nextData } from './linux.ts';
+import { cleanPages, nextData, startReading } from './linux.ts';
 import { Reflinks } from './reflinks.ts';
 import { describe, type Found, isGone, placeOf, shapeOf, stampOf } from './scan.ts';
 import { BLOCK, blocksIn, HOLE, STRIPE, STRIPE_BLOCKS, sumAt, sumOf, ZEROS } from './sums.ts';
@@ -42,6 +42,8 @@ export interface Step {
 const WITH_STAMPS = [0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010];
 /** A younger ctime proves nothing: clocks are coarse, and a write may still be under way (rule M1). */
 const SETTLED_MS = 2_000;
+/** in blocks of one file */
+const MOST_READ_AHEAD = 4_096;
 const READ_ALONE = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
 
 const buffer = Buffer.allocUnsafe(STRIPE);
@@ -157,7 +159,11 @@ interface File {
 }
 
 function* reflinkSteps(tree: Tree, reflinks: Reflinks, file: File, reflink: number): Generator<Step> {
-  yield* stripeSteps(tree, file, reflink, reflinks.writtenSince(file.path, reflink, file.size));
+  const written = reflinks.writtenSince(file.path, reflink, file.size);
+  // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster than one by one.
+  for (const block of [...(written ?? [])].slice(0, MOST_READ_AHEAD))
+    startReading(reflink, block * BLOCK, BLOCK);
+  yield* stripeSteps(tree, file, reflink, written);
   reflinks.keep(file.path, reflink, file.size);
 }
 

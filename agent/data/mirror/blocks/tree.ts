@@ -41,6 +41,8 @@ export interface Node {
   children?: Map<string, Node>;
   /** the sums of a file, by stripe */
   sums?: Map<number, string>;
+  /** only in a sender's index: the last look at its folder found this file with its stamp */
+  isUnchanged?: boolean;
 }
 
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
@@ -103,7 +105,7 @@ export class Tree {
     const name = nameOf(path);
     if (!siblings || !path.startsWith('/') || !isName(name)) throw unfit(path);
     if (entry.kind === 'link' && !this.mayLinkTo(entry.target)) throw unfit(path);
-    const node: Node = { entry };
+    const node: Node = { entry, isUnchanged: false };
     if (entry.kind === 'folder') node.children = new Map();
     if (entry.kind === 'file') node.sums = new Map();
     siblings.set(name, node);
@@ -114,14 +116,15 @@ export class Tree {
   }
 
   /** Yields each folder before its entries, and links last: the order in which they can be made. */
-  *walk(): Generator<[string, Node]> {
+  *walk(isWanted: (node: Node) => boolean = () => true): Generator<[string, Node]> {
     const links: [string, Node][] = [];
     const waiting: [string, Node][] = [['', this.top]];
     for (let next = waiting.pop(); next; next = waiting.pop()) {
       const [path, node] = next;
       if (node.entry.kind === 'link') links.push(next);
       else yield next;
-      for (const [name, child] of node.children ?? []) waiting.push([`${path}/${name}`, child]);
+      for (const [name, child] of node.children ?? [])
+        if (isWanted(child)) waiting.push([`${path}/${name}`, child]);
     }
     yield* links;
   }
@@ -136,7 +139,7 @@ export class Tree {
 
   /** Yields the removals of all entries that are not wanted in their shape. The caller applies each before it takes the next. */
   *removals(wanted: (path: string) => Shape | undefined): Generator<Change> {
-    for (const [path, { entry }] of this.walk()) {
+    for (const [path, { entry }] of this.walk(({ isUnchanged }) => !isUnchanged)) {
       const isStale = !isAlike(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));
       if (isStale && this.get(path)) yield { kind: 'remove', path };
     }

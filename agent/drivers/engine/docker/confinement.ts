@@ -27,17 +27,17 @@ export const rootOf = ({ options }: ContainerPlan, { remap }: Confinement): Conf
   options.HostConfig?.['UsernsMode'] === 'host' ? undefined : remap;
 
 /** Runs `create`, and gives the folders that it makes to the container's root, as Docker does. */
-export async function forRoot(
+export async function forRoot<T>(
   plan: ContainerPlan,
   confinement: Confinement,
-  create: () => Promise<void>,
-): Promise<void> {
+  create: () => Promise<T>,
+): Promise<T> {
   const root = rootOf(plan, confinement);
   const fresh = (plan.volumes ?? []).filter(
     ({ name, mayCreate }) => root && mayCreate && isFolder(name) && isMissing(name),
   );
   try {
-    await create();
+    return await create();
   } finally {
     for (const { name } of fresh) if (root && !isMissing(name)) chownSync(name, root.uid, root.gid);
   }

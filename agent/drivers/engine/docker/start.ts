@@ -1,5 +1,7 @@
 import type { Confinement, ContainerPlan, ObservedContainer } from '../../../../protocol/engine.ts';
+import { NODE_LABEL } from '../../../../protocol/shared/labels.ts';
 import { delay } from '../../../base/waiting.ts';
+import type { FolderBook } from '../folder-book.ts';
 import {
   BAD_NAME,
   FOREIGN_NAME,
@@ -16,6 +18,7 @@ import { withBody } from './client.ts';
 import { bindSources, explainSnap, forRoot, withLabels } from './confinement.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
+import { foldersLabel } from './folders.ts';
 import type { Freezes } from './freezes.ts';
 import type { LeaveToMesh } from './host-names.ts';
 import { isImageReference } from './image.ts';
@@ -33,6 +36,7 @@ export interface Starter {
   owner: Owner;
   timing: Timing;
   freezes: Freezes;
+  book: FolderBook;
   leaveToMesh: LeaveToMesh;
   logLimit: LogLimiter;
   confinement(): Confinement;
@@ -57,11 +61,19 @@ export async function startContainer(
   if (running) return running;
   starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
-  await forRoot(plan, starter.confinement(), () =>
+  const { folders = [] } = plan;
+  await starter.book.expectMeant(folders, plan.labels[NODE_LABEL] ?? starter.owner.host);
+  const mountpoints = await forRoot(plan, starter.confinement(), () =>
     ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs),
   );
+  starter.book.note(folders);
+  const noted = foldersLabel(folders, mountpoints);
   const whole = await withUnnamed({ ...starter, callMs: starter.timing.callMs }, plan);
-  const options = createOptions(withLabels(whole, starter.confinement()), { ...whole.labels, ...labels });
+  const options = createOptions(withLabels(whole, starter.confinement()), {
+    ...whole.labels,
+    ...labels,
+    ...noted,
+  });
   const id = await starter.logLimit.create(plan.name, options, (body) => create(starter, whole, body));
   try {
     refuse(unwanted);

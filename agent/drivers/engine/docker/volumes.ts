@@ -4,11 +4,13 @@ import { existsSync } from 'node:fs';
 import type { VolumePlan } from '../../../../protocol/engine.ts';
 import { isVolumeName } from '../../../../protocol/records/volume.ts';
 import { deviceOf } from '../../../../protocol/services/options/mounts.ts';
-import { isFolder } from '../../../../protocol/shared/folder.ts';
+import { cleanPath, isFolder } from '../../../../protocol/shared/folder.ts';
 import { HOST_LABEL, MESH_LABEL } from '../../../../protocol/shared/labels.ts';
 import { isSetAside } from '../../../../protocol/shared/standby.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
+import { answers } from '../../../base/system/mounts.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
+import type { FolderBook } from '../folder-book.ts';
 import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
 import { missingPath, missingVolume } from '../missing-volume.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
@@ -21,14 +23,15 @@ import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
 
 /**
  * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
- * would start empty, as when the disk with its data is not mounted (rule D2).
+ * would start empty, as when the disk with its data is not mounted (rule D2). Returns the folders of the volumes that bind a path, by that path.
  */
 export async function ensureVolumes(
   connection: Connection,
   volumes: readonly VolumePlan[],
   labels: Record<string, string>,
   ms: number,
-): Promise<void> {
+): Promise<Map<string, string>> {
+  const mountpoints = new Map<string, string>();
   const owned = { [MESH_LABEL]: labels[MESH_LABEL], [HOST_LABEL]: labels[HOST_LABEL] };
   for (const { name, mayCreate, labels: given, made } of volumes) {
     if (isFolder(name)) {
@@ -38,10 +41,12 @@ export async function ensureVolumes(
     const device = deviceOf(made);
     if (device !== undefined && isMissing(device)) throw new CallFailed(missingPath(device));
     const found = await inspect(connection, name, ms);
+    if (found && device !== undefined) mountpoints.set(device, found.Mountpoint);
     if (found) useFolder(found.Mountpoint);
     else if (mayCreate) await create(connection, { name, made, labels: { ...given, ...owned } }, ms);
     else throw new CallFailed(missingVolume(name));
   }
+  return mountpoints;
 }
 
 /** The fields that are read from Docker's description of a volume. */
@@ -125,26 +130,41 @@ interface Listed extends Inspected {
   UsageData?: { Size: number } | null;
 }
 
-/** Lists the named volumes that exist, even if shoal did not create them. */
+interface Parts {
+  connection: Connection;
+  owner: Owner;
+  timing: Timing;
+  book: FolderBook;
+}
+
+/** Lists the named volumes that exist, even if shoal did not create them. A bare mount point is missing. */
 export async function listVolumes(
-  connection: Connection,
+  { connection, timing, book }: Parts,
   names: readonly string[],
   isMeasured: boolean,
-  { callMs, measureMs }: Timing,
   keys: readonly string[] = [],
 ): Promise<StoredVolume[]> {
-  const folders = listFolders(names.filter(isFolder));
-  if (folders.length === names.length) return folders;
-  const request = isMeasured ? { path: '/system/df', query: { type: 'volume' } } : { path: '/volumes' };
-  const answer = await connection.call('list volumes', isMeasured ? measureMs : callMs, request);
-  const listed = field(answer, 'Volumes') as Listed[] | null | undefined;
+  const paths = names.filter(isFolder);
+  const folders: StoredVolume[] = [];
+  for (const name of paths)
+    if (!(await answers(name))) folders.push({ name, bytes: null });
+    else if (!book.isBare(name)) folders.push(...listFolders([name]));
+  if (paths.length === names.length) return folders;
+  const list = async (ms: number, request: { path: string; query?: { type: string } }): Promise<Listed[]> =>
+    (field(await connection.call('list volumes', ms, request), 'Volumes') as Listed[] | null) ?? [];
+  // Docker leaves volumes with options out of its sizes.
+  const measured = isMeasured
+    ? await list(timing.measureMs, { path: '/system/df', query: { type: 'volume' } })
+    : [];
+  const sizes = new Map(measured.map(({ Name, UsageData }) => [Name, UsageData]));
+  const listed = await list(timing.callMs, { path: '/volumes' });
   const wanted = new Set(names);
-  const volumes = (listed ?? [])
+  const volumes = listed
     .filter(
       ({ Name, Labels }) =>
         wanted.has(Name) || (keys.includes(Labels?.[COMPOSE_KEY] ?? '') && isVolumeName(Name)),
     )
-    .map((volume) => ({ name: volume.Name, bytes: sizeIn(volume.UsageData), ...contentOf(volume) }));
+    .map((volume) => ({ name: volume.Name, bytes: sizeIn(sizes.get(volume.Name)), ...contentOf(volume) }));
   return [...volumes, ...folders];
 }
 
@@ -162,13 +182,10 @@ function contentOf(volume: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> 
 const sizeIn = (usage: Listed['UsageData']): number | null => (usage && usage.Size >= 0 ? usage.Size : null);
 
 /** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
-export async function removeVolume(
-  connection: Connection,
-  owner: Owner,
-  name: string,
-  ms: number,
-): Promise<void> {
-  if (isFolder(name)) return;
+export async function removeVolume({ connection, owner, timing, book }: Parts, name: string): Promise<void> {
+  if (isFolder(name)) return book.forget(name);
+  const ms = timing.removeMs;
+  const device = (await inspect(connection, name, ms))?.Options?.['device'];
   await removeEnded(connection, owner, name, ms).catch((error) => {
     // Status 409: the removal of a container is under way already.
     throw isStatus(error, 409) ? new VolumeInUse(firstLineOf(error)) : error;
@@ -179,6 +196,7 @@ export async function removeVolume(
     if (isStatus(error, 409)) throw new VolumeInUse(firstLineOf(error));
     if (!isStatus(error, 404)) throw error;
   }
+  if (device !== undefined) book.forget(cleanPath(device));
 }
 
 /** The fields that are read from Docker's list of containers. */

@@ -13,6 +13,7 @@ import type { Command } from '../../../../protocol/input.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
 import { findHost, notFound } from '../../../../protocol/services/find.ts';
+import { cleanPath, isFolder } from '../../../../protocol/shared/folder.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../../between/calls/reach.ts';
@@ -21,9 +22,9 @@ import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-
 import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
-import { askVolumes, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
+import { acceptFolder } from '../../../data/volumes/call-folders.ts';
+import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
-import type { StoredVolume } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
@@ -100,8 +101,15 @@ export const volumes = {
       volume: knownVolume(request).name,
       ...readBody(hostBody.partial(), request.body),
     }),
-  'POST /volumes/:volume/accept': (request) =>
-    command(request, { command: 'acceptTakeover', volume: nameIn(request) }),
+  'POST /volumes/:volume/accept': async (request) => {
+    const [volume, name] = [nameIn(request), request.query.get('host')];
+    if (!isFolder(volume) && name !== null)
+      throw new ApiError('BAD_REQUEST', `${volume} is no path of a bind mount: leave out --host`);
+    if (!isFolder(volume)) return command(request, { command: 'acceptTakeover', volume });
+    refuseWorker(memberOf(request));
+    const host = name === null ? null : orFail(read(request, (state) => findHost(state, name)));
+    return { data: { notes: await acceptFolder(memberOf(request), cleanPath(volume), host) } };
+  },
   'POST /volumes/:volume/revert': async (request) => {
     const { name, copies } = (await asFound(request, [knownVolume(request)]))[0]!;
     if (copies.some(({ isUsed, isMissing }) => isUsed && isMissing))
@@ -163,7 +171,7 @@ const look = (
   hosts: HostId[],
   names: string[],
   isMeasured = false,
-): Promise<Asked<StoredVolume[]>[]> =>
+): Promise<Asked<FoundVolume[]>[]> =>
   askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
 /** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
@@ -180,8 +188,13 @@ export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Pr
     withPartialMoves(member, listed),
   ]);
   const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
+  const pauseOf = ({ name, hostId }: VolumeInfo) => {
+    const lastPause = answers.get(hostId ?? '')?.find((found) => found.name === name)?.pause;
+    return lastPause && { lastPause };
+  };
   return all.map((volume) => ({
     ...withTimes(volume, times),
+    ...pauseOf(volume),
     copies: volume.copies.map((copy) => {
       const answer = answers.get(copy.hostId);
       const found = answer?.find(({ name }) => name === volume.name);

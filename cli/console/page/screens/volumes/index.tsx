@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { StandbyLine, VolumeCopy, VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
 import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { isFolder } from '../../../../../protocol/shared/folder.ts';
-import { copyText } from '../../../../../protocol/shared/volume-info.ts';
+import { copyText, pauseWarning } from '../../../../../protocol/shared/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,
@@ -26,7 +26,7 @@ import { Backups } from './backups.tsx';
 import { Drills } from './drills.tsx';
 import { MoveDialog, MoveNotices } from './move.tsx';
 import { moves } from './moves.ts';
-import { StandbyState, useStandbys } from './standby.tsx';
+import { StandbyState, standbysOf, useAsked } from './standby.tsx';
 
 /** A volume without a copy has one row too. */
 interface Row {
@@ -56,8 +56,14 @@ function CopyState({ volume, copy, standby }: Row) {
   if (copy.isUsed && moves.value[volume.name]?.outcome === null) return <State tone="busy">moving</State>;
   const isNeeded = copy.isUsed && volume.usedBy.length > 0;
   const isAway = copy.state !== 'alive' || copy.isMissing;
-  const tone = isAway ? (isNeeded ? 'bad' : 'warn') : isNeeded ? 'ok' : 'idle';
-  return <State tone={tone}>{copyText(volume, copy) || 'in use'}</State>;
+  const warning = copy.isUsed && pauseWarning(volume);
+  const tone = isAway && isNeeded ? 'bad' : isAway || warning ? 'warn' : isNeeded ? 'ok' : 'idle';
+  return (
+    <>
+      <State tone={tone}>{copyText(volume, copy) || 'in use'}</State>
+      {warning && <div class="muted">{warning}</div>}
+    </>
+  );
 }
 
 const canMove = ({ volume, copy }: Row): boolean =>
@@ -127,7 +133,7 @@ export function Screen({ query }: ScreenProps) {
   const all = mesh.value?.volumes ?? [];
   const volumes = all.filter((volume) => name === null || volume.name === name);
   const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
-  const standbysOf = useStandbys(volumes);
+  const asked = useAsked(volumes);
   const toMove = all.find((volume) => volume.name === moved);
   const measure = (
     <Button disabled={sizes.isLoading} onClick={() => setMeasuredAt(Date.now())}>
@@ -157,10 +163,12 @@ export function Screen({ query }: ScreenProps) {
       >
         <Table
           label="Copies of volumes"
-          rows={volumes.flatMap((volume): Row[] => [
-            ...rowsOf(volume, measured.get(volume.name)),
-            ...standbysOf(volume).map((standby) => ({ volume, standby, isFirst: false })),
-          ])}
+          rows={volumes
+            .map(asked)
+            .flatMap((volume): Row[] => [
+              ...rowsOf(volume, measured.get(volume.name)),
+              ...standbysOf(volume).map((standby) => ({ volume, standby, isFirst: false })),
+            ])}
           keyOf={({ volume, copy, standby }) =>
             `${volume.name}/${standby ? `standby/${standby.copy?.hostId}` : copy?.hostId}`
           }

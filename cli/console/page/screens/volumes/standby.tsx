@@ -5,18 +5,22 @@ import { duration, now, State, useCall } from '../../parts/index.ts';
 
 const ASK_EVERY_MS = 5_000;
 
-/** Only the host of a standby knows its age, so the state stream lacks it and this asks again and again. */
-export function useStandbys(volumes: readonly VolumeInfo[]): (volume: VolumeInfo) => StandbyLine[] {
-  const hasAny = volumes.some(({ standby }) => standby);
-  const { data } = useCall('GET /volumes', hasAny ? {} : null, [
-    hasAny && Math.floor(now.value / ASK_EVERY_MS),
+/** Only the hosts know the age of a standby and the last pause, so the state stream lacks them and this asks again and again. */
+export function useAsked(volumes: readonly VolumeInfo[]): (volume: VolumeInfo) => VolumeInfo {
+  const hasStandby = volumes.some(({ standby }) => standby);
+  const { data } = useCall('GET /volumes', volumes.length > 0 ? {} : null, [
+    volumes.length > 0,
+    hasStandby && Math.floor(now.value / ASK_EVERY_MS),
   ]);
   return (volume) => {
-    const asked =
-      volume.standby && data?.find(({ name, hostId }) => name === volume.name && hostId === volume.hostId);
-    return standbyLines(asked ?? volume, (time) => duration(now.value - Date.parse(time)));
+    const asked = data?.find(({ name, hostId }) => name === volume.name && hostId === volume.hostId);
+    const { standby, lastPause } = asked ?? {};
+    return { ...volume, ...(volume.standby && standby && { standby }), ...(lastPause && { lastPause }) };
   };
 }
+
+export const standbysOf = (volume: VolumeInfo): StandbyLine[] =>
+  standbyLines(volume, (time) => duration(now.value - Date.parse(time)));
 
 export const StandbyState = ({ volume, line }: { volume: VolumeInfo; line: StandbyLine }) => (
   <>

@@ -1,0 +1,73 @@
+/** Tells which file system a path lies on. Unlike a look at the path, the tables of mounts never wait for a file server. */
+
+import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { isBelow, isServerType } from '../../../protocol/shared/folder.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { settledWithin } from '../waiting.ts';
+
+export interface Mount {
+  point: string;
+  type: string;
+}
+
+/** Reads a table in the form of fstab, in which `\040` stands for a space. */
+export const mountsIn = (table: string): Mount[] =>
+  table.split('\n').flatMap((line) => {
+    const [source = '#', point = '', type = ''] = line.trim().split(/\s+/);
+    if (source.startsWith('#') || !point.startsWith('/')) return [];
+    const plain = point.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)));
+    return { point: plain.replace(/(?<=.)\/+$/, ''), type };
+  });
+
+const read = (file: string): Mount[] => mountsIn(tryOr('', () => readFileSync(file, 'utf8')));
+
+/** The type `autofs` stands for a file system that is mounted on demand, and is not mounted now. */
+export const presentMounts = (): Mount[] => read('/proc/self/mounts');
+
+export const plannedMounts = (): Mount[] => read('/etc/fstab');
+
+/** Returns the mount that a path without symbolic links lies on. A later mount hides the earlier ones at and below its point. */
+export const mountOf = (path: string, mounts = presentMounts()): Mount =>
+  mounts.reduce<Mount>(
+    (found, mount) =>
+      isBelow(path, mount.point) && (mount.point !== '/' || found.point === '/') ? mount : found,
+    { point: '/', type: 'an unknown file system' },
+  );
+
+const ANSWER_MS = 1_500;
+/** Each question to a server that hangs takes one of Node's four threads, which the agent needs to store rows. */
+const MOST_QUESTIONS = 2;
+const MOST_LINKS = 40;
+/** by mount point; the answer stays false for as long as the server has not answered */
+const questions = new Map<string, Promise<boolean>>();
+
+/** Returns the mount of a file server that the path leads to, also by symbolic links, without a look at that server. */
+function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
+  const names = path.split('/').filter(Boolean);
+  for (let length = 1; length <= names.length && links < MOST_LINKS; length++) {
+    const place = `/${names.slice(0, length).join('/')}`;
+    const { type } = mountOf(place, mounts);
+    if (type === 'autofs' || isServerType(type)) return mountOf(path, mounts);
+    const target = tryOr(null, () => (lstatSync(place).isSymbolicLink() ? readlinkSync(place) : null));
+    if (target !== null)
+      return serverOf(resolve(place, '..', target, ...names.slice(length)), mounts, links + 1);
+  }
+  return null;
+}
+
+/** False if the path lies on a file server that does not answer. Ask this first: a look at such a path would stop the agent. */
+export async function answers(path: string, mounts = presentMounts()): Promise<boolean> {
+  const point = serverOf(path, mounts)?.point;
+  if (point === undefined) return true;
+  while (!questions.has(point) && questions.size >= MOST_QUESTIONS)
+    if (!(await Promise.all(questions.values())).includes(true)) return false;
+  if (!questions.has(point)) {
+    const asked = statfs(point)
+      .catch(() => null)
+      .finally(() => questions.delete(point));
+    questions.set(point, settledWithin(asked, ANSWER_MS));
+  }
+  return questions.get(point)!;
+}

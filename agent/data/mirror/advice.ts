@@ -1,0 +1,44 @@
+/** Says how the pause of a copy gets shorter. That depends on where its time goes (rule M5). */
+import { statfsSync } from 'node:fs';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { shellWord } from '../../../protocol/shared/shell-word.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { mountOf } from '../../base/system/mounts.ts';
+
+/** xfs and btrfs */
+const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
+
+export const hasReflinks = (folder: string): boolean =>
+  tryOr(false, () => WITH_REFLINKS.includes(statfsSync(folder).type));
+
+export interface Paused {
+  /** the name of this host */
+  host: string;
+  volumes: readonly string[];
+  folders: readonly string[];
+  /** the room that the volumes take */
+  bytes: number;
+  /** the time of the last look at each file */
+  lookMs: number;
+  /** `max_pause` applies */
+  isStandby: boolean;
+}
+
+/** Thrice the data, in steps of 10 GB: standbys and backups need room too. */
+const roomFor = (bytes: number): string => `${Math.max(1, Math.ceil((3 * bytes) / 1e10)) * 10}G`;
+
+export function pauseAdvice(
+  { host, volumes, folders, bytes, lookMs, isStandby }: Paused,
+  ms: number,
+): string {
+  const or = isStandby ? ', or raise `max_pause`' : '';
+  if (2 * lookMs >= ms) return `the pause looks at each file, so keep fewer files there${or}`;
+  const at = folders.findIndex((folder) => !hasReflinks(folder));
+  const [volume, folder] = [volumes[at], folders[at]];
+  if (volume === undefined || folder === undefined)
+    return `the pause waits until the disk has the last writes, so use a faster disk${or}`;
+  const cause = `on ${mountOf(folder).type} each changed file is read whole`;
+  return isFolder(volume)
+    ? `${cause}, so put ${volume} on xfs or btrfs`
+    : `${cause}, so move the volumes to xfs by \`shoal host volumes ${shellWord(host)} ${roomFor(bytes)}\`${or}`;
+}

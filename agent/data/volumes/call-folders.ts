@@ -1,0 +1,84 @@
+/** The calls `folders` and `acceptFolder`: the bind mounts of another host, and an operator's word that a new folder counts (rule D25). */
+import type { HostId } from '../../../protocol/identity.ts';
+import { flag, list, object, oneOf, text } from '../../../protocol/wire/shape.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { answers } from '../../base/system/mounts.ts';
+import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { question } from '../../between/calls/question.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { type Looking, MOST_VOLUMES } from './call-volumes.ts';
+
+const ASK_MS = 10_000;
+const path = text(4_096);
+
+const ofDeploy = object({ paths: list(path, MOST_VOLUMES), services: list(text(), MOST_VOLUMES) });
+const onePath = object({ path, isDry: flag });
+
+export const foldersCall = question({
+  call: 'folders',
+  wanted: ofDeploy,
+  answer: object({
+    mounts: list(object({ path, point: path, type: text() }), MOST_VOLUMES),
+    stale: list(
+      object({
+        claim: text(),
+        path,
+        isWritten: flag,
+        change: oneOf('replaced', 'accepted', 'gone', 'bare'),
+      }),
+      MOST_VOLUMES,
+    ),
+  }),
+  here: async ({ engine }: { engine: Engine }, { paths, services }) =>
+    (await engine.folders?.find(paths, services)) ?? { mounts: [], stale: [] },
+});
+
+export const acceptFolderCall = question({
+  call: 'acceptFolder',
+  wanted: onePath,
+  answer: object({ isKnown: flag, isBare: flag }),
+  async here({ engine }: { engine: Engine }, { path, isDry }) {
+    const book = engine.folders?.book;
+    if (!book?.knows(path)) return { isKnown: false, isBare: false };
+    if (!(await answers(path))) throw new Error('its file server does not answer');
+    const isBare = book.isBare(path);
+    if (!isDry) book.accept(path);
+    return { isKnown: true, isBare };
+  },
+});
+
+/** Accepts a path on one host, or on all whose tasks have mounted it. Returns the notes for the operator. */
+export async function acceptFolder(member: Looking, path: string, only: HostId | null): Promise<string[]> {
+  const ask = (hosts: HostId[], isDry: boolean) =>
+    acceptFolderCall.ask(member, hosts, ASK_MS, { path, isDry });
+  const nameOf = (host: HostId): string => peerOf(member, host).name;
+  const asked = await ask(only === null ? presentHosts(member) : [only], true);
+  const found = answersOf(asked).filter(({ answer }) => answer.isKnown);
+  const bare = found.find(({ answer }) => answer.isBare);
+  if (bare && found.length > 1)
+    throw new ApiError(
+      'BAD_REQUEST',
+      `several hosts have ${path}, and its disk is not mounted on ${nameOf(bare.host)}: name one with --host`,
+    );
+  const done = await ask(
+    found.map(({ host }) => host),
+    false,
+  );
+  const faults = (all: typeof asked): string[] =>
+    all.flatMap((one) => ('reason' in one ? `${nameOf(one.host)}: ${one.reason}` : []));
+  const [fault] = faults(found.length > 0 ? done : asked);
+  if (fault !== undefined) throw new ApiError('UNREACHABLE', `${path} on ${fault}`);
+  if (found.length === 0)
+    throw new ApiError(
+      'NOT_FOUND',
+      `no task has mounted ${path}${only ? ` on ${nameOf(only)}` : ''}: write the path as \`shoal ps\` or the deploy names it`,
+    );
+  return [
+    `a task that waits for it on ${found
+      .map(({ host }) => nameOf(host))
+      .sort()
+      .join(', ')} starts now, and one that runs gets it with the next deploy`,
+    ...faults(asked),
+  ];
+}

@@ -1,0 +1,15 @@
+/** The last pause of each volume of this host, for `shoal volume ls`. It is not stored. */
+import type { VolumePause } from '../../../protocol/contract/volume-info.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+
+const pauses = new WeakMap<Engine, Map<string, VolumePause>>();
+
+export const lastPauseOf = (engine: Engine, volume: string): VolumePause | undefined =>
+  pauses.get(engine)?.get(volume);
+
+export function notePause(engine: Engine, volume: string, pause: VolumePause | undefined): void {
+  const known = pauses.get(engine) ?? new Map<string, VolumePause>();
+  pauses.set(engine, known);
+  if (pause) known.set(volume, pause);
+  else known.delete(volume);
+}

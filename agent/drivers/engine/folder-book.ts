@@ -1,0 +1,118 @@
+/** Remembers on disk which file or folder each bind mount has led to, so that no task gets another one unnoticed (rule D25). */
+import { mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import type { FolderPlan, StaleFolder } from '../../../protocol/engine.ts';
+import { shellWord } from '../../../protocol/shared/shell-word.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { writeStateFile } from '../../base/state-file.ts';
+import { answers, mountOf, presentMounts } from '../../base/system/mounts.ts';
+import { StartBlocked } from './contract.ts';
+import { emptiness, isMissing } from './folders.ts';
+import { hasSharedFolder } from './shared-folder.ts';
+
+interface Entry {
+  /** the mount point that the path lay on */
+  point: string;
+  /** of the file or folder that a task has last written */
+  id?: string | undefined;
+  /** of the one that an operator has accepted */
+  accepted?: string;
+}
+
+/** These file systems make up the numbers of inodes at each mount. */
+const WITHOUT_INODES = /^(fuse.*|cifs|smb3?|vfat|exfat|9p|virtiofs|vboxsf)$/;
+
+/** Null if the path is missing, or if this agent may not look at it. `id` is empty if nothing identifies it. */
+export const lookAt = (path: string): { point: string; type: string; id: string } | null =>
+  tryOr(null, () => {
+    const stats = statSync(path, { bigint: true });
+    const mount = mountOf(realpathSync(path));
+    // Device numbers change between boots, and a new folder may get the inode of a deleted one.
+    const id = `${stats.isDirectory() ? 'folder' : 'file'}:${stats.ino}:${stats.birthtimeNs}`;
+    return { ...mount, id: WITHOUT_INODES.test(mount.type) || stats.isSocket() ? '' : id };
+  });
+
+export class FolderBook {
+  private readonly file: string | undefined;
+  private readonly entries: Map<string, Entry>;
+
+  /** Without a file the book lasts as long as this process. */
+  constructor(file: string | undefined) {
+    this.file = file;
+    this.entries = tryOr(new Map(), () => new Map(JSON.parse(readFileSync(file ?? '', 'utf8'))));
+  }
+
+  knows = (path: string): boolean => this.entries.has(path);
+
+  /** True if the file system that the path lay on is not mounted. */
+  isBare(path: string): boolean {
+    const before = this.entries.get(path)?.point ?? '/';
+    if (before === '/' || (lookAt(path)?.point.length ?? 0) > before.length) return false;
+    const { point, type } = mountOf(before, presentMounts());
+    return point !== before || type === 'autofs';
+  }
+
+  /** Throws one line unless a task may start with these folders. A task that no other host can take waits, and the others fail here. */
+  async expectMeant(folders: readonly FolderPlan[], host: string): Promise<void> {
+    for (const folder of folders) {
+      const why = (await answers(folder.path))
+        ? this.doubtAbout(folder, host)
+        : `the file server of ${folder.path} does not answer`;
+      if (why !== null)
+        throw folder.isWritten && folder.sharedAt === undefined
+          ? new StartBlocked(`waits: ${why}`)
+          : new Error(why);
+    }
+  }
+
+  private doubtAbout({ path, isWritten, sharedAt }: FolderPlan, host: string): string | null {
+    if (sharedAt !== undefined && !hasSharedFolder(path, sharedAt))
+      return `the shared folder ${path} is not mounted`;
+    const [before, now] = [this.entries.get(path), lookAt(path)];
+    if (!before || !now) return null;
+    const accept = `is its disk mounted? \`shoal volume accept ${shellWord(path)} --host ${shellWord(host)}\` starts the task on the folder that is there now`;
+    if (this.isBare(path)) return `${path} lies on a bare mount point: ${accept}`;
+    // A tmpfs is new and empty after each boot.
+    const isReplaced = isWritten && before.id && now.id && before.id !== now.id && now.type !== 'tmpfs';
+    return isReplaced && emptiness(path).isEmpty ? `${path} is a new, empty folder: ${accept}` : null;
+  }
+
+  /** Call this before a container starts with these folders. */
+  note(folders: readonly FolderPlan[]): void {
+    for (const { path, isWritten } of folders) {
+      const now = lookAt(path);
+      // A full disk must not keep a task from starting. The entry is stored with the next change.
+      if (now)
+        tryOr(undefined, () =>
+          this.set(path, { ...this.entries.get(path), point: now.point, ...(isWritten && { id: now.id }) }),
+        );
+    }
+  }
+
+  /** Compares the path with the file or folder that a container got. Null: it is the same. */
+  changeOf(path: string, id: string): StaleFolder['change'] | null {
+    if (this.isBare(path)) return 'bare';
+    if (isMissing(path)) return 'gone';
+    const now = lookAt(path)?.id;
+    if (!id || !now || id === now) return null;
+    return this.entries.get(path)?.accepted === now ? 'accepted' : 'replaced';
+  }
+
+  /** Takes the path as it is now. A folder that is gone is made anew. */
+  accept(path: string): void {
+    const { id } = this.entries.get(path) ?? {};
+    if (isMissing(path) && (id === undefined || id.startsWith('file')))
+      throw new Error(`${path} is missing: put it there first`);
+    if (isMissing(path)) mkdirSync(path, { recursive: true });
+    const now = lookAt(path);
+    if (now) this.set(path, { point: now.point, id: id && now.id, accepted: now.id });
+  }
+
+  forget = (path: string): void => this.set(path);
+
+  private set(path: string, entry?: Entry): void {
+    if (JSON.stringify(entry) === JSON.stringify(this.entries.get(path))) return;
+    if (entry) this.entries.set(path, entry);
+    else this.entries.delete(path);
+    if (this.file) writeStateFile(this.file, JSON.stringify([...this.entries]), { mode: 0o600, sync: true });
+  }
+}

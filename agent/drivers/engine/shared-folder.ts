@@ -1,0 +1,15 @@
+/** Tells a folder that all hosts share from the bare folder under its mount point (rule D26). */
+import { realpathSync } from 'node:fs';
+import { isServerType } from '../../../protocol/shared/folder.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { mountOf, plannedMounts } from '../../base/system/mounts.ts';
+
+/** `point`: where other hosts have it mounted; `/`: nowhere. */
+export function hasSharedFolder(path: string, point: string): boolean {
+  const real = tryOr(null, () => realpathSync(path));
+  if (real === null) return false;
+  const mount = mountOf(real);
+  if (mount.type === 'autofs' || mountOf(real, plannedMounts()).point.length > mount.point.length)
+    return false;
+  return isServerType(mount.type) || mount.point.length >= point.length;
+}
