@@ -28,6 +28,9 @@ interface Layer {
   digest: string;
 }
 
+/** An emulated machine takes minutes. */
+const LOAD_MS = 900_000;
+
 /** Gives each engine the images of `apps`, with the same ids everywhere. Layers that are not kept yet are made first. */
 export async function loadApps(apps: readonly App[], dockerSockets: readonly string[]): Promise<void> {
   const base = await layerOf('base', BASE);
@@ -42,7 +45,9 @@ export async function loadApps(apps: readonly App[], dockerSockets: readonly str
     });
     writeFileSync(join(work, 'manifest.json'), JSON.stringify(manifest));
     const script = 'tar -c --dereference -C "$0" . | docker --host "unix://$1" load --quiet';
-    await Promise.all(dockerSockets.map((socket) => must(['sh', '-c', script, work, socket])));
+    await Promise.all(
+      dockerSockets.map((socket) => must(['sh', '-c', script, work, socket], { timeoutMs: LOAD_MS })),
+    );
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
