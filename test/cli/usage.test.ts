@@ -19,7 +19,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
     [
       ['host', 'eat', 'a'],
-      'host has no command eat; it has add, upgrade, inspect, drain, pause, activate, label, remove',
+      'host has no command eat; it has add, upgrade, volumes, inspect, drain, pause, activate, label, remove',
     ],
     [['ps', '--jsno'], 'ps has no flag --jsno; did you mean --json?'],
     [['update', 'a', '--env-set=A=secret'], 'update has no flag --env-set; did you mean --env-add?'],
