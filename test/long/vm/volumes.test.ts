@@ -158,7 +158,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
         },
       });
     };
-    const plan = await done(`echo '${file()}' | shoal deploy --dry-run -f - nas`);
+    const plan = await typed(`echo '${file()}' | shoal deploy --dry-run -f - nas`);
     expect(plan.stdout + plan.stderr).toMatch(/lies on nfs4.*shared: true.*partition/);
     await deploy('nas', file({ 'x-shoal': { shared: true } }));
     expect((await running(bed, 'nas_web')).map(({ host }) => host).sort()).toEqual([1, 2]);
