@@ -279,7 +279,7 @@ put_former_aside() {
     mkdir -p -m 700 "$FORMER"
     find $OLD -mindepth 1 -maxdepth 1 -exec mv -t $UNDER/volumes.former {} +
   fi
-  chattr +i $OLD 2>/dev/null || true
+  xfs_io -r -c 'chattr +i' $OLD 2>/dev/null || true
   sync -f "$root"
 }
 

@@ -28,9 +28,9 @@ case $* in
     setsid xargs -0 -a /run/dockerd.words env >/dev/null 2>&1 9>&- &
     until docker info >/dev/null 2>&1; do sleep 0.2; done ;;
 esac`;
-/** An immutable folder would keep the bed from being deleted, so `chattr` does nothing. */
+/** An immutable folder would keep the bed from being deleted, so `xfs_io` does nothing. */
 const WITH_SYSTEMD = `mkdir -p /run/systemd/system /run/bin; mount -t tmpfs tmpfs /etc/systemd/system
-printf %s "$0" >/run/bin/systemctl; chmod +x /run/bin/systemctl; ln -s /bin/true /run/bin/chattr
+printf %s "$0" >/run/bin/systemctl; chmod +x /run/bin/systemctl; ln -s /bin/true /run/bin/xfs_io
 /run/bin/systemctl stop docker.service; /run/bin/systemctl start docker.service`;
 
 /** The counter keeps its size and mtime, so rsync alone would take it for unchanged. */
