@@ -7,13 +7,13 @@ import { must, run } from '../../hosts/run.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
-/** `pack` runs in a checkout of the commit, and writes `file` into `../made`. */
+/** `pack` runs in a checkout of the commit, and writes `file` into `$work/made`. */
 const RELEASES = {
-  '0.2': { commit: '3940b113', file: 'shoal-0.1.0.tgz', pack: 'npm pack --pack-destination ../made' },
+  '0.2': { commit: '3940b113', file: 'shoal-0.1.0.tgz', pack: 'npm pack --pack-destination "$work/made"' },
   '0.3.0': {
     commit: '8504f90f',
     file: `shoal-0.3.0-linux-${process.arch}.tgz`,
-    pack: `node_modules/.bin/node cli/install/release.ts ../made --only ${process.arch}`,
+    pack: `node_modules/.bin/node cli/install/release.ts "$work/made" --only ${process.arch}`,
   },
 };
 export type Release = keyof typeof RELEASES;
