@@ -58,11 +58,13 @@ export interface Postgres {
 
 export function postgresOn(bed: Hosts, stack = 'pg'): Postgres {
   const service = `${stack}_db`;
+  /** Docker starts no command while a standby copy pauses the container. */
   const exec = ({ host, id }: Container, program: string, ...args: string[]) =>
-    run(
-      ['docker', '--host', `unix://${bed.host(host).dockerSocket}`, 'exec', id, program, ...LOGIN, ...args],
-      { timeoutMs: LARGE_MS },
-    );
+    until(`${service} is not paused`, LARGE_MS, async () => {
+      const docker = ['docker', '--host', `unix://${bed.host(host).dockerSocket}`];
+      const result = await run([...docker, 'exec', id, program, ...LOGIN, ...args], { timeoutMs: LARGE_MS });
+      return /exec in a paused container|is paused/.test(result.stderr + result.stdout) ? undefined : result;
+    });
   const find = (): Promise<Container> =>
     until(`${service} answers on one host`, HEAL_MS, async () => {
       const [only, ...others] = await running(bed, service);
