@@ -132,6 +132,8 @@ export function keepFences(state: State): ObservedContainer[] {
     if (mayRun ? !wasFrozen : frozen.has(name) && !isDue) return false;
     if (mayRun) frozen.delete(name);
     else frozen.set(name, state.now);
+    // Docker calls each paused container unhealthy, and its task would be replaced at the thaw.
+    if (container.isPaused && container.health === 'unhealthy') container.health = 'healthy';
     delete container.isPaused;
     emit(state, { kind: 'engine', op: { op: 'fence', name, isFrozen: !mayRun } });
     if (wasFrozen === mayRun)

@@ -77,6 +77,7 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     await pg().check(load.rows);
     for (const index of without(owner)) await bed.raise(index);
     await untilAllAlive(bed);
+    expect(await tell(bed.host(owner), 'events', '--since', '1h')).not.toContain('unhealthy');
   });
 
   it('has never two writers in a partition, and the alert names the span of all missing rows', async () => {

@@ -85,6 +85,17 @@ describe('an owner that is cut off', () => {
     expect([taskAt(keeper)?.state, owner.engine.started.length]).toEqual(['running', 1]);
   });
 
+  it('goes on in the same container if it is chosen just after a restart of its agent', () => {
+    const { mesh, owner, keeper, other } = story(3, { ...FENCED, afterMs: 600_000 });
+    split(mesh, [owner], [keeper, other]);
+    runFor(mesh, 20_000);
+    restart(owner);
+    runUntilTrue(mesh, 30_000, () => stateOf(owner).local.isReady && stateOf(owner).local.work.size > 0);
+    commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
+    runFor(mesh, 15_000);
+    expect([taskAt(owner)?.state, owner.engine.started.length]).toEqual(['running', 1]);
+  });
+
   it('keeps its fence when the service is deployed anew without one', () => {
     const { mesh, owner, keeper, other } = story(3, FENCED);
     const seen: string[] = [];
