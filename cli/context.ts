@@ -11,6 +11,8 @@ import { currentOf, type Remembered, readContexts } from './contexts/store.ts';
 import { byContext } from './contexts/way.ts';
 import { UsageError } from './failure.ts';
 import { createStyle, freshnessLine, oneLine, type Style } from './output/output.ts';
+import { endNow } from './process/ending.ts';
+import { exitCodeOf } from './process/interrupt.ts';
 import { readSshAddress } from './ssh/address.ts';
 import { bySsh } from './ssh/way.ts';
 
@@ -22,8 +24,8 @@ export interface Sink {
   /** size of a terminal, which emits `resize` when it changes */
   columns?: number;
   rows?: number;
-  on?(event: 'resize', listener: () => void): unknown;
-  off?(event: 'resize', listener: () => void): unknown;
+  on?(event: 'resize' | 'error', listener: () => void): unknown;
+  off?(event: 'resize' | 'error', listener: () => void): unknown;
 }
 
 /** Standard input. A terminal can be put into raw mode, which passes every key on unchanged. */
@@ -139,13 +141,32 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
   };
 };
 
-/** Writes and waits until a slow reader has caught up. Otherwise the log of a busy service would fill the memory. */
-export const writeTo = (sink: Sink, data: string | Uint8Array): Promise<void> | undefined => {
-  if (sink.write(data)) return undefined;
+/**
+ * Writes and waits until a slow reader has caught up. Otherwise the log of a busy service would fill the memory. If the reader has
+ * stopped, the process ends as by SIGPIPE, unless the data `isDroppable`.
+ */
+export const writeTo = (
+  sink: Sink,
+  data: string | Uint8Array,
+  isDroppable = false,
+): Promise<void> | undefined => {
+  if (stopped.has(sink) || sink.write(data)) return undefined;
   return new Promise((resolve) => {
-    sink.once('drain', resolve);
+    const end = (): void => {
+      sink.off?.('error', end);
+      if (!isDroppable) return endNow(exitCodeOf('SIGPIPE'));
+      stopped.add(sink);
+      resolve();
+    };
+    sink.on?.('error', end);
+    sink.once('drain', () => {
+      sink.off?.('error', end);
+      resolve();
+    });
   });
 };
+
+const stopped = new WeakSet<Sink>();
 
 export const sayJson = (context: Context, value: unknown): void => context.say(JSON.stringify(value));
 

@@ -14,6 +14,8 @@ import { OWN, versionText } from './process/own-version.ts';
 
 const DESCRIPTION = 'Containers on many Docker hosts, and no master.';
 
+let unheardCode: CommandEntry['whenUnheard'];
+
 /** Global options are accepted before and after the command. */
 export const addGlobals = (command: Command, globals: GlobalOptions): void => {
   command.option('--socket <path>', "path of the agent's socket (or set SHOAL_SOCKET)");
@@ -64,7 +66,8 @@ const createProgram = (
   }
   program.helpCommand('help [command]', 'show the help of a command');
   program.hook('preSubcommand', async (_, command) => {
-    const { load, isHere = false, isOfOneHost = false } = entries[command.name()] ?? {};
+    const { load, isHere = false, isOfOneHost = false, whenUnheard } = entries[command.name()] ?? {};
+    unheardCode = whenUnheard;
     const module = await load?.();
     module?.define(command, (job, isPartHere = isHere) =>
       act(job, isPartHere ? 'machine' : isOfOneHost ? 'host' : 'mesh'),
@@ -125,10 +128,14 @@ export const run = async (args: readonly string[], io: Io): Promise<number> => {
   }
 };
 
-/** Ends the process when its output cannot be written: with 0 if the reader stopped (`shoal ps | head`), else with 1. */
+/**
+ * Ends the process when its output cannot be written. If the reader has only stopped (`shoal deploy | head`), a command goes on
+ * to its verdict, unless its entry names an exit code for that.
+ */
 const endWhenUnheard = (stream: NodeJS.WriteStream): void => {
   stream.on('error', (error) => {
-    if ('code' in error && error.code === 'EPIPE') return endNow(EXIT.done);
+    if ('code' in error && error.code === 'EPIPE')
+      return unheardCode === undefined ? undefined : endNow(unheardCode);
     if (stream !== process.stderr) process.stderr.write(`shoal: the output is cut off: ${error.message}\n`);
     endNow(EXIT.failed);
   });

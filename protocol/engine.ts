@@ -212,6 +212,10 @@ export interface ObservedContainer {
    * the health check as the engine applies it: the plan's values override the image's; absent: as in the plan
    */
   healthcheck?: Healthcheck;
+  /** content of its label `shoal.check` (rule C31) */
+  check?: string;
+  /** it has no health check, and refuses connections at the ports of its service (rule C32) */
+  isNotListening?: true;
   /** as given when the container was created */
   stopGraceMs?: Millis;
   exitCode?: number;
@@ -281,5 +285,7 @@ export type EngineEvent =
   | { event: 'startFailed'; claim: ClaimId; reason: string; isBlocked?: boolean }
   /** the state or health of one of our containers changed */
   | { event: 'changed'; container: ObservedContainer }
+  /** the kernel has killed a process of this container for memory */
+  | { event: 'oom'; name: string }
   /** one of our containers no longer exists */
   | { event: 'gone'; name: string; claim: ClaimId };

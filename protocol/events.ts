@@ -157,6 +157,10 @@ export const EVENT_KINDS = {
     when: 'A container has ended, turned unhealthy or could not start, and the task is tried again.',
     words: (it) => `${it.task} failed on ${it.host}`,
   },
+  'task.out-of-memory': {
+    when: 'The kernel has killed a process for memory, and its container runs on. A task has at most one such event a minute.',
+    words: (it) => `a process of ${it.task} was killed for memory on ${it.host}`,
+  },
   'task.quarantined': {
     when: 'A task cannot start on a host or keeps failing there, so other hosts may try.',
     words: (it) => `${it.host} leaves ${it.task} to other hosts`,

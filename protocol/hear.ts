@@ -32,6 +32,7 @@ import { onNetwork } from './network/news.ts';
 import { onRivalProbed } from './placement/rivals.ts';
 import { shortenBidDelays } from './reconcile/work.ts';
 import type { Row } from './records/row.ts';
+import { onRequests } from './requests/judge.ts';
 import type { State } from './state.ts';
 
 type Heard = Exclude<Event, { kind: 'start' | 'timer' | 'engine' | 'command' | 'duty' | 'storeFailed' }>;
@@ -56,7 +57,9 @@ export function hear(state: State, input: Heard): void {
     case 'network':
       return onNetwork(state, input);
     case 'proxy':
-      return takeProxy(state, input.fails);
+      return takeProxy(state, input.fault);
+    case 'requests':
+      return onRequests(state, input.counts);
     case 'load':
       state.local.usage = {
         cpuMille: input.cpuMille,
@@ -71,8 +74,8 @@ export function hear(state: State, input: Heard): void {
   }
 }
 
-function takeProxy(state: State, fails: boolean): void {
-  state.local.proxyFails = fails;
+function takeProxy(state: State, fault: string | null): void {
+  state.local.proxyFault = fault;
   if (state.commands.readOnly === null) publishHost(state);
 }
 

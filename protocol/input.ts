@@ -11,6 +11,7 @@ import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts'
 import type { HeldCopy } from './contract/standby.ts';
 import type { Handover } from './data/volumes/compose-project.ts';
 import type { VolumeFindings } from './data/volumes/search.ts';
+import type { RequestCount } from './domains/requests.ts';
 import type { Outcome } from './duties/duty.ts';
 import type { EngineEvent } from './engine.ts';
 import type { AgentStart } from './events/start.ts';
@@ -83,6 +84,10 @@ type Order =
   /** `type`: the word of a type in `objects/index.ts` */
   | { command: 'putObject'; type: string; name: string; value: unknown }
   | { command: 'removeObject'; type: string; name: string }
+  /** `name`: the subject or kind of present troubles; `forMs` 0 ends their mutes (rule U9) */
+  | { command: 'mute'; name: string; forMs: Millis }
+  /** `name`: a kind of risk, or `KIND:SUBJECT` */
+  | { command: 'dismiss'; name: string; stack?: string | undefined; isDismissed: boolean }
   /** a plain container of this host joins or leaves attachable networks */
   | ({ command: 'setGuest' } & GuestChange)
   | InviteOrder
@@ -172,7 +177,9 @@ export type Event =
   /** `up`: the network to which containers can be attached; `failure`: why there is none */
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
   | { kind: 'duty'; token: number; outcome: Outcome }
-  | { kind: 'proxy'; fails: boolean }
+  | { kind: 'proxy'; fault: string | null }
+  /** the requests at this host's proxy since the last such input, by domain */
+  | { kind: 'requests'; counts: Record<string, RequestCount> }
   | {
       kind: 'load';
       cpuMille: number;

@@ -51,10 +51,12 @@ import { rebalance } from './reconcile/rebalance.ts';
 import { settleUnnamed } from './reconcile/record-unnamed.ts';
 import { rejoin } from './reconcile/rejoin.ts';
 import { driveRollout } from './reconcile/rollout.ts';
+import { leaveRuledOut } from './reconcile/ruled-out.ts';
 import { reviewRuns } from './reconcile/runs.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/sweep.ts';
 import { confirmBesideOlder } from './reconcile/upgrade.ts';
 import { advanceWorks } from './reconcile/work.ts';
+import { reviewRequests } from './requests/judge.ts';
 import { groupSlots } from './services/groups.ts';
 import { isUnchanged, liveServices, readService, type Service } from './services/read.ts';
 import { type Slot, slotService } from './slot.ts';
@@ -326,6 +328,8 @@ function review(state: State): void {
   }
   // Rebalance first: it reads which rivals were reached, and `retryRivals` clears that.
   rebalance(state);
+  leaveRuledOut(state);
+  reviewRequests(state);
   retryRivals(state);
   lookAgain(state);
   keepCopies(state);

@@ -44,7 +44,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     ...IMAGES,
     ...NETWORK,
   ],
-  deploy: ['examples/', ...IMAGES, ...NETWORK],
+  deploy: ['examples/', ...DOMAINS, ...IMAGES, ...NETWORK],
   'docker-api': ['agent/serve/docker-api/', ...IMAGES, ...NETWORK, ...INSTALL],
   domains: [...DOMAINS, ...NETWORK],
   duties: ['agent/serve/docker-api/', 'agent/drivers/notify/', 'protocol/autoupdate/', ...IMAGES],

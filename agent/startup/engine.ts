@@ -1,4 +1,5 @@
 /** Opens this host's engine with all that wraps it, and passes its events to the loop. */
+
 import { everySeconds } from '../base/system/periodic.ts';
 import { withArrivals } from '../data/volumes/arrivals.ts';
 import { noteArrival } from '../data/volumes/decide.ts';
@@ -9,6 +10,7 @@ import { type Engine, localDocker, openEngine } from '../drivers/engine/engine.t
 import { loginsFrom, placesOf } from '../drivers/files/from-core.ts';
 import { withFiles } from '../drivers/files/with-files.ts';
 import type { Network } from '../drivers/network/network.ts';
+import { withChecks } from '../features/checks/with-checks.ts';
 import { withDrain } from '../features/domains/drain.ts';
 import { type Images, openImages } from '../features/images/open.ts';
 import { withTransfers } from '../features/images/transfers.ts';
@@ -34,7 +36,7 @@ export function openEngineAndImages(
   const images = withTransfers(openImages(settings, inbox, log));
   closers.push(async () => images.close());
   const withImages = withMesh(
-    withDrain(openOwnEngine(parts, images), docker, inbox),
+    withDrain(withChecks(openOwnEngine(parts, images), inbox), docker, inbox),
     images,
     async (image, count) => {
       if (!inbox.fetchImage) throw new Error('the agent is still starting');

@@ -211,7 +211,12 @@ function memberOf(
   const docker = url.kind === 'docker' ? connectDocker(url.target) : null;
   const closing = new AbortController();
   const shared = { ...running, address, docker, log, closing: closing.signal };
-  const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
+  const history = openHistory({
+    dataDir: settings.dataDir,
+    measure: measurer(engine, loop, running.domains.requests),
+    events,
+    log,
+  });
   const stops = [
     measureLoad(engine, loop, settings),
     history.close,

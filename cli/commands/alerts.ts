@@ -1,23 +1,48 @@
-/** `shoal alerts`: shows what is wrong now, whether or not a target is told. */
+/** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known troubles. */
+import { LONGEST_PAUSE_MS } from '../../protocol/contract/notify.ts';
 import type { Trouble } from '../../protocol/contract/troubles.ts';
-import { show } from '../context.ts';
-import { oneLine, type Style } from '../output/output.ts';
+import { type Context, show } from '../context.ts';
+import { oneLine, type Style, span } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
+import { duration } from './notify.ts';
 
-function describe({ severity, text, cause, done, command }: Trouble, style: Style): string {
+const MUTE_MS = 86_400_000;
+
+export function describe(
+  { severity, text, cause, done, command, mutedUntil }: Trouble,
+  style: Style,
+): string {
   const paint = severity === 'critical' ? style.bad : style.bold;
-  const details = Object.entries({ cause, done, see: command }).flatMap(([word, detail]) =>
+  const muted = mutedUntil && `for ${span(mutedUntil - Date.now())}`;
+  const details = Object.entries({ cause, done, muted, see: command }).flatMap(([word, detail]) =>
     detail ? `  ${`${word}:`.padEnd(7)}${oneLine(detail)}` : [],
   );
   return [paint(`${severity}: ${oneLine(text)}`), ...details].join('\n');
 }
 
+async function mute(context: Context, name: string, forMs: number): Promise<void> {
+  show(context, await context.call('POST /alerts/mute', { body: { name, forMs } }), ({ names }) =>
+    forMs > 0 ? `muted ${names.join(', ')} for ${span(forMs)}` : `unmuted ${names.join(', ')}`,
+  );
+}
+
 export const examples: CommandModule['examples'] = [
   ['shoal alerts', 'show each trouble with its cause'],
-  ["shoal alerts --json | jq -e '.data == []'", 'end with 1 if something is wrong'],
+  ['shoal alerts mute shop_web --for 3d', 'tell no target of its present troubles for three days'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
+  const named = (name: string, description: string) =>
+    command
+      .command(name)
+      .description(description)
+      .argument('<name>', 'the host, service, domain or kind of a trouble');
+  named('mute', 'tell no target of a known trouble for a while')
+    .option('--for <duration>', 'how long; by default 1d', duration(LONGEST_PAUSE_MS, '30d'))
+    .action((name: string, options: { for?: number }) =>
+      act((context) => mute(context, name, options.for ?? MUTE_MS)),
+    );
+  named('unmute', 'end a mute').action((name: string) => act((context) => mute(context, name, 0)));
   command.action(() =>
     act(async (context) =>
       show(context, await context.call('GET /alerts', {}), (all) =>

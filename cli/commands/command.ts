@@ -28,6 +28,8 @@ export interface CommandEntry {
   isHere?: boolean;
   /** the command changes the host that takes it, so no context may choose that host */
   isOfOneHost?: boolean;
+  /** for a command that passes a stream on: its exit code once the reader has stopped. 0 if it only shows, else that of SIGPIPE. */
+  whenUnheard?: 0 | 141;
   /** imports the module only when the command runs, so that shoal starts fast */
   load: () => Promise<CommandModule>;
 }

@@ -13,6 +13,8 @@ import { type Context, show } from '../context.ts';
 import { withClientProxies } from '../deploy/client-proxies.ts';
 import { showPlan } from '../deploy/dry-run.ts';
 import { checkDuties } from '../deploy/duties.ts';
+import { checkExternalNetworks } from '../deploy/external-networks.ts';
+import { foldNotes } from '../deploy/fold-notes.ts';
 import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
@@ -58,15 +60,26 @@ const load = async ({ io }: Context, stack: string | undefined, { file, envFile,
   }
 };
 
-/** Prints each note once. Services that share a line by a YAML anchor would repeat its note. */
+/** Prints each kind of note once, at its first place and with all its services. */
 const tellNotes = (context: Context, notes: readonly Remark[]): void => {
-  const lines = notes.map(({ at, key, message }) => `${placeOf(at)}: ${key}: ${message}`);
-  for (const line of new Set(lines)) context.tell(`note: ${line}`);
+  const serviceOf = ({ key }: Remark): string | undefined => /^services\.([^.]+)\./.exec(key)?.[1];
+  const kinds = Map.groupBy(
+    notes,
+    ({ key, message }) => `${key.replace(/^services\.[^.]+\./, '.')} ${message}`,
+  );
+  for (const alike of kinds.values()) {
+    const { at, key, message } = alike[0]!;
+    const others = [...new Set(alike.flatMap((one) => serviceOf(one) ?? []))].slice(1);
+    context.tell(
+      `note: ${placeOf(at)}: ${key}: ${message}${others.length > 0 ? ` (also ${others.join(', ')})` : ''}`,
+    );
+  }
 };
 
 /** Prints the agent's notes on its results. With `--json` they are in the document. */
 export const tellResults = (context: Context, results: readonly Pick<DeployResult, 'notes'>[]): void => {
-  for (const note of results.flatMap(({ notes = [] }) => notes)) context.tell(`note: ${oneLine(note)}`);
+  for (const note of foldNotes(results.flatMap(({ notes = [] }) => notes)))
+    context.tell(`note: ${oneLine(note)}`);
 };
 
 export const resultTable = (context: Context, results: readonly DeployResult[]): string => {
@@ -109,10 +122,19 @@ const checkEncryption = async (context: Context, services: readonly ServiceSpec[
 };
 
 const deploy = async (context: Context, stackName: string | undefined, options: Options): Promise<number> => {
-  const { stack, services: written, files, builds, binds, notes } = await load(context, stackName, options);
+  const {
+    stack,
+    services: written,
+    files,
+    builds,
+    binds,
+    externalNetworks,
+    notes,
+  } = await load(context, stackName, options);
   tellNotes(context, notes);
   await checkEncryption(context, written);
   await checkDuties(context, written);
+  await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
   const { prune, pull } = options;
   const rest = { stack, ...(files.length > 0 && { files }), ...(prune && { prune }) };

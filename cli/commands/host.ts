@@ -74,6 +74,7 @@ const label = async (
         .join(', ');
     return `labels of ${name}: ${list(labels) || 'none'}${list(confirmed) && `; confirmed: ${list(confirmed)}`}`;
   });
+  if (!context.json) tellResults(context, [answer.data]);
 };
 
 const onHost = (command: Command, name: string, summary: string): Command =>

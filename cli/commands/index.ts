@@ -31,7 +31,11 @@ export const COMMANDS = {
   stack: { summary: 'bring a stack back from a scheduled backup', load: () => import('./stack.ts') },
   services: { summary: 'list the services', load: () => import('./services.ts') },
   ps: { summary: 'list the tasks', load: () => import('./ps.ts') },
-  top: { summary: 'show the CPU and memory use of hosts and tasks', load: () => import('./top.ts') },
+  top: {
+    summary: 'show the CPU and memory use of hosts and tasks',
+    whenUnheard: 0,
+    load: () => import('./top.ts'),
+  },
   inspect: { summary: 'show all details of a service, host or task', load: () => import('./inspect.ts') },
   scale: { summary: 'set how many tasks services run', load: () => import('./scale.ts') },
   update: {
@@ -63,16 +67,33 @@ export const COMMANDS = {
     summary: 'see and change the mesh in a browser',
     load: () => import('./console.ts'),
   },
-  alerts: { summary: 'show what is wrong now', load: () => import('./alerts.ts') },
+  status: {
+    summary: 'say whether all is well, and what would hurt on a bad day',
+    load: () => import('./status.ts'),
+  },
+  alerts: { summary: 'show or mute what is wrong now', load: () => import('./alerts.ts') },
   notify: { summary: 'choose where alerts are sent', load: () => import('./notify.ts') },
-  logs: { summary: 'show the output of tasks', load: () => import('./logs.ts') },
-  exec: { summary: 'run a command in a task, on whatever host it runs', load: () => import('./exec.ts') },
+  logs: { summary: 'show the output of tasks', whenUnheard: 0, load: () => import('./logs.ts') },
+  exec: {
+    summary: 'run a command in a task, on whatever host it runs',
+    whenUnheard: 141,
+    load: () => import('./exec.ts'),
+  },
   run: {
     summary: 'run one command with the image and settings of a service',
+    whenUnheard: 141,
     load: () => import('./run.ts'),
   },
-  cp: { summary: 'copy files between this machine and a task', load: () => import('./cp.ts') },
-  events: { summary: 'show what happened in the mesh, and why', load: () => import('./events.ts') },
+  cp: {
+    summary: 'copy files between this machine and a task',
+    whenUnheard: 141,
+    load: () => import('./cp.ts'),
+  },
+  events: {
+    summary: 'show what happened in the mesh, and why',
+    whenUnheard: 0,
+    load: () => import('./events.ts'),
+  },
   why: { summary: 'explain where tasks run, or why they do not', load: () => import('./why.ts') },
   whatif: { summary: 'show what the loss or the drain of hosts would do', load: () => import('./whatif.ts') },
   dns: { summary: "ask the mesh's DNS", load: () => import('./dns.ts') },
@@ -80,6 +101,7 @@ export const COMMANDS = {
   backup: {
     heading: 'This host and this program:',
     summary: 'write the state of the mesh to a file',
+    whenUnheard: 141,
     load: () => import('./backup.ts'),
   },
   restore: { summary: 'bring back what a backup holds', load: () => import('./restore.ts') },
@@ -97,6 +119,12 @@ export const COMMANDS = {
     summary: 'print completions for bash, zsh or fish',
     load: () => import('./completion.ts'),
   },
-  __connect: { summary: '', isHidden: true, isHere: true, load: () => import('./connect.ts') },
+  __connect: {
+    summary: '',
+    isHidden: true,
+    isHere: true,
+    whenUnheard: 0,
+    load: () => import('./connect.ts'),
+  },
   __complete: { summary: '', isHidden: true, load: () => import('./complete.ts') },
 } satisfies Record<string, CommandEntry>;

@@ -17,6 +17,8 @@ import { parseMillis } from '../text/duration.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 
 const PAUSE_MS = 3_600_000;
+/** A mail server has 90 s to confirm a mail. */
+const TEST_MS = 100_000;
 
 interface AddOptions {
   name?: string;
@@ -26,7 +28,7 @@ interface AddOptions {
   every?: number;
 }
 
-const duration =
+export const duration =
   (mostMs: number, most: string) =>
   (text: string): number => {
     const ms = parseMillis(text) ?? 0;
@@ -100,7 +102,10 @@ async function remove(context: Context, name: string): Promise<void> {
 }
 
 async function test(context: Context, names: string[]): Promise<number> {
-  const envelope = await context.call('POST /notify/test', { body: { names: checked(names) } });
+  const envelope = await context.call('POST /notify/test', {
+    body: { names: checked(names) },
+    deadlineMs: TEST_MS,
+  });
   show(context, envelope, (all) =>
     all
       .map(({ name, error }) =>
@@ -125,7 +130,7 @@ async function pause(context: Context, names: string[], forMs: number): Promise<
 export const examples: CommandModule['examples'] = [
   ['shoal notify add https://ntfy.sh/TOPIC', 'tell a phone when something is wrong'],
   ['shoal notify add --name team - < slack-url', "keep the address out of the shell's history"],
-  ['shoal notify add smtps://USER:PASSWORD@SERVER --to ops@example.com', 'send mail'],
+  ['shoal notify add smtp://USER:PASSWORD@SERVER --to ops@example.com', 'send mail'],
   ['shoal notify add --kind watcher https://hc-ping.com/ID', 'let a watcher notice the loss of all hosts'],
   ['shoal notify test', 'send a test message to each target'],
   ['shoal notify pause --for 2h', 'send no alerts during maintenance'],

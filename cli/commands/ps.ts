@@ -2,6 +2,7 @@
 
 import type { TaskInfo, TaskState } from '../../protocol/contract/api.ts';
 import { imageText } from '../../protocol/shared/image-name.ts';
+import { pastOf } from '../../protocol/shared/restarts.ts';
 import { type Context, show } from '../context.ts';
 import { type Style, since } from '../output/output.ts';
 import { tellIfScheduled } from '../output/schedule-hint.ts';
@@ -24,7 +25,7 @@ const row = (task: TaskInfo, context: Context): Cell[] => [
   since(task.since),
   imageText(task.image),
   task.ports.join(', '),
-  task.message ?? '',
+  [task.message ?? [], pastOf(task, since)].flat().join('; '),
 ];
 
 export const taskTable = (tasks: readonly TaskInfo[], context: Context): string =>

@@ -21,6 +21,20 @@ const ENDS = new Set(['q', 'Q', '\x03', '\x04']);
 const HOST_HEAD = ['host', 'state', 'cpu', 'memory', 'size', 'tasks'];
 const TASK_HEAD = ['task', 'host', 'cpu', 'memory', 'limit'];
 
+const DOMAIN_HEAD = ['domain', 'requests/min', '5xx', 'mean time'];
+
+const domainRow = ({
+  domain,
+  requests,
+  failed,
+  meanMs,
+}: NonNullable<UsageInfo['domains']>[number]): Cell[] => [
+  domain,
+  String(requests),
+  String(failed),
+  meanMs === null ? '' : `${meanMs} ms`,
+];
+
 const hostRow = (host: UsageInfo['hosts'][number], { style }: Context): Cell[] => [
   host.host,
   { text: host.state, paint: host.state === 'alive' ? style.good : style.bad },
@@ -39,7 +53,7 @@ const taskRow = (task: UsageInfo['tasks'][number]): Cell[] => [
   task.limitBytes === null ? '' : bytes(task.limitBytes),
 ];
 
-const draw = ({ hosts, tasks, silent }: UsageInfo, context: Context): string => {
+const draw = ({ hosts, tasks, domains = [], silent }: UsageInfo, context: Context): string => {
   const { style } = context;
   const byName = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
   const busiest = hosts.toSorted((a, b) => (b.cpuMille ?? -1) - (a.cpuMille ?? -1) || byName(a.host, b.host));
@@ -50,6 +64,7 @@ const draw = ({ hosts, tasks, silent }: UsageInfo, context: Context): string => 
       busiest.map((host) => hostRow(host, context)),
       style,
     ),
+    ...(domains.length > 0 ? [table(DOMAIN_HEAD, domains.map(domainRow), style)] : []),
     first.length === 0 ? 'no task runs' : table(TASK_HEAD, first.map(taskRow), style),
     ...silent.map(({ host, reason }) => style.bad(`no figures from ${host}: ${oneLine(reason)}`)),
   ];

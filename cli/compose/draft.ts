@@ -252,6 +252,7 @@ export interface ServiceDraft {
   /** the entries of its label for backups */
   backups?: BackupSettings[];
   readsMetrics?: boolean;
+  watchesRequests?: boolean;
   schedule?: TextDraft;
   timezone?: TextDraft;
   /** whole seconds */

@@ -48,6 +48,8 @@ export interface Loaded {
   /** images to build first */
   builds: ImageBuild[];
   binds: BindSource[];
+  /** names of the `external` networks */
+  externalNetworks: string[];
   notes: Remark[];
 }
 
@@ -131,6 +133,9 @@ export const loadCompose = (options: LoadOptions): Loaded => {
     files: contents,
     builds: buildsOf(project, stack),
     binds,
+    externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
+      external ? (name ?? key) : [],
+    ),
     notes: joined(report, report.notes),
   };
 };

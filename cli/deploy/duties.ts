@@ -1,13 +1,24 @@
-/** Refuses to give a schedule, automatic updates, backups or drills to an older agent. That agent would run the job at once, and ignore the rest. */
+/** Refuses to give a check, a schedule, automatic updates, backups or drills to an older agent. That agent would run the job at once, and ignore the rest. */
 
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import { STAYS_OUT } from '../../protocol/shared/auto-update.ts';
-import { BACKUP_LABEL, DRILL_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../protocol/shared/labels.ts';
+import {
+  BACKUP_LABEL,
+  CHECK_LABEL,
+  DRILL_LABEL,
+  SCHEDULE_LABEL,
+  UPDATE_LABEL,
+} from '../../protocol/shared/labels.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 
 /** Each feature with a route that came with it, the newest first. */
 const DUTIES = [
+  [
+    'GET /status',
+    'has a check',
+    ({ TaskTemplate }: ServiceSpec) => TaskTemplate.ContainerSpec.Labels?.[CHECK_LABEL] !== undefined,
+  ],
   ['GET /drills', 'asks for drills', ({ Labels }: ServiceSpec) => Labels?.[DRILL_LABEL] !== undefined],
   ['GET /backups', 'asks for backups', ({ Labels }: ServiceSpec) => Labels?.[BACKUP_LABEL] !== undefined],
   [

@@ -1,6 +1,6 @@
 /** The tables of `shoal top --since`: mean and peak usage of hosts and services, busiest first. */
 
-import type { HistoryInfo, UsageSeries } from '../../protocol/contract/history.ts';
+import type { HistoryInfo, RequestSeries, UsageSeries } from '../../protocol/contract/history.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import { percent, summaryOf } from '../../protocol/shared/history.ts';
 import { oneLine, type Style, span } from './output.ts';
@@ -30,6 +30,16 @@ function tableOf(kind: string, rows: { name: string; usage: UsageSeries }[], sty
   return table([kind, ...HEAD], cells, style);
 }
 
+const DOMAIN_HEAD = ['domain', 'requests/min', 'peak', '5xx', 'mean time'];
+
+function requestCells({ perMinute, failedPerMinute, meanMs }: RequestSeries): string[] {
+  const all = summaryOf(perMinute);
+  if (!all?.sum) return ['', '', '', ''];
+  const ms = meanMs.reduce<number>((sum, one, at) => sum + (one ?? 0) * (perMinute[at] ?? 0), 0) / all.sum;
+  const failed = (1_000 * (summaryOf(failedPerMinute)?.sum ?? 0)) / all.sum;
+  return [all.mean.toFixed(1), all.peak.toFixed(1), percent(failed), `${Math.round(ms)} ms`];
+}
+
 export function drawHistory(history: HistoryInfo, style: Style): string {
   const hosts = history.hosts.map(({ host, usage }) => ({ name: host, usage }));
   const services = history.services.map(({ service, usage }) => ({ name: service, usage }));
@@ -47,6 +57,15 @@ export function drawHistory(history: HistoryInfo, style: Style): string {
   return [
     tableOf('host', hosts, style),
     services.length === 0 ? 'no service was measured in this time' : tableOf('service', services, style),
+    ...(history.domains
+      ? [
+          table(
+            DOMAIN_HEAD,
+            history.domains.map(({ domain, requests }) => [domain, ...requestCells(requests)]),
+            style,
+          ),
+        ]
+      : []),
     notes.join('\n'),
   ].join('\n\n');
 }

@@ -8,7 +8,7 @@ export function logPrinter({ io, json }: Context, headOf: (line: LogLine) => str
   /** the source of the unfinished line on each stream */
   const unfinished = new Map<Sink, string>();
   return (given: LogLine): Promise<void> | undefined => {
-    if (json) return writeTo(io.stdout, `${escaped(JSON.stringify(given))}\n`);
+    if (json) return writeTo(io.stdout, `${escaped(JSON.stringify(given))}\n`, true);
     const { task, host, stream, line, isPartial } = given;
     const sink = stream === 'stdout' ? io.stdout : io.stderr;
     const [source, open] = [`${task}@${host} ${stream}`, unfinished.get(sink)];
@@ -16,6 +16,6 @@ export function logPrinter({ io, json }: Context, headOf: (line: LogLine) => str
     if (isPartial) unfinished.set(sink, source);
     else unfinished.delete(sink);
     const text = sink.isTTY || stream === 'shoal' ? harmless(line) : line;
-    return writeTo(sink, `${head}${text}${isPartial ? '' : '\n'}`);
+    return writeTo(sink, `${head}${text}${isPartial ? '' : '\n'}`, true);
   };
 }

@@ -1,8 +1,9 @@
 /** Takes an automatic update back as a whole once one of its services has failed (rule I3). */
 import { imageOf, runsToEnd } from '../autoupdate/sets.ts';
+import { isOfRequests } from '../domains/requests.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { obstacleToReturn } from '../placement/return.ts';
-import { isStopped, updateFailures, wantedClaims } from '../placement/rollout-rows.ts';
+import { isStopped, keepsData, updateFailures, wantedClaims } from '../placement/rollout-rows.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import { tasksOfSlot } from '../queries/tasks.ts';
 import { writeReturn } from '../reconcile/rollout.ts';
@@ -79,6 +80,7 @@ function failedRun(state: State, service: Service): string | null {
 function failedUpdate(state: State, service: Service): string | null {
   if (isComplete(state.table, service.id, service.generation)) return null;
   const { slots, why } = updateFailures(state, service);
+  if (isOfRequests(why ?? '')) return why;
   const tolerated = updatePolicyOf(service).maxFailureRatio * desiredSlots(state, service).length;
   if (slots.size <= tolerated && !isStopped(state, service)) return null;
   return why ?? `${service.name} did not get healthy`;
@@ -94,6 +96,7 @@ function isWithdrawn(state: State, service: Service): boolean {
 function goBack(state: State, service: Service, to: Generation | undefined, why: string): void {
   // A service that was only restarted has no other version.
   if (imageOf(service) !== service.auto?.image) return;
+  if (isOfRequests(why) && keepsData(state, service)) return;
   if (to !== undefined && keptGenerations(state.table, service.id).includes(to))
     writeReturn(state, service, to, shorten(why, MAX_LINE));
 }

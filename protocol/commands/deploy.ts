@@ -38,6 +38,8 @@ import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
 import { endAutoUpdates, refuseAutoUpdates, refusedNotes, restoreRefused } from './auto-updates.ts';
 import { backupNotes, refuseBackups } from './backups.ts';
+import { refuseChecks } from './checks.ts';
+import { defaultPortNotes, withDefaultPort } from './default-port.ts';
 import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
@@ -79,6 +81,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     ? null
     : (refuseOrder(state, specs) ??
       refusePorts(state, specs, stack, prune) ??
+      refuseChecks(state, specs) ??
       refuseAutoUpdates(state, checked, command) ??
       refuseFolders(state, command, checked) ??
       refuseBackups(state, checked, prepared) ??
@@ -194,7 +197,9 @@ function asStored(state: State, given: ServiceSpec, command: Deploy): Checked {
   const { exact, edit, tags = {} } = command;
   const held = serviceNamed(state, given.Name);
   const isRollback = typeof edit === 'object' && edit.isRollback;
-  const whole = exact ? given : withoutDeclared(state, held ? withUnsaid(held, given) : given);
+  const whole = exact
+    ? given
+    : withDefaultPort(held?.spec, withoutDeclared(state, held ? withUnsaid(held, given) : given));
   const former = exact || isRollback ? undefined : held?.spec;
   const ports = former && withHeldPorts(former, whole, edit !== undefined);
   const wanted = ports ? withHeldForms(former, ports.spec) : whole;
@@ -224,6 +229,7 @@ function deployOne(
     ...silenceNotes(state, spec, volumes),
     ...placementNotes(state, spec),
     ...(held ? routeNotes(held.spec, spec) : []),
+    ...defaultPortNotes(spec),
   ];
   const about = { service: spec.Name, notes };
   const ofVolumes = volumeNotes(state, held?.spec, spec);

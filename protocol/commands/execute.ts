@@ -19,7 +19,6 @@ import { publishHost } from '../membership/self.ts';
 import { hostName } from '../membership/view.ts';
 import { serviceInfo } from '../queries/services.ts';
 import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
-import { writeAt } from '../records/write.ts';
 import { checkStored } from '../services/check.ts';
 import { findService, findStack, isFailure } from '../services/find.ts';
 import { readService, type Service, scaledTo } from '../services/read.ts';
@@ -43,10 +42,11 @@ import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
 import { setGuest } from './guests.ts';
 import { recordHandovers } from './handovers.ts';
 import { chooseHomes } from './homes.ts';
-import { editHost, labelHost, onHost } from './host-settings.ts';
+import { editHost, labelHost, setAvailability } from './host-settings.ts';
 import { executeOnInvites } from './invites.ts';
 import { leave } from './leave.ts';
 import { moveVolumes } from './move.ts';
+import { dismissRisks, muteTroubles } from './mutes.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
 import { putObject, removeObject } from './objects.ts';
 import { refuseOtherFolder } from './other-folder.ts';
@@ -193,6 +193,10 @@ function execute(state: State, command: Decision): unknown | Failure {
       return putObject(state, command);
     case 'removeObject':
       return removeObject(state, command);
+    case 'mute':
+      return muteTroubles(state, command);
+    case 'dismiss':
+      return dismissRisks(state, command);
     case 'setGuest':
       return setGuest(state, command);
     case 'editHost':
@@ -207,9 +211,7 @@ function execute(state: State, command: Decision): unknown | Failure {
     case 'unexpose':
       return unexpose(state, command.routes);
     case 'setAvailability':
-      return onHost(state, command.host, (id) =>
-        writeAt(state, 'node', id, 'availability', { value: command.availability }),
-      );
+      return setAvailability(state, command);
     case 'setHostLabels':
       return labelHost(state, command.host, command.set, command.remove);
     case 'removeHost':

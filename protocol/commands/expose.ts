@@ -1,4 +1,5 @@
 /** Adds domains to services and removes them. Refuses a domain that another service has (rule E4). */
+
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import {
@@ -20,6 +21,7 @@ import { failure } from '../shared/errors.ts';
 import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../shared/labels.ts';
 import { type Route, readRoutes, routeKey, routeText } from '../shared/route.ts';
 import type { State } from '../state.ts';
+import { withDefaultPort } from './default-port.ts';
 
 const labelOf = (routes: readonly Route[]): string => routes.map(routeText).join(', ');
 
@@ -68,7 +70,7 @@ export function expose(
     ...exposedRoutes(service.spec).filter((one) => !keys.has(routeKey(one))),
     ...routes,
   ]);
-  const spec = withLabel(service.spec, label);
+  const spec = withDefaultPort(service.spec, withLabel(service.spec, label));
   if ('why' in checkStored(spec))
     return failure(
       'BAD_REQUEST',
@@ -77,6 +79,9 @@ export function expose(
   const refusal = refuseNames(state, [spec]);
   if (refusal) return refusal;
   writeLabel(state, service.id, EXPOSED_LABEL, label);
+  const port = spec.Labels?.[DEFAULT_PORT_LABEL];
+  if (port !== service.spec.Labels?.[DEFAULT_PORT_LABEL])
+    writeLabel(state, service.id, DEFAULT_PORT_LABEL, port ?? null);
   return { service: service.name, routes: routes.map(routeText) };
 }
 

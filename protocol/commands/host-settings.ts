@@ -1,8 +1,11 @@
 /** Writes an operator's settings for a host: its labels and its availability. */
+
 import type { Failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { availabilityOf, hostName, labelsOf, presentHosts } from '../membership/view.ts';
+import { misfitsOf } from '../placement/misfits.ts';
+import { taskName } from '../placement/task-name.ts';
 import { hostInfo } from '../queries/hosts.ts';
 import { labelGroup } from '../records/label.ts';
 import { isWorker } from '../records/member.ts';
@@ -16,12 +19,18 @@ import { type NodeSpec, nodeVersion, roleOf } from '../swarm/nodes.ts';
 import { type Labels, STALE } from '../swarm/objects.ts';
 import { hlcFromWall, hlcWall } from '../time.ts';
 
-export function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
+function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   write(host);
   return hostInfo(state, host);
 }
+
+export const setAvailability = (
+  state: State,
+  { host, availability }: Extract<Command, { command: 'setAvailability' }>,
+): unknown | Failure =>
+  onHost(state, host, (id) => writeAt(state, 'node', id, 'availability', { value: availability }));
 
 export function labelHost(
   state: State,
@@ -31,11 +40,21 @@ export function labelHost(
 ): unknown | Failure {
   const changes = labelChanges(state, set, remove);
   if (isFailure(changes)) return changes;
-  return onHost(state, host, (id) => {
+  const labelled = onHost(state, host, (id) => {
     writeLabels(state, id, changes);
     if (changes.length > 0) happened(state, { kind: 'host.labelled', host: id, by: state.self });
   });
+  return isFailure(labelled) ? labelled : { ...Object(labelled), notes: misfitNotes(state) };
 }
+
+/** Says which tasks will move, and which stay on a host that their constraints rule out (rule C47). */
+const misfitNotes = (state: State): string[] =>
+  [...state.services.values()]
+    .flatMap((service) => misfitsOf(state, service))
+    .map(({ claim: { row }, unmet, stays }) => {
+      const [task, host] = [taskName(state, row.id), `${hostName(state, row.origin)}, which is ${unmet}`];
+      return stays === null ? `${task} will move from ${host}` : `${task} stays on ${host}: ${stays}`;
+    });
 
 /** Values by group; undefined removes a label. */
 type LabelChanges = [group: string, value: string | undefined][];

@@ -35,6 +35,7 @@ import type {
 } from './sessions.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
 import type { StateRoutes } from './state.ts';
+import type { StatusRoutes } from './status.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 import type { VolumeInfo } from './volume-info.ts';
 import type { WhatIfRoutes } from './whatif.ts';
@@ -68,7 +69,8 @@ export const AT_WORK_HEADER = 'x-shoal-at-work';
  * which `npm run docs` writes into docs/reference/api.md.
  */
 export interface Routes
-  extends DomainRoutes,
+  extends StatusRoutes,
+    DomainRoutes,
     BackupRoutes,
     CloneRoutes,
     HistoryRoutes,
@@ -101,8 +103,11 @@ export interface Routes
   'GET /hosts/:host': { out: HostInfo };
   /** Activates, pauses or drains a host. A paused host keeps its tasks and takes no new ones. */
   'POST /hosts/:host/availability': { body: { availability: 'active' | 'pause' | 'drain' }; out: HostInfo };
-  /** Sets and removes labels of a host. */
-  'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
+  /** Sets and removes labels of a host. `notes` names the replicas whose host no longer suits, and whether they move. */
+  'POST /hosts/:host/labels': {
+    body: { set?: Record<string, string>; remove?: string[] };
+    out: HostInfo & { notes?: string[] };
+  };
   /**
    * Removes a host for good and revokes its key. `others`: more hosts, separated by commas. `force`: also a live host.
    * `secrets` names the secrets that the hosts could read.
@@ -357,6 +362,8 @@ export interface UsageInfo {
     memoryBytes: number;
     limitBytes: number | null;
   }[];
+  /** only if the mesh has domains: the requests of the last minute, those with a status from 500 on, and the time until an answer began */
+  domains?: { domain: string; requests: number; failed: number; meanMs: number | null }[];
   silent: { host: string; reason: string }[];
 }
 

@@ -20,6 +20,8 @@ export interface HistoryInfo {
   hosts: { host: string; hostId: string; seenBy: string | null; usage: UsageSeries }[];
   /** `usage` is the sum of the service's tasks on `hosts` */
   services: { service: string; hosts: string[]; usage: UsageSeries }[];
+  /** only if there are any, and not with `host`: all domains, or those of the service, summed over all proxies */
+  domains?: { domain: string; requests: RequestSeries }[];
   /** hosts that did not answer within 4 s or whose agent is too old; the sums lack their tasks */
   silent: { host: string; reason: string }[];
   /** why a host does not keep all figures now, one line each */
@@ -35,4 +37,13 @@ export interface UsageSeries {
   sentBytesPerSecond: (number | null)[];
   /** tasks that failed in the step and were tried again; a count, not a mean */
   restarts: (number | null)[];
+}
+
+/** One mean for each step, as in `UsageSeries`. */
+export interface RequestSeries {
+  perMinute: (number | null)[];
+  /** requests with a status of 500 or more */
+  failedPerMinute: (number | null)[];
+  /** the time until an answer began */
+  meanMs: (number | null)[];
 }

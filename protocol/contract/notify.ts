@@ -30,7 +30,7 @@ export interface AlertMessage {
   at: number;
   /** name of the host that tells */
   from: string;
-  /** the cause of one incident, and then its consequences; empty for a watcher */
+  /** for each incident its cause, and then its consequences; empty for a watcher */
   items: AlertItem[];
 }
 
@@ -64,6 +64,8 @@ export interface TestedTarget {
 export interface NotifyRoutes {
   /** Lists what is wrong in the mesh now, the critical troubles first. */
   'GET /alerts': { out: Trouble[] };
+  /** Tells no target of the present troubles whose subject or kind is `name`, for `forMs`. With 0 it ends that. `names` has each as `KIND:SUBJECT`. */
+  'POST /alerts/mute': { body: { name: string; forMs: number }; out: { names: string[] } };
   /** Lists the targets of alerts, without their addresses. */
   'GET /notify': { out: ListedTarget[] };
   /**
@@ -76,7 +78,7 @@ export interface NotifyRoutes {
   };
   /** Removes a target of alerts, and drops the messages that wait for it. */
   'DELETE /notify/:name': { out: { removed: string } };
-  /** Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s. */
+  /** Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s, and for mail up to 90 s. */
   'POST /notify/test': { body: { names?: string[] }; out: TestedTarget[] };
   /** Pauses the targets in `names`, by default all but watchers. With 0 as `forMs` it ends their pause. `until` is Unix time in ms. */
   'POST /notify/pause': {

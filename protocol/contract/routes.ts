@@ -123,7 +123,10 @@ export const ROUTE_TABLE = {
   'POST /domain-settings': { needs: 'admin', kind: 'json' },
 
   // # Alerts
+  'GET /status': { needs: 'read', kind: 'json', inConsole: true },
+  'POST /status/dismiss': { needs: 'admin', kind: 'json', inConsole: true },
   'GET /alerts': { needs: 'read', kind: 'json' },
+  'POST /alerts/mute': { needs: 'admin', kind: 'json' },
   'GET /notify': { needs: 'read', kind: 'json', inConsole: true },
   'POST /notify': { needs: 'admin', kind: 'json' },
   'DELETE /notify/:name': { needs: 'admin', kind: 'json' },

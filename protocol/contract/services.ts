@@ -42,6 +42,8 @@ export interface ServiceInfo {
   dependsOn?: Dependency[];
   /** while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now; else null */
   updated?: number | null;
+  /** only if other programs have its published ports: one line for each host and port */
+  shutPorts?: string[];
   /** only for a service of a clone: the original stack */
   cloneOf?: string;
   /** only for a scheduled job, like the next two: its cron expression; `desired` is 0 between its runs */
@@ -101,6 +103,10 @@ export interface TaskInfo {
   reserved?: Reserved;
   /** restarts since the task got its version, as its restart policy counts them */
   restarts?: number;
+  /** only after a restart: when and how its last container has ended */
+  lastExit?: { at: string; text: string };
+  /** only if the kernel has killed one of its processes for memory: the last time, to a minute */
+  outOfMemoryAt?: string;
   /** number of its version in the service's history; null if that version is no longer kept */
   version?: number | null;
   /** one line that explains a state other than `running`, or warns about a running task */

@@ -14,6 +14,8 @@ export type TroubleKind =
   | 'overlay-fault'
   | 'tasks-missing'
   | 'crashing'
+  | 'slow-crashes'
+  | 'out-of-memory'
   | 'waits-for-data'
   | 'standby-late'
   | 'long-pause'
@@ -33,7 +35,8 @@ export type TroubleKind =
   | 'no-room'
   | 'target-fails'
   | 'certificate'
-  | 'domain-fault';
+  | 'domain-fault'
+  | 'requests-fail';
 
 export interface Trouble {
   /** stays the same while the trouble lasts, and is the same on all hosts */
@@ -51,4 +54,6 @@ export interface Trouble {
   done: string | null;
   /** the command that tells more, quoted for a shell */
   command: string;
+  /** Unix ms until which no target is told; absent: it is not muted */
+  mutedUntil?: number;
 }

@@ -7,6 +7,7 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import { portsOf, type Service } from '../services/read.ts';
 import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
 import { HTTP_PORT, isPortText, type Route, readRoutes, routeKey } from '../shared/route.ts';
+import { mayServeHttp } from '../shared/web-port.ts';
 import type { State } from '../state.ts';
 
 export interface ServiceRoute extends Route {
@@ -51,7 +52,8 @@ export const routesOf = (spec: ServiceSpec): (Route & { port: number })[] =>
 export function defaultPort(spec: ServiceSpec): number {
   const published = portsOf(spec).find(({ Protocol }) => Protocol !== 'udp');
   const exposed = spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
-  return published?.TargetPort ?? (isPortText(exposed) ? Number(exposed) : HTTP_PORT);
+  if (published && (mayServeHttp(published.TargetPort) || !isPortText(exposed))) return published.TargetPort;
+  return isPortText(exposed) ? Number(exposed) : HTTP_PORT;
 }
 
 /** Ports of the containers that proxies send requests to. */

@@ -7,6 +7,7 @@ import type { Entry } from '../records/kind.ts';
 import type { RolloutBody } from '../records/rollout.ts';
 import { entriesOf } from '../records/table.ts';
 import type { State } from '../state.ts';
+import { sameValue } from '../wire/same.ts';
 
 export function tellRollout(state: State, before: RolloutBody | undefined, after: Entry<RolloutBody>): void {
   const { id } = after.row;
@@ -16,6 +17,8 @@ export function tellRollout(state: State, before: RolloutBody | undefined, after
   const about = { service: service?.name ?? id, serviceId: id, host: null };
   if (back && back.from !== before?.back?.from)
     return happened(state, { kind: 'service.rolled-back', ...about, cause: back.why });
+  if (after.body.requests && !sameValue(after.body.requests, before?.requests))
+    return happened(state, { kind: 'rollout.paused', ...about, cause: after.body.requests.why });
   const isPausedIn = (body: RolloutBody | undefined): boolean => {
     const isJudged = body?.generation === generation && body.failed?.config === failed?.config;
     const failures = (isJudged && body.failed?.slots.length) || 0;

@@ -31,6 +31,14 @@ const FEATURES = {
   longPauses: { level: 4, title: '`max_pause`' },
   /** rule D26 */
   sharedFolders: { level: 4, title: 'a folder with `shared: true`' },
+  /** rule C29 */
+  requestWatch: { level: 5, title: 'failing a release by its requests' },
+  /** rule C31 */
+  agentChecks: { level: 5, title: '`check` under `x-shoal`' },
+  /** rule C47 */
+  labelMoves: { level: 5, title: 'moving replicas after a change of labels' },
+  /** rule U9 */
+  mutes: { level: 5, title: 'muting a trouble' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

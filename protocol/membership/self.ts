@@ -76,7 +76,9 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     noOverlay: state.network.failure?.slice(0, 300),
     fullDisk: diskToRecord(state),
     fullDataDisks: dataDisksToRecord(state, held),
-    proxyFails: state.local.proxyFails || undefined,
+    proxyFails: state.local.proxyFault !== null || undefined,
+    proxyFault: state.local.proxyFault?.slice(0, 300),
+    failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };
 }

@@ -8,10 +8,11 @@ import { type Service, sharedPortsOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import type { ZoneService, ZoneTask } from './zone-view.ts';
 
-/** Suspect tasks, and those that this host cannot reach, are left out while others remain (rule V4). */
+/** Suspect tasks, those that this host cannot reach, and those that do not listen yet, are left out while others remain (rules V4, C32). */
 function servingTasks({ tasks }: ZoneService): ZoneTask[] {
   const sure = tasks.filter(({ suspect, lost }) => !suspect && !lost);
-  return sure.length > 0 ? sure : tasks;
+  const listening = sure.filter(({ isNotListening }) => !isNotListening);
+  return [listening, sure].find(({ length }) => length > 0) ?? tasks;
 }
 
 /** The text becomes part of commands, and another host may have written it in a form that programs read differently. */

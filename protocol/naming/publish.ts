@@ -23,6 +23,7 @@ import { beginEntries, noteEntries } from '../network/entries.ts';
 import { guestsOf } from '../network/guests.ts';
 import { blockOf, isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
 import { noteTranslation } from '../network/translations.ts';
+import { isOutOfService } from '../placement/rollout-rows.ts';
 import { isDesired, publishedClaim, startingClaim } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
@@ -212,7 +213,9 @@ function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
     hostName: hostName(state, host),
     hostAddress: listedAddress(state, host)?.address ?? '',
     ports: zonePorts(service, claim),
-    suspect: hostState(state, host) === 'suspect' || isLastResort(state, claim),
+    suspect:
+      hostState(state, host) === 'suspect' || isLastResort(state, claim) || isOutOfService(state, claim),
+    ...(claim.body.isNotListening && { isNotListening: true }),
   };
   const { address } = claim.body;
   if (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec))

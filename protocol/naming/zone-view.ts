@@ -23,6 +23,8 @@ export interface ZoneTask {
   ports: ZonePort[];
   /** left out of answers while other tasks remain (rule V4) */
   suspect: boolean;
+  /** left out of ports and domains while other tasks remain (rule C32) */
+  isNotListening?: true;
 }
 
 /** A port of a task. `published` is the port at the host's address; 0: it is not published. */

@@ -14,6 +14,7 @@ import { encryption } from './types/encryption.ts';
 import { madeInvites, removedInvite } from './types/invite.ts';
 import { login } from './types/login.ts';
 import { meshSetting } from './types/mesh-setting.ts';
+import { mute } from './types/mute.ts';
 import { network } from './types/network.ts';
 import { order } from './types/order.ts';
 import { secret } from './types/secret.ts';
@@ -42,6 +43,7 @@ export const TYPES: ObjectType[] = [
   network,
   target,
   alertPause,
+  mute,
   backupRequest,
   drillResult,
   takeover,

@@ -24,6 +24,7 @@ import { lookAgainAt, type State } from '../state.ts';
 import { taskId } from '../task-id.ts';
 import { keepFinished } from './finished.ts';
 import { fetchImage } from './images.ts';
+import { constraintsOf } from './misfits.ts';
 import { type Nomination, nominate } from './nominate.ts';
 import { hasBegun } from './one-off.ts';
 import { passOnVolumes } from './pass-on.ts';
@@ -252,6 +253,8 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     since: state.wall,
     attempts: attemptsIn(state, service, view.slot),
     crashLoop: held?.crashLoop,
+    lastExit: held?.lastExit,
+    placed: constraintsOf(service).length > 0 ? 'fits' : undefined,
     lastFailure: lastFailure(state, service, view.slot),
     why: undefined,
   };

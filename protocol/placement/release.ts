@@ -12,8 +12,8 @@ import type { Reason } from '../reasons/reason.ts';
 import { RUN } from '../records/claim.ts';
 import { ownRun } from '../schedules/runs.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { claimId } from '../slot.ts';
-import type { State } from '../state.ts';
+import { claimId, slotService } from '../slot.ts';
+import { lookAgainAt, type State } from '../state.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { successorOf } from './moves.ts';
@@ -74,9 +74,21 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   // A claim may still say "healthy" although its host, or its container, has ended.
   if (next?.body.run !== RUN.healthy || !claimStatus(state, next).serves)
     return outrankedByOld(state, service, view, own);
-  if (view.older.includes(own) && keepsOldTasks(state, service))
+  if (view.older.includes(own) && (isOnlyListener(state, own, next) || keepsOldTasks(state, service)))
     return outrankedByOld(state, service, view, own);
   return { kind: 'replaced', by: next.row.origin };
+}
+
+/** The wait ends within a deploy's timeout, since a port may be unused, or a program may listen only once its predecessor has ended. */
+const LISTEN_MS = 45_000;
+
+/** True for a while if this container takes connections, and its successor does not yet (rule C32). */
+function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry): boolean {
+  const leftMs = body.since + LISTEN_MS - state.wall;
+  if (!body.isNotListening || own.body.run !== RUN.healthy || own.body.isNotListening || leftMs <= 0)
+    return false;
+  lookAgainAt(state, slotService(row.id), state.now + leftMs);
+  return true;
 }
 
 /**
@@ -104,7 +116,12 @@ function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): Reason | n
   if (own.body.run === RUN.bidding) return { kind: 'outbid' };
   if (hasNoContainerYet(state, own)) return { kind: 'too-late', to: rival.row.origin };
   if (!claimStatus(state, own).counts) return null;
-  if (rival.body.run !== RUN.healthy || !isReached(state, rival)) return null;
+  const isRuledOut = own.body.placed === 'leaves';
+  if (isRuledOut && rival.body.reason?.kind === 'awaits-end')
+    return { kind: 'gives-way', to: rival.row.origin };
+  if (rival.body.run !== RUN.healthy || isOnlyListener(state, own, rival) || !isReached(state, rival))
+    return null;
+  if (isRuledOut) return { kind: 'unsuitable' };
   return { kind: isLeaving(state, own) ? 'drained' : 'yielded', to: rival.row.origin };
 }
 

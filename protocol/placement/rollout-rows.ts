@@ -1,6 +1,7 @@
 /** Reads from the rows of all stewards which slots may move to the wanted generation (rule C9). */
 
 import type { ClaimEntry } from '../claims/order.ts';
+import { writesVolumes } from '../data/volumes/of-slot.ts';
 import { replacementOf } from '../data/volumes/replacement.ts';
 import { handsOver } from '../data/volumes/unnamed.ts';
 import { RUN } from '../records/claim.ts';
@@ -12,7 +13,7 @@ import { specOf } from '../services/history.ts';
 import { type Service, stampOf } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { configGroupOf, updatePolicyOf } from '../services/update-policy.ts';
-import type { Slot } from '../slot.ts';
+import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 
 export function allowedSlots(state: State, service: Service): Set<Slot> {
@@ -27,6 +28,8 @@ export interface UpdateFailures {
   slots: ReadonlySet<Slot>;
   /** the first failure that a steward noted, in words */
   why: string | null;
+  /** a proxy has seen the whole release fail requests (rule C29) */
+  isOfRequests: boolean;
 }
 
 /**
@@ -38,8 +41,37 @@ export function updateFailures({ table }: State, service: Service): UpdateFailur
   const noted = entriesOf(table, 'rollout', service.id).flatMap(({ body }) =>
     body.generation === service.generation && body.failed?.config === config ? body.failed : [],
   );
-  return { slots: new Set(noted.flatMap(({ slots }) => slots)), why: noted[0]?.why ?? null };
+  const requests = failedRequests(table, service);
+  const why = requests ?? noted[0]?.why ?? null;
+  return { slots: new Set(noted.flatMap(({ slots }) => slots)), why, isOfRequests: requests !== undefined };
 }
+
+const failedRequests = (table: Table, service: Service): string | undefined =>
+  entriesOf(table, 'rollout', service.id).find(
+    ({ body }) =>
+      body.requests &&
+      body.generation === service.generation &&
+      body.requests.config === configStamp(table, service),
+  )?.body.requests?.why;
+
+/** The former release may not read the data that the new one has written, so failed requests take no such task back. */
+export const keepsData = (state: State, service: Service): boolean =>
+  writesVolumes(service) || service.slots.some((slot) => handsOver(state, slot));
+
+/** True for a task of a release that fails requests. It gets none while other tasks serve (rule C29). */
+export function isOutOfService(state: State, { row }: ClaimEntry): boolean {
+  const service = state.services.get(slotService(row.id));
+  return (
+    service?.generation === row.group &&
+    failedRequests(state.table, service) !== undefined &&
+    !keepsData(state, service)
+  );
+}
+
+/** True if the service is to roll back once its update is given up. */
+export const rollsBack = (state: State, service: Service): boolean =>
+  updatePolicyOf(service).onFailure === 'rollback' &&
+  !(updateFailures(state, service).isOfRequests && keepsData(state, service));
 
 /** Identifies the settings by which an update is judged. */
 export function configStamp(table: Table, service: Service): string {

@@ -17,7 +17,7 @@ import { bareCandidate, itemOf } from './candidates.ts';
 import { expression } from './constraints/expression.ts';
 import { isAtWork } from './one-off.ts';
 import { awaitedInSlot } from './order.ts';
-import { isWantedIn, rolloutAllows, wantedClaims } from './rollout-rows.ts';
+import { isOutOfService, isWantedIn, rolloutAllows, wantedClaims } from './rollout-rows.ts';
 import { isLeftBehind } from './together.ts';
 
 export interface SlotView {
@@ -28,7 +28,7 @@ export interface SlotView {
   holder: ClaimEntry | undefined;
   /** claims of older versions that run: they serve until they are replaced */
   older: ClaimEntry[];
-  /** claims that run on drained hosts, or away from their data or their leader: they serve until they are replaced */
+  /** claims that run on drained or ruled-out hosts, or away from their data or their leader: they serve until they are replaced */
   leaving: ClaimEntry[];
   /** a host may return with the task, or runs a newer version that is not known here yet */
   blocked: boolean;
@@ -98,7 +98,11 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     if (!counts) blocked ||= isRunning && state.now < opensAt;
     else if (isDrained(state, row.origin)) {
       if (isRunning) leaving.push(entry);
-    } else if (isRunning && isMisplaced(state, service, slot, row.origin)) leaving.push(entry);
+    } else if (
+      isRunning &&
+      ((isCurrent && body.placed === 'leaves') || isMisplaced(state, service, slot, row.origin))
+    )
+      leaving.push(entry);
     else if (isCurrent && body.run >= RUN.bidding) current.push(entry);
     else if (row.group < service.generation && isRunning) {
       // A task that has finished serves nothing, so its successor needs no permission.
@@ -165,6 +169,8 @@ export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {
  */
 function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean {
   if (isLastResort(state, entry) !== isLastResort(state, best)) return isLastResort(state, best);
+  if (entry.body.isNotListening !== best.body.isNotListening) return best.body.isNotListening === true;
+  if (isOutOfService(state, entry) !== isOutOfService(state, best)) return isOutOfService(state, best);
   const [isHidden, isBestHidden] = [entry, best].map(({ row }) => isUnattended(state, row.origin));
   const isSameVersion = entry.row.group === best.row.group;
   return isSameVersion && isHidden !== isBestHidden ? !isHidden : compareClaims(entry, best) < 0;

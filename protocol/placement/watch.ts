@@ -143,6 +143,7 @@ export function awaitsTurn(state: State, service: Service, slot: Slot): boolean 
 /** Returns true while old tasks run on beside their successors, so that they serve again if those fail. */
 export function keepsOldTasks(state: State, service: Service): boolean {
   if (updatePolicyOf(service).onFailure === 'continue') return false;
+  if (updateFailures(state, service).isOfRequests) return true;
   const held = state.watches.get(service.id);
   const isFresh = held?.generation === service.generation && held.seenAt === state.now;
   const watch = isFresh ? held : watchUpdate(state, service, viewsOf(state, service));

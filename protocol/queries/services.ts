@@ -2,6 +2,7 @@
 
 import { reasonText } from '../claims/texts.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
+import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { lostPort } from '../network/entries.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
@@ -11,7 +12,7 @@ import { RUN } from '../records/claim.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { cloneOf } from '../services/options/clone.ts';
 import { modeOf } from '../services/parts.ts';
-import { portsOf, releaseOf, type Service } from '../services/read.ts';
+import { portsOf, releaseOf, type Service, sharedPortsOf } from '../services/read.ts';
 import { watchTimesOf } from '../services/update-policy.ts';
 import { digestOf, withoutDigest } from '../shared/image-name.ts';
 import { jobFault, lastEnded } from '../shared/job-words.ts';
@@ -54,7 +55,20 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     message: troubleOf(state, service, views),
     ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
     ...scheduleInfo(state, service),
+    ...shutPortsOf(state, service),
   };
+}
+
+function shutPortsOf(state: State, { spec }: Service): Pick<ServiceInfo, 'shutPorts'> {
+  const starts = sharedPortsOf(spec).map(
+    ({ PublishedPort, Protocol = 'tcp' }) => `port ${PublishedPort}/${Protocol} `,
+  );
+  const shutPorts = (starts.length > 0 ? liveHosts(state) : []).flatMap((host) =>
+    (hostBody(state, host)?.shut ?? [])
+      .filter((line) => starts.some((start) => line.startsWith(start)))
+      .map((line) => `on ${hostName(state, host)}, ${line}`),
+  );
+  return shutPorts.length > 0 ? { shutPorts } : {};
 }
 
 function scheduleInfo(state: State, service: Service): Partial<ServiceInfo> | null {

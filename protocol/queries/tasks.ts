@@ -129,10 +129,16 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     hasHealthCheck: body.isChecked === true,
     reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
     restarts: body.attempts ?? 0,
+    ...(body.lastExit && {
+      lastExit: { at: isoText(body.lastExit.at), text: body.lastExit.text },
+    }),
+    ...(body.oomAt !== undefined && { outOfMemoryAt: isoText(body.oomAt) }),
     message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
     ...runEnd(state, service, body),
   };
 }
+
+const LEAVES = 'moves, since its host no longer meets the constraints';
 
 const RUN_ENDS = { succeeded: 'finished', failed: 'failed', 'timed-out': 'failed', lost: 'lost' } as const;
 
@@ -149,7 +155,7 @@ function runEnd(state: State, service: Service, body: ClaimBody): Partial<TaskIn
  * the host that did.
  */
 function messageOf(state: State, body: ClaimBody): string | null {
-  const text = claimText(state, body);
+  const text = claimText(state, body) ?? (body.placed === 'leaves' ? LEAVES : null);
   if (body.ranOn === undefined) return text;
   return text === null ? `ran on ${body.ranOn}` : `${text}; ran on ${body.ranOn}`;
 }

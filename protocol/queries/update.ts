@@ -13,9 +13,12 @@ import {
   isPausedBy,
   isStopped,
   isUnsure,
+  keepsData,
+  rollsBack,
   updateFailures,
 } from '../placement/rollout-rows.ts';
 import type { SlotView } from '../placement/slots.ts';
+import { taskName } from '../placement/task-name.ts';
 import { RUN } from '../records/claim.ts';
 import { isComplete } from '../records/rollout.ts';
 import { entriesOfService } from '../records/table.ts';
@@ -32,7 +35,15 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
   if (service.schedule) return { ...about, update: null, progress: null };
   const failures = updateFailures(state, service);
-  if (isGivenUp(service, failures.slots.size, views.length))
+  if (failures.isOfRequests && !rollsBack(state, service))
+    return {
+      ...about,
+      update: 'paused',
+      progress: `the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`,
+    };
+  if (failures.isOfRequests && !obstacleToReturn(state, service) && versionBefore(state, service) !== null)
+    return { ...about, update: 'updating', progress: `goes back: ${failures.why}` };
+  if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
   if (isStopped(state, service)) return { ...about, update: 'paused', progress: null };
   const isUpdating = isUnderWay(state, service, views);
@@ -59,6 +70,16 @@ function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'pro
     return { update: 'paused', progress: `keeps its present release, since ${unmet.service} has failed` };
   const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waits for an operator host to begin it';
   return { update: 'updating', progress: `the new release ${awaited}` };
+}
+
+/** Says which tasks take the requests that a release has failed (rule C29). */
+function whoServes(state: State, service: Service, views: readonly SlotView[]): string {
+  const former = views.filter(({ older }) => older.length > 0).length;
+  if (keepsData(state, service)) return 'its new tasks have data, so they go on serving';
+  if (former === 0) return 'its former tasks have ended, so the new ones go on serving';
+  return former === views.length
+    ? 'the former tasks serve'
+    : `only ${former} of the ${views.length} former tasks still run, and take all requests`;
 }
 
 function whyPaused(state: State, service: Service, why: string | null): string {
@@ -98,6 +119,10 @@ function stepOf(
   const serves = ({ holder }: SlotView): boolean =>
     holder?.row.group === service.generation && holder.body.run === RUN.healthy;
   const serving = views.filter(serves);
+  const mute = serving.find(
+    ({ holder, older }) => holder?.body.isNotListening && older.some(({ body }) => !body.isNotListening),
+  );
+  if (mute) return { text: `waits until the new ${taskName(state, mute.slot)} listens`, isWatched: false };
   const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
   const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)

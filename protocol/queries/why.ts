@@ -3,6 +3,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import type { TaskInfo, TaskState, WhyInfo } from '../contract/api.ts';
 import { hostName, loadOf } from '../membership/view.ts';
+import { expression } from '../placement/constraints/expression.ts';
 import { requirements } from '../placement/constraints/requirements.ts';
 import type { Nomination } from '../placement/nominate.ts';
 import { desiredSlots, viewSlot } from '../placement/slots.ts';
@@ -70,8 +71,11 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
   const present = now?.refused ?? [];
   if (!kept) return present;
   const named = new Set(kept.refused.map(({ host }) => host));
+  // A label may have changed since the auction.
+  const isOver = ({ host, filter }: (typeof present)[number]): boolean =>
+    filter === expression.name && now !== undefined && !present.some((one) => one.host === host);
   return [
-    ...kept.refused,
+    ...kept.refused.filter((one) => !isOver(one)),
     ...present.filter(({ host, filter }) => filter === requirements.name && !named.has(host)),
   ];
 }

@@ -37,7 +37,7 @@ const RELEASES = {
   'scaled-down': {},
   /** the run of a scheduled job has ended, or is no longer due */
   'run-over': {},
-  /** the host no longer meets the constraints of a global service */
+  /** the host no longer meets the constraints of the service */
   unsuitable: {},
   /** a newer version is wanted, and this one had not started */
   outdated: {},

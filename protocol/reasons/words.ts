@@ -1,6 +1,8 @@
 /** Turns reasons into sentences, for answers of the API, events and logs. */
+
 import type { Condition } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
+import { SCHEDULE_LABEL } from '../shared/labels.ts';
 import type { Reason, ReasonOf } from './reason.ts';
 
 export interface Names {
@@ -16,6 +18,8 @@ const MIB = 1024 * 1024;
  * without a restart policy runs for ever.
  */
 const JOB_HINT = ', since no restart: is written; for a job write restart: "no"';
+/** `docker stack deploy` drops `x-shoal`, and with it a schedule. */
+const SCHEDULE_HINT = `, and for a schedule the label ${SCHEDULE_LABEL}`;
 
 const GOALS: Record<Condition, string> = {
   service_started: 'to start',
@@ -60,7 +64,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'left-to-others': () => 'left to other hosts',
 
   'starts-again': ({ pauseMs, isJob }) =>
-    `starts again in ${(pauseMs / 1_000).toFixed(1)} s${isJob ? JOB_HINT : ''}`,
+    `starts again in ${(pauseMs / 1_000).toFixed(1)} s${isJob ? JOB_HINT + SCHEDULE_HINT : ''}`,
   'given-up': ({ restarts }) => `given up after ${restarts} restart${restarts === 1 ? '' : 's'}`,
   'waits-for': ({ service, condition, isMissing }) =>
     `waits for ${service}${isMissing ? ', which does not exist' : ` ${GOALS[condition]}`}`,

@@ -8,13 +8,16 @@ import { onLooked } from '../placement/requirements.ts';
 import { splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { adoptInventory } from './adopt.ts';
-import { gather, writeGathered } from './gather.ts';
+import { gather, staysGathered, writeGathered } from './gather.ts';
 import { onContainer, onGone, onPullFailed, onStartFailed } from './observe.ts';
+import { onOom } from './oom.ts';
 import { onPulled } from './work.ts';
 
 export function onEngineEvent(state: State, event: EngineEvent): void {
   state.dirty.works = true;
-  const isGathered = event.event === 'started' && gather(state, event.container);
+  const isGathered =
+    (event.event === 'started' && gather(state, event.container)) ||
+    (event.event === 'changed' && staysGathered(state, event.container));
   if (!isGathered) writeGathered(state);
   switch (event.event) {
     case 'up':
@@ -53,6 +56,9 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       if (!isGathered) onContainer(state, event.container);
       // Check the host requirements again: the container's volumes may be folders that other tasks mount.
       state.local.requirements.lookAt = 0;
+      break;
+    case 'oom':
+      onOom(state, event.name);
       break;
     case 'gone':
       onGone(state, event.name, event.claim);

@@ -4,7 +4,7 @@
  */
 
 import type { ClaimEntry } from '../claims/order.ts';
-import { failureText } from '../claims/texts.ts';
+import { failureText, reasonText } from '../claims/texts.ts';
 import { setPhase, type Work } from '../claims/work.ts';
 import { updateClaim } from '../claims/write.ts';
 import { declineHomes } from '../data/volumes/home.ts';
@@ -17,9 +17,10 @@ import { takersOf } from '../placement/nominate.ts';
 import { hasTried, isOneOff } from '../placement/one-off.ts';
 import { crashLoop } from '../placement/quarantine.ts';
 import type { Failed, Failure, Reason } from '../reasons/reason.ts';
-import { type ClaimBody, MAX_ATTEMPTS, NO_CONTAINER, RUN } from '../records/claim.ts';
+import { type ClaimBody, LATE_CRASHES, MAX_ATTEMPTS, MAX_LINE, NO_CONTAINER, RUN } from '../records/claim.ts';
 import { ownRun } from '../schedules/runs.ts';
 import type { Service } from '../services/read.ts';
+import { shorten } from '../shared/shorten.ts';
 import { claimId, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
@@ -75,6 +76,7 @@ export function failWork(
     crashLoop: loop === undefined ? undefined : lastFailure,
     attempts: hasStarted ? Math.min(MAX_ATTEMPTS, before + 1) : entry.body.attempts,
     lastFailure,
+    ...(hasStarted && { lastExit: exitOf(state, entry, reason, kind === 'crash' && ranMs >= LATE_MS) }),
   };
   const cause = failureText(state, lastFailure);
   happened(state, { kind: 'task.failed', ...ofTask(state, work.slot), cause });
@@ -89,13 +91,22 @@ export function failWork(
   }
 }
 
+/** A container that crashes after this time is too slow for a crash loop. */
+const LATE_MS = 30_000;
+
+function exitOf(state: State, { body }: ClaimEntry, reason: Failure, isLate: boolean): ClaimBody['lastExit'] {
+  const at = Math.floor(state.wall);
+  const lateCrashes = [...(body.lastExit?.lateCrashes ?? []), ...(isLate ? [at] : [])].slice(-LATE_CRASHES);
+  return { at, text: shorten(reasonText(state, reason), MAX_LINE), lateCrashes };
+}
+
 function leaveToOthers(state: State, work: Work, entry: ClaimEntry, cause: string): void {
   happened(state, { kind: 'task.quarantined', ...ofTask(state, work.slot), cause });
   release(state, entry, { kind: 'left-to-others' });
   state.local.work.delete(claimId(work.slot, work.generation));
 }
 
-type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'reason'>;
+type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'reason'>;
 
 function startLater(state: State, work: Work, entry: ClaimEntry, at: Millis, news: News): void {
   setPhase(work, 'waiting', at);

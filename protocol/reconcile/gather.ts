@@ -29,6 +29,13 @@ export function gather(state: State, container: ObservedContainer): boolean {
   return true;
 }
 
+/** True if a container of the batch has only begun to listen. Its claim will say so. */
+export function staysGathered({ local }: State, container: ObservedContainer): boolean {
+  const work = local.work.get(container.claim);
+  const wasNotListening = local.containers.get(container.name)?.isNotListening === true;
+  return work !== undefined && isGathered(work) && wasNotListening && container.state === 'running';
+}
+
 /**
  * True if the task replaces no other task, DNS already answers for its service, and more tasks of that
  * service are starting here.

@@ -1,5 +1,7 @@
 /** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
+
 import type { Work } from '../claims/work.ts';
+import type { RequestCount, Trial } from '../domains/requests.ts';
 import type { ClaimId, EngineInfo, ObservedContainer, Requirement } from '../engine.ts';
 import type { HostId } from '../identity.ts';
 import type { DataDisk, DiskSpace } from '../load.ts';
@@ -46,13 +48,25 @@ interface Rebalancing {
   lookedAt: number | null;
 }
 
+/** The requests at this host's proxy during one update (rule C29). */
+export interface RequestWatch {
+  countsFrom: Millis;
+  domains: Map<string, { before: RequestCount[]; trial: Trial }>;
+}
+
 export interface LocalState {
   engine: EngineInfo | null;
   engineDown: string;
   /** how this host has booted, if that is why its tasks start again */
   bootCause?: string | undefined;
-  /** true while the proxy of this host does not run as planned */
-  proxyFails: boolean;
+  /** why the proxy of this host does not run as planned */
+  proxyFault: string | null;
+  /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
+  requests: {
+    domains: Map<string, { at: Millis; counts: RequestCount[] }>;
+    failing: string[];
+    watches: Map<string, RequestWatch>;
+  };
   /** an inventory has arrived since the engine came up: no other containers run */
   hasInventory: boolean;
   containers: Map<string, ObservedContainer>;
@@ -88,7 +102,8 @@ export interface LocalState {
 export const createLocal = (): LocalState => ({
   engine: null,
   engineDown: '',
-  proxyFails: false,
+  proxyFault: null,
+  requests: { domains: new Map(), failing: [], watches: new Map() },
   hasInventory: false,
   containers: new Map(),
   fetching: new Set(),

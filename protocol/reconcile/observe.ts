@@ -129,6 +129,7 @@ function onRunning(
     container: seen.name,
     containerId: seen.id,
     isChecked: seen.health !== 'none' || undefined,
+    isNotListening: seen.isNotListening,
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),

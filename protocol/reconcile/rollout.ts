@@ -16,6 +16,7 @@ import {
   isGivenUp,
   isStopped,
   isUnsure,
+  rollsBack,
   type UpdateFailures,
   updateFailures,
 } from '../placement/rollout-rows.ts';
@@ -58,7 +59,9 @@ export function stewardOf(state: State, service: string): string {
  */
 export function driveRollout(state: State, service: Service): void {
   // A run of a scheduled job ends in its own version, and the next one has the new version.
-  if (!state.local.isReady || service.schedule || !hasOldRows(state, service)) return;
+  if (!state.local.isReady || service.schedule) return;
+  // A proxy's verdict may cross the end of the update.
+  if (!hasOldRows(state, service) && !updateFailures(state, service).isOfRequests) return;
   const steward = stewardOf(state, service.id);
   const isSteward = steward === state.self;
   if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
@@ -67,8 +70,8 @@ export function driveRollout(state: State, service: Service): void {
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
   if (!isSteward) return;
   const failed = noteFailures(state, service, watched);
-  if (isGivenUp(service, failed.slots.size, views.length))
-    return watched.policy.onFailure === 'rollback' ? goBack(state, service, failed) : undefined;
+  if (failed.isOfRequests || isGivenUp(service, failed.slots.size, views.length))
+    return rollsBack(state, service) ? goBack(state, service, failed) : undefined;
   if (isStopped(state, service) || isAnyShaky(state, service, watched.watch)) return;
   const outdated = views.filter((view) => view.older.length > 0);
   if (outdated.length === 0) return noteComplete(state, service, watched);
@@ -85,10 +88,11 @@ export function driveRollout(state: State, service: Service): void {
 
 /** One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is that one. */
 function goesBackForWorker(state: State, service: Service): boolean {
-  if (state.identity.role !== 'operator' || updatePolicyOf(service).onFailure !== 'rollback') return false;
+  if (state.identity.role !== 'operator' || !rollsBack(state, service)) return false;
   const failed = updateFailures(state, service);
-  if (failed.slots.size === 0 || !needsOperator(state, service)) return false;
-  if (!isGivenUp(service, failed.slots.size, viewsOf(state, service).length)) return false;
+  if (failed.why === null || !needsOperator(state, service)) return false;
+  if (!failed.isOfRequests && !isGivenUp(service, failed.slots.size, viewsOf(state, service).length))
+    return false;
   const operators = liveHosts(state).filter((host) => !isWorker(state.table, host));
   if (responsibleFor(service.id, operators) !== state.self) return false;
   goBack(state, service, failed);
@@ -150,7 +154,7 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
   const slots = [...known.slots, ...news.map(({ slot }) => slot)];
   const why = known.why ?? shorten(first.why ?? '', MAX_LINE);
   writeUpdate(state, service, { failed: { config: configStamp(state.table, service), slots, why } });
-  return { slots: new Set(slots), why };
+  return { ...known, slots: new Set(slots), why };
 }
 
 /** Without a failure action a failure counts only until its task has recovered. */
@@ -223,7 +227,7 @@ const ownUpdate = ({ table, self }: State, { id }: Service): RolloutBody | undef
   ownerBody(table, 'rollout', id, 'update', self);
 
 /** Changes the row of this host about the update. A floor makes all older claims void (rule C21). */
-function writeUpdate(state: State, service: Service, patch: Partial<RolloutBody>): void {
+export function writeUpdate(state: State, service: Service, patch: Partial<RolloutBody>): void {
   const own = ownUpdate(state, service);
   const { generation } = service;
   writeRow(state, 'rollout', service.id, 'update', {

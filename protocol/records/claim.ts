@@ -87,6 +87,11 @@ export const MAX_DIGESTS = 20;
 /** Longest slot and generation together, since probe rows are named by both. */
 const MAX_NAME = 200;
 
+/** So many crashes within an hour are a trouble. */
+export const LATE_CRASHES = 3;
+
+const time = integer(0, LAST_DATE_MS);
+
 const shape = object({
   run: oneOf<Run>(RUN.released, RUN.bidding, RUN.started, RUN.healthy),
   /**
@@ -115,12 +120,20 @@ const shape = object({
   digests: optional(list(text(150), MAX_DIGESTS)),
   /** true if the container has a health check */
   isChecked: optional(flag),
+  /** true while a container without a health check refuses connections at the ports of its service (rule C32) */
+  isNotListening: optional(flag),
+  /** `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may bid (rule C47) */
+  placed: optional(oneOf('fits', 'leaves')),
+  /** the end of the last container that was started again; `lateCrashes`: the last ends of those that had run for a while */
+  lastExit: optional(object({ at: time, text: text(MAX_LINE), lateCrashes: list(time, LATE_CRASHES) })),
+  /** when the kernel last killed a process for memory while its container ran on */
+  oomAt: optional(time),
   container: nullable(text(300)),
   containerId: nullable(text(100)),
   address: nullable(text(60)),
   ports: list(port, 200),
   /** Unix ms of the last change by the host's clock: shown to people, never compared */
-  since: integer(0, LAST_DATE_MS),
+  since: time,
   /** restarts of this slot and generation that count against the restart policy */
   attempts: optional(integer(0, MAX_ATTEMPTS)),
   /** why the task waits, failed or was released */
@@ -139,8 +152,9 @@ const shape = object({
   why: optional(why),
 });
 type Shape = ReturnType<typeof shape>;
-export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | 'isChecked'> &
-  Partial<Reasons & Pick<Shape, 'isChecked'>> &
+type Facts = 'isChecked' | 'isNotListening' | 'placed' | 'lastExit' | 'oomAt';
+export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
+  Partial<Reasons & Pick<Shape, Facts>> &
   Lines;
 
 const parse = (value: unknown, path: string): ClaimBody => {

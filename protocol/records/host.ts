@@ -27,6 +27,7 @@ export function shortenLacks(requirements: Requirement[]): Requirement[] {
 /** Requirements of kinds that only later versions know are kept unchanged. */
 const requirement = (value: unknown, path: string): Requirement => text(4_200)(value, path) as Requirement;
 
+export const MAX_FAILING_DOMAINS = 20;
 export const MAX_DATA_DISKS = 5;
 export const MAX_DISK_NAMES = 600;
 
@@ -86,8 +87,12 @@ const parse = object({
   fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
   /** the further disks with data that are nearly full, the fullest first (rule R11) */
   fullDataDisks: optional(list(dataDisk, MAX_DATA_DISKS)),
-  /** true while the proxy of this host does not run as planned; the reason may change with each try, so it is left out */
+  /** true while the proxy of this host does not run as planned */
   proxyFails: optional(flag),
+  /** the first reason for that, since it may change with each try */
+  proxyFault: optional(text(300)),
+  /** the domains whose latest requests at this host have mostly failed */
+  failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** true if this host has an IPv6 address that clients can reach */
   ipv6: optional(flag),
 });

@@ -22,6 +22,8 @@ const parse = object({
   floor: text(80),
   /** slots whose new task has failed; `config`: stamp of the UpdateConfig by which that was judged */
   failed: optional(object({ config: text(80), slots: list(text(80), 10_000), why: text(600) })),
+  /** the proxy of this host has seen the release fail requests (rule C29) */
+  requests: optional(object({ config: text(80), why: text(600) })),
   /**
    * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
    * automatic rollbacks since it was created; `at`: Unix ms, shown to people

@@ -16,7 +16,7 @@ import {
   TASK_GROUP,
 } from '../records/generation.ts';
 import { type Return, returnFrom } from '../records/rollout.ts';
-import { latest, type Table } from '../records/table.ts';
+import { entriesOf, latest, type Table } from '../records/table.ts';
 import { rowMisfit } from '../records/write.ts';
 import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
@@ -221,6 +221,20 @@ export const alikeGenerations = (table: Table, id: string): readonly Generation[
   formerVersions(table, id)
     .filter(isWantedAgain(table, id))
     .flatMap(({ generations }) => generations);
+
+/** True if the service returns to a former version. The repeat of a release that has gone back by itself is no rollback. */
+export const isRollback = (
+  table: Table,
+  { id, alike, back }: { id: string; alike: readonly Generation[]; back?: unknown },
+): boolean =>
+  back !== undefined ||
+  (alike.length > 0 &&
+    !formerVersions(table, id).filter(isWantedAgain(table, id)).some(hasGoneBack(table, id)));
+
+const hasGoneBack =
+  (table: Table, id: string) =>
+  ({ generations }: Version): boolean =>
+    entriesOf(table, 'rollout', id).some(({ body }) => generations.includes(body.back?.from ?? ''));
 
 /** The version with this number, for a rollback; null if it is no longer kept. */
 export const versionNumbered = (state: State, id: string, number: number): Made | null =>

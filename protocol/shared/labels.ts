@@ -27,7 +27,7 @@ export const INGRESS_LABEL = 'shoal.ingress';
 
 // ## In `Labels` of a ServiceSpec
 
-/** `expose`: the port of domains that name none */
+/** `expose`: the port of domains that name none, unless the first published port may serve HTTP */
 export const DEFAULT_PORT_LABEL = 'shoal.default-port';
 /** `x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes */
 export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
@@ -37,6 +37,8 @@ export const SELINUX_LABEL = 'shoal.selinux';
 export const METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
+/** `x-shoal: {watch_requests: ...}`: `true` or `false` */
+export const WATCH_REQUESTS_LABEL = 'shoal.watch-requests'; // rule C29
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
 export const UPDATE_LABEL = 'shoal.update'; // rule I1
 /** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](../guides/scheduled-backups.md#with-dockers-clients) */
@@ -74,6 +76,8 @@ export const ONE_OFF_LABEL = 'shoal.run';
 
 /** `x-shoal: {engine-socket: ...}`: `true` or `false` */
 export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
+/** `x-shoal: {check: ...}`: port and path, such as `8080/healthz` */
+export const CHECK_LABEL = 'shoal.check'; // rule C31
 /** `x-shoal: {socket: ...}`: `read-only` */
 export const SOCKET_LABEL = 'shoal.socket';
 /** `privileged`: `true` or `false` */

@@ -33,6 +33,8 @@ export interface Standing {
   jobs: TaskInfo[];
   /** other services wait for this job, and it has begun a run that this command has asked for or waits for */
   hasOutput: boolean;
+  /** the published ports that other programs have */
+  shutPorts?: string[] | undefined;
 }
 
 /** Changes of these field groups make a new version of a service. */
@@ -82,6 +84,7 @@ export const judge = (
     id: result.id,
     hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
     name: service?.name ?? result.service,
+    ...(service?.shutPorts && { shutPorts: service.shutPorts }),
     ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced, isScheduled },
     finished: arrived.filter(({ state }) => state === 'finished').length,
     isDone: service !== undefined && isComplete && !isLost,

@@ -5,7 +5,7 @@
 
 import { lastFailureText } from '../claims/texts.ts';
 import { versionBefore } from '../placement/return.ts';
-import { wantedClaims } from '../placement/rollout-rows.ts';
+import { rollsBack, wantedClaims } from '../placement/rollout-rows.ts';
 import type { SlotView } from '../placement/slots.ts';
 import { awaitsTurn, viewsOf } from '../placement/watch.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
@@ -93,7 +93,7 @@ function whyPaused(
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
   // The service is about to roll back automatically, and clients should wait for that.
-  if (onFailure === 'rollback' && versionBefore(state, service) !== null) return null;
+  if (rollsBack(state, service) && versionBefore(state, service) !== null) return null;
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views
     .filter(({ holder }) => holder?.body.run !== RUN.healthy)

@@ -2,9 +2,12 @@
 import type { HostId } from '../identity.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
 import { hostName, hostState, isDrained } from '../membership/view.ts';
-import { isDesired, publishedClaim } from '../placement/slots.ts';
+import { isDesired, publishedClaim, viewSlot } from '../placement/slots.ts';
+import { taskName } from '../placement/task-name.ts';
 import { RUN } from '../records/claim.ts';
-import { slotService } from '../slot.ts';
+import type { Service } from '../services/read.ts';
+import { fewOf } from '../shared/few-of.ts';
+import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { type Check, shoal } from './finding.ts';
 
@@ -21,15 +24,27 @@ export const hostFailed: Check<HostId> = (state, host) => {
   };
 };
 
-function takenOver(state: State, host: HostId): string | null {
+/** Lists the wanted slots that a host has run. */
+function slotsOf(state: State, host: HostId): { slot: Slot; service: Service }[] {
   const held = claimsOfHost(state, host).filter(({ body }) => body.run >= RUN.started && !body.finished);
-  const slots = [...new Set(held.map(({ row }) => row.id))].filter((slot) => {
+  return [...new Set(held.map(({ row }) => row.id))].flatMap((slot) => {
     const service = state.services.get(slotService(slot));
-    return service && isDesired(state, service, slot);
+    return service && isDesired(state, service, slot) ? { slot, service } : [];
   });
+}
+
+/** True while another host starts one of this host's tasks. */
+export const areTasksMoving = (state: State, host: HostId): boolean =>
+  slotsOf(state, host).some(
+    ({ slot, service }) => !publishedClaim(state, slot) && viewSlot(state, service, slot).current.length > 0,
+  );
+
+function takenOver(state: State, host: HostId): string | null {
+  const slots = slotsOf(state, host).map(({ slot }) => slot);
   if (slots.length === 0) return null;
-  const served = slots.filter((slot) => publishedClaim(state, slot)).length;
+  const waiting = slots.filter((slot) => !publishedClaim(state, slot)).map((slot) => taskName(state, slot));
   if (slots.length === 1)
-    return served === 1 ? 'its task runs on another host' : 'its task runs nowhere else yet';
-  return `other hosts run ${served === slots.length ? 'all' : served} of its ${slots.length} tasks`;
+    return waiting.length === 0 ? 'its task runs on another host' : 'its task runs nowhere else yet';
+  if (waiting.length === 0) return `other hosts run all of its ${slots.length} tasks`;
+  return `other hosts run ${slots.length - waiting.length} of its ${slots.length} tasks, but not yet ${fewOf(waiting.sort(), 5)}`;
 }

@@ -6,6 +6,7 @@ import { scheduledDrills } from '../data/clone/drills.ts';
 import { nameOfTakeover, openTakeovers } from '../data/volumes/aside.ts';
 import { domainsOf } from '../domains/routes.ts';
 import { hostName, presentHosts } from '../membership/view.ts';
+import { mutesOf } from '../objects/mutes.ts';
 import { list } from '../objects/store.ts';
 import { target } from '../objects/types/target.ts';
 import { isOneOff } from '../placement/one-off.ts';
@@ -31,10 +32,12 @@ import { longPause } from './long-pause.ts';
 import { noRoom } from './no-room.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
+import { requestsFail } from './requests-fail.ts';
 import { dispute, revocationIgnored } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
+import { outOfMemory, slowCrashes } from './slow-deaths.ts';
 import { standbyLate } from './standby-late.ts';
 import { takenOver } from './taken-over.ts';
 import { targetFails } from './targets.ts';
@@ -63,6 +66,8 @@ const OF_HOSTS = {
 };
 const OF_SERVICES = {
   tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
+  crashes: [slowCrashes],
+  memory: [outOfMemory],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
   standby: [standbyLate, longPause],
@@ -71,7 +76,7 @@ const OF_SERVICES = {
   images: [imageCheck],
   encryption: [serviceUnencrypted],
 };
-const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
+const OF_DOMAINS = { certificate: [certificate], routes: [domainFault, requestsFail] };
 const OF_BACKUPS = { backup: [backupTrouble] };
 const OF_TAKEOVERS = { takeover: [takenOver] };
 const OF_DRILLS = { drill: [drillFailed] };
@@ -81,11 +86,14 @@ export function listTroubles(
   state: State,
   reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
 ): Trouble[] {
+  const mutes = mutesOf(state);
   const find = <T>(topics: Topics<T>, about: T, id: string, subject: Trouble['subject']): Trouble[] =>
     Object.entries(topics).flatMap(([topic, checks]) => {
       for (const check of checks) {
         const found = check(state, about);
-        if (found) return { key: `${topic}:${id}`, subject, ...found };
+        if (!found) continue;
+        const mutedUntil = mutes.get(`${found.kind}:${subject.name}`);
+        return { key: `${topic}:${id}`, subject, ...found, ...(mutedUntil && { mutedUntil }) };
       }
       return [];
     });

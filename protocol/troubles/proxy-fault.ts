@@ -1,7 +1,9 @@
 /** The proxy of a host does not run, or not with the wanted configuration. */
+import { domainsOf } from '../domains/routes.ts';
 import type { HostId } from '../identity.ts';
 import { isEngineGone } from '../membership/endpoints.ts';
 import { hostBody, hostName, hostState } from '../membership/view.ts';
+import { fewOf } from '../shared/few-of.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const proxyFault: Check<HostId> = (state, host) => {
@@ -11,8 +13,13 @@ export const proxyFault: Check<HostId> = (state, host) => {
     kind: 'proxy-fault',
     severity: 'critical',
     text: `the proxy of ${hostName(state, host)} has a fault`,
-    cause: null,
-    done: 'shoal keeps trying; until then this host may not serve domains',
+    cause: hostBody(state, host)?.proxyFault ?? null,
+    done: `shoal keeps trying; until then this host may not serve ${
+      fewOf(
+        domainsOf(state).map(({ name }) => name),
+        5,
+      ) || 'domains'
+    }`,
     command: shoal('domains'),
   };
 };

@@ -27,7 +27,7 @@ const cases: [string[], string[]][] = [
   [['deploy', '--de'], ['--detach']],
   [
     ['--json', 'sta'],
-    ['stack', 'stacks'],
+    ['stack', 'stacks', 'status'],
   ],
   [['host', 'dr'], ['drain']],
   [

@@ -44,6 +44,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   logout: 'none.example',
   // With an agent it would run until Ctrl-C. Port 80000 ends it, and test/long/console has its other endings.
   console: '--port 80000',
+  status: '',
   alerts: '',
   notify: 'ls',
   logs: 'test_web',
@@ -125,7 +126,7 @@ describe.each([
       encoding: 'utf8',
       env,
     });
-    expect(stderr).toMatch(/^code [012]$/m);
+    expect(stderr).toMatch(/^code ([012]|141)$/m);
     expect(stderr).not.toMatch(/^\s+at |node:internal/m);
   });
 });

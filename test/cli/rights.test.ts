@@ -239,6 +239,7 @@ describe('a worker', () => {
       'logs',
       'platforms',
       'proxy',
+      'requests',
       'standby',
       'standbyFolder',
       'standbys',

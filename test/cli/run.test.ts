@@ -125,7 +125,7 @@ describe('a command of shoal run', () => {
     const caller = await begin('web', ...script('while :; do echo line; sleep 0.1; done'));
     const exited = once(caller, 'exit');
     caller.stdout?.destroy();
-    expect(await exited).toEqual([0, null]);
+    expect(await exited).toEqual([141, null]);
     expect(await services()).toEqual(['shop_web']);
   });
 

@@ -93,6 +93,7 @@ export async function dryRunFault(
     'GET /jobs': () => [],
     'GET /backups': () => [],
     'GET /drills': () => [],
+    'GET /status': () => ({}),
     'POST /deploy/plan': ({ body }) => planOn(mesh, body),
   });
   try {

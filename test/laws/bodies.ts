@@ -169,6 +169,8 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       fullDisk: fc.constant(undefined),
       fullDataDisks: fc.constant(undefined),
       proxyFails: fc.option(fc.boolean(), { nil: undefined }),
+      proxyFault: fc.constantFrom(undefined, 'no image'),
+      failingDomains: fc.constantFrom(undefined, ['a.test']),
       shut: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       boot: word,
       engineStart: word,

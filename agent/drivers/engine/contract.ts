@@ -161,6 +161,8 @@ export interface Engine {
    * dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use `freezeVolume`.
    */
   freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
+  /** True while this agent keeps the container with this id paused. */
+  isFrozen?(id: string): boolean;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<Writer[]>;
   /** The bind mounts of this host. `find` describes these paths, and the running containers of these services. Absent: the engine mounts nothing. */

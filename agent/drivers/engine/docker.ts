@@ -33,6 +33,9 @@ import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';
 import { reporter } from './reporter.ts';
 
+/** A container whose first process was killed has ended after this time. */
+const DYING_MS = 3_000;
+
 /** Opens a Docker engine that listens on a socket. */
 export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const { owner, log, timing, pausedFile, logins } = setup;
@@ -100,7 +103,10 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     inventory: () => events.inventory(list),
     expectStaying: staying,
     event({ action, id, name }: DockerEvent) {
-      if (action === 'oom') observer.sawOom(id);
+      if (action === 'oom') {
+        observer.sawOom(id);
+        setTimeout(() => events.runs(name, id) && events.tell({ event: 'oom', name }), DYING_MS).unref();
+      }
       if (action === 'destroy') observer.forget(id);
       // A rename changes two names at once, so list all containers. An event for each name would make the container
       // seem gone.
@@ -132,8 +138,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     removeVolume: (name) => removeVolume(starter, name),
     folders: { book, find: (paths, services) => findFolders(starter, paths, services) },
     volumeFolder: (name, labels) => volumeFolder(connection, name, owner, timing.createMs, labels),
-    freezeVolume: freezes.freeze,
-    freezeWriters: freezes.freezeWriters,
+    ...{ freezeVolume: freezes.freeze, freezeWriters: freezes.freezeWriters },
+    isFrozen: observer.pauses.isOurs,
     dial: dialDocker(target),
     docker: {
       target,

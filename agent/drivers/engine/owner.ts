@@ -1,5 +1,6 @@
-import type { ClaimId, ContainerPlan } from '../../../protocol/engine.ts';
+import type { ClaimId, ContainerPlan, ObservedContainer } from '../../../protocol/engine.ts';
 import {
+  CHECK_LABEL,
   CLAIM_LABEL,
   CONTAINER_LABEL,
   HOST_LABEL,
@@ -33,9 +34,14 @@ export function ownLabels(owner: Owner, mesh: string, { name, claim, labels }: C
 export const areInherited = (labels: Labels, ofImage: Labels): boolean =>
   [CLAIM_LABEL, CONTAINER_LABEL].every((label) => labels[label] === ofImage[label]);
 
-/** Reads from a container's labels which other containers it has joined. */
-export const joinedOf = ({ [JOINED_LABEL]: joined }: Labels): { joined?: string } =>
-  joined === undefined ? {} : { joined };
+/** Reads from a container's labels which other containers it has joined, and its check. */
+export const factsOf = ({
+  [JOINED_LABEL]: joined,
+  [CHECK_LABEL]: check,
+}: Labels): Pick<ObservedContainer, 'joined' | 'check'> => ({
+  ...(joined !== undefined && { joined }),
+  ...(check !== undefined && { check }),
+});
 
 export const claimOf = (labels: Labels): ClaimId => labels[CLAIM_LABEL] ?? '';
 

@@ -1,12 +1,14 @@
 /** Says why a message was not delivered, from codes alone. Texts of errors and of receivers may repeat the address. */
 
-/** An error in shoal's own words. `waitMs`: the pause that the receiver asks for. */
+/** An error in shoal's own words. `waitMs`: the pause that the receiver asks for. `isOfText`: it may take another message. */
 export class Refusal extends Error {
   readonly waitMs: number;
+  readonly isOfText: boolean;
 
-  constructor(message: string, waitMs = 0) {
+  constructor(message: string, waitMs = 0, isOfText = false) {
     super(message);
     this.waitMs = waitMs;
+    this.isOfText = isOfText;
   }
 }
 

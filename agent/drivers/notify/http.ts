@@ -33,7 +33,11 @@ export async function send(
   const { statusCode: status = 0 } = answer;
   if (status >= 200 && status < 300) return;
   const words = `${status} ${STATUS_CODES[status] ?? ''}`.trim();
-  throw new Refusal(`its server answered ${words}${adviceFor(status)}`, waitOf(answer));
+  throw new Refusal(
+    `its server answered ${words}${adviceFor(status)}`,
+    waitOf(answer),
+    [400, 413, 422].includes(status),
+  );
 }
 
 function adviceFor(status: number): string {

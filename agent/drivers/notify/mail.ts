@@ -5,10 +5,13 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectByTls } from 'node:tls';
 import { createTransport } from 'nodemailer';
 import type { AlertMessage, Target } from '../../../protocol/contract/notify.ts';
-import { within } from '../../base/waiting.ts';
+import { settledWithin, within } from '../../base/waiting.ts';
 import { CONNECTING } from './connect.ts';
 import { Refusal } from './fault.ts';
 import { longBodyOf, titleOf } from './text.ts';
+
+const CONNECT_MS = 10_000;
+const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: clouds often block the ports 25 and 465, so try smtp:// with 587`;
 
 /** Returns a warning if the server has refused some recipients. Another try would repeat the mail for the others. */
 export async function sendMail(
@@ -30,9 +33,20 @@ export async function sendMail(
     : connect(place);
   try {
     connection.on('error', () => undefined);
-    await once(connection, secure ? 'secureConnect' : 'connect', { signal });
+    const connected = once(connection, secure ? 'secureConnect' : 'connect', { signal });
+    if (!(await settledWithin(connected, CONNECT_MS))) throw new Refusal(NO_CONNECTION);
+    await connected;
     const security = { secure, secured: secure, ignoreTLS, requireTLS: !!auth && !ignoreTLS };
-    const sent = createTransport({ connection, host, port: place.port, ...security, ...(auth && { auth }) })
+    // Relays refuse the default greeting of a host whose name has no dot.
+    const name = from.split('@').at(-1);
+    const sent = createTransport({
+      connection,
+      name,
+      host,
+      port: place.port,
+      ...security,
+      ...(auth && { auth }),
+    })
       .sendMail(mailOf(message, from, to))
       .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
     const { rejected = [] } = await within(sent, signal);
@@ -67,8 +81,12 @@ function refusalOf(error: unknown): Refusal | null {
     return new Refusal(
       'the certificate of its server is not valid: give the agents its CA by NODE_EXTRA_CA_CERTS, or add ?tls=off to send in plain text',
     );
-  const words = REFUSED[code];
-  return words
-    ? new Refusal(Number.isInteger(responseCode) ? `${words} (SMTP ${responseCode})` : words)
-    : null;
+  const hasCode = Number.isInteger(responseCode);
+  const words = REFUSED[code] ?? (hasCode ? 'its server has refused the connection' : undefined);
+  if (!words) return null;
+  return new Refusal(
+    hasCode ? `${words} (SMTP ${responseCode})` : words,
+    0,
+    code === 'EMESSAGE' && responseCode >= 500,
+  );
 }

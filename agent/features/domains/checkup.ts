@@ -1,8 +1,11 @@
-/** Tests the published ports and domains of services from this host, for `shoal doctor`. No service gets a request. */
+/** Tests the published ports and domains of services from this host, for `shoal doctor`. Each port that may serve HTTP gets one request. */
+
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 import type { EntryTargets } from '../../../protocol/queries/entry.ts';
+import { mayServeHttp } from '../../../protocol/shared/web-port.ts';
 import { type Probe, probeTcp } from '../../drivers/mesh/probe.ts';
+import { askHttp } from './request.ts';
 
 const TRY_MS = 3_000;
 const QUICK_MS = 1_000;
@@ -20,8 +23,19 @@ export async function tryEntry({ hosts, ports, names, backends }: EntryTargets):
       ),
     ...hosts.filter(({ hasProxy }) => hasProxy && names.length > 0).map((host) => tryProxy(host, names)),
     ...backends.map(tryBackend),
+    ...ports.flatMap(({ port, target }) =>
+      hosts[0]?.hasPorts && mayServeHttp(target) ? tryHttp(hosts[0], port) : [],
+    ),
   ];
   return [...new Set((await Promise.all(tries)).flat())];
+}
+
+/** Only the status of a server's own failure is a fault, since the port may have another protocol, or nothing at `/`. */
+async function tryHttp({ address }: Target, port: number): Promise<string[]> {
+  const { status = 0 } = await askHttp({ host: address, port, method: 'GET' }, QUICK_MS).catch(() => ({
+    status: 0,
+  }));
+  return [500, 502, 503, 504].includes(status) ? [`port ${port} answers GET / with status ${status}`] : [];
 }
 
 /** `likely`: the usual cause of a refusal. */

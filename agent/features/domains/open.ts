@@ -1,4 +1,5 @@
 /** Starts what this host needs for domains: its proxy, and the ordering of certificates. */
+
 import { resolve } from 'node:path';
 import type { HostId, MeshId } from '../../../protocol/identity.ts';
 import { hasProxy } from '../../../protocol/membership/proxies.ts';
@@ -15,11 +16,14 @@ import type { Images } from '../images/open.ts';
 import { keepOrdering } from './acme/orderer.ts';
 import { remoteProxy } from './calls.ts';
 import { tryEntry } from './checkup.ts';
+import { REQUESTS_FILE } from './proxy/admin.ts';
 import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
+import { countRequests, type Requests } from './requests.ts';
 
 const ASK_MS = 1_500;
 
 export interface Domains extends HostProxy {
+  requests: Requests;
   /** asks all live hosts that are to run a proxy */
   proxies(): Promise<Asked<ProxyStatus>[]>;
   /** tests published ports and domains from this host, and returns one line for each fault */
@@ -44,6 +48,8 @@ export function openDomains(
     folder: resolve(dataDir, 'proxy'),
   };
   const proxy = openProxy(loop, place, identity.mesh, log);
+  const isServing = (): boolean => proxy.status().image !== undefined;
+  const requests = countRequests(resolve(dataDir, 'proxy', REQUESTS_FILE), loop.post, isServing);
   const hosts = (): HostId[] =>
     loop.read((state) => liveHosts(state).filter((host) => hasProxy(state, host)));
   const proxies = () =>
@@ -56,12 +62,14 @@ export function openDomains(
   return {
     ...proxy,
     proxies,
+    requests,
     async check() {
       const ofAddresses = docker ? tryAddresses(docker, loop.read(addressTargets)) : [];
       return (await Promise.all([tryEntry(loop.read(entryTargets)), ofAddresses])).flat();
     },
     close() {
       closing.abort();
+      requests.close();
       proxy.close();
     },
   };

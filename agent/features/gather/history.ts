@@ -1,10 +1,12 @@
 /** Collects past usage from the hosts, and adds up the tasks of each service. */
-import type { HistoryInfo, UsageSeries } from '../../../protocol/contract/history.ts';
+
+import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/contract/history.ts';
+import { domainsOf } from '../../../protocol/domains/routes.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { remoteHistory } from '../history/call.ts';
-import { OWN_HOST, SEEN_HOST, SERVICE } from '../history/names.ts';
+import { DOMAIN, OWN_HOST, SEEN_HOST, SERVICE } from '../history/names.ts';
 import type { History } from '../history/open.ts';
 import { type Point, summed } from '../history/point.ts';
 import { type Range, timesOf } from '../history/range.ts';
@@ -25,7 +27,19 @@ export async function gatherHistory(
   { service, host }: { service: string | undefined; host: HostId | undefined },
 ): Promise<HistoryInfo> {
   const nameOf = (id: HostId): string => member.loop.read((state) => hostName(state, id));
-  const names = service !== undefined ? [SERVICE + service] : host !== undefined ? [OWN_HOST] : null;
+  const domains = member.loop
+    .read(domainsOf)
+    .filter(
+      ({ routes }) =>
+        host === undefined && routes.some((route) => (service ?? route.service.name) === route.service.name),
+    )
+    .map(({ name }) => name);
+  const names =
+    service !== undefined
+      ? [SERVICE + service, ...domains.map((name) => DOMAIN + name)]
+      : host !== undefined
+        ? [OWN_HOST]
+        : null;
   const { answers, silent } = await ask(member, host ? [host] : presentHosts(member), range, names);
   const services = new Map<string, Map<HostId, Points>>();
   for (const { host: id, series } of answers)
@@ -51,6 +65,15 @@ export async function gatherHistory(
       hosts: [...parts.keys()].map(nameOf).sort(),
       usage: seriesOf([...parts.values()], range),
     })),
+    ...(domains.length > 0 && {
+      domains: domains.map((domain) => ({
+        domain,
+        requests: requestsOf(
+          answers.map(({ series }) => series.get(DOMAIN + domain) ?? []),
+          range,
+        ),
+      })),
+    }),
     silent: silent.map((one) => ({ host: nameOf(one.host), reason: one.reason })),
     faults: answers.flatMap((one) => (one.fault ? [{ host: nameOf(one.host), reason: one.fault }] : [])),
   };
@@ -83,11 +106,25 @@ async function seenByOthers(member: Remembering, silent: HostId[], range: Range)
   );
 }
 
-function seriesOf(parts: Points[], range: Range): UsageSeries {
-  const sums = Array.from({ length: range.points }, (_, at) => {
+const sumsOf = (parts: Points[], range: Range) =>
+  Array.from({ length: range.points }, (_, at) => {
     const points = parts.flatMap((part) => part[at] ?? []);
     return points.length === 0 ? null : summed(points);
   });
+
+function requestsOf(parts: Points[], range: Range): RequestSeries {
+  const figures = sumsOf(parts, range).map((sum) => sum?.figures ?? []);
+  const perMinute = (rate?: number | null) =>
+    typeof rate === 'number' ? Math.round(rate * 6_000) / 100 : null;
+  return {
+    perMinute: figures.map(([all]) => perMinute(all)),
+    failedPerMinute: figures.map(([, failed]) => perMinute(failed)),
+    meanMs: figures.map(([all, , ms]) => (all ? Math.round(((ms ?? 0) / all) * 10) / 10 : null)),
+  };
+}
+
+function seriesOf(parts: Points[], range: Range): UsageSeries {
+  const sums = sumsOf(parts, range);
   const figure = (at: number, scale = 1) =>
     sums.map((sum) => {
       const value = sum?.figures[at] ?? null;

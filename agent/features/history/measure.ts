@@ -1,4 +1,5 @@
 /** Measures this host, its services and the hosts that it observes. */
+
 import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { hostBody, hostState, nearPeers } from '../../../protocol/membership/view.ts';
@@ -9,12 +10,14 @@ import { type Counters, readTraffic, type Traffic } from '../../drivers/engine/c
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { usageReader } from '../../drivers/engine/host-usage.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
+import type { Requests, Totals } from '../domains/requests.ts';
+import { DOMAIN, OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
 import { FIGURES, type Figures, TICK_MS } from './point.ts';
 import { figuresOf, perSecond, sumOf } from './rates.ts';
 
 /** Other hosts must not take the room of services. */
 const MOST_SEEN = 10;
+const MOST_DOMAINS = 40;
 /** The kernel counts CPU time in steps, so a shorter interval gives no useful rate. */
 const SHORTEST_MS = 2_000;
 
@@ -22,16 +25,19 @@ const SHORTEST_MS = 2_000;
 export function measurer(
   engine: Pick<Engine, 'counters'>,
   loop: Pick<Loop, 'read'>,
+  requests?: Pick<Requests, 'totals'>,
 ): () => Promise<Map<string, Figures> | null> {
   const hostUsage = usageReader();
-  let last: { at: number; counters: Map<string, Counters>; traffic: Map<string, Traffic> } | undefined;
+  let last:
+    | { at: number; counters: Map<string, Counters>; traffic: Map<string, Traffic>; totals: Totals[] }
+    | undefined;
   return async () => {
     const running = loop.read(runningOf);
     const [at, nowMs, traffic] = [performance.now(), Date.now(), hostTraffic()];
     const { cpuMille, memoryMille } = await hostUsage();
     const counters = (await engine.counters?.(running)) ?? new Map<string, Counters>();
     const before = last;
-    last = { at, counters, traffic };
+    last = { at, counters, traffic, totals: requests?.totals() ?? [] };
     if (!before || at - before.at < SHORTEST_MS) return null;
     const tookMs = at - before.at;
     const rate = (key: keyof Traffic) =>
@@ -46,9 +52,21 @@ export function measurer(
         others ? FIGURES.map((at) => sumOf([others[at]!, figures[at]!])) : figures,
       );
     }
-    return new Map([...series, ...loop.read(seenOf)]);
+    return new Map([...series, ...requestRates(before.totals, last.totals, tookMs), ...loop.read(seenOf)]);
   };
 }
+
+const requestRates = (before: Totals[], now: Totals[], ms: number): [string, Figures][] =>
+  now
+    .toSorted((a, b) => b.all - a.all)
+    .slice(0, MOST_DOMAINS)
+    .map((totals) => {
+      const earlier = before.find(({ domain }) => domain === totals.domain);
+      const rates = (['all', 'failed', 'ms'] as const).map((key) =>
+        perSecond(earlier?.[key] ?? 0, totals[key], ms),
+      );
+      return [DOMAIN + totals.domain, [...rates, 0]];
+    });
 
 const runningOf = ({ local, services }: State): { id: string; name: string; service: string }[] =>
   [...local.containers.values()].flatMap(({ id, name, claim, state }) => {

@@ -4,3 +4,5 @@ export const OWN_HOST = 'host';
 export const SERVICE = 'service:';
 /** followed by the id of a host whose heartbeats this host gets */
 export const SEEN_HOST = 'seen:';
+/** followed by a domain. Its figures are requests, failed requests and milliseconds of waiting, each per second, and a zero. */
+export const DOMAIN = 'domain:';

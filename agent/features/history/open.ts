@@ -9,7 +9,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import type { EventRing } from '../../loop/events.ts';
 import { readRange, scratchBytes, writeTick } from './file.ts';
 import { MOST_SERIES } from './layout.ts';
-import { OWN_HOST, SERVICE } from './names.ts';
+import { OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
 import { FIGURES, type Figures, type Point, type Sample, TICK_MS } from './point.ts';
 import type { Range } from './range.ts';
 
@@ -20,7 +20,7 @@ export interface Kept {
 }
 
 export interface History {
-  /** `names` null: this host and all its services. Rejects with one line if the file cannot be read. */
+  /** `names` null: this host, and all its services and domains. Rejects with one line if the file cannot be read. */
   read(range: Range, names: string[] | null): Promise<Kept>;
   close(): void;
 }
@@ -96,7 +96,7 @@ function noRoom(leftOut: string[]): string | null {
 }
 
 async function readFile(path: string, range: Range, names: string[] | null): Promise<Kept['series']> {
-  const isWanted = (name: string) => names?.includes(name) ?? (name === OWN_HOST || name.startsWith(SERVICE));
+  const isWanted = (name: string) => names?.includes(name) ?? !name.startsWith(SEEN_HOST);
   try {
     const file = await open(path, 'r');
     return await readRange(file, range, isWanted).finally(() => file.close());

@@ -44,6 +44,7 @@ import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { serveCopy } from '../../features/copy/call.ts';
 import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
 import type { Domains } from '../../features/domains/open.ts';
+import { requestsCall } from '../../features/domains/requests.ts';
 import { serveHistory } from '../../features/history/call.ts';
 import type { History } from '../../features/history/open.ts';
 import { serveImage } from '../../features/images/call-image.ts';
@@ -118,6 +119,9 @@ export const CALLS: Record<string, Call> = {
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
+  requests: forReaders(({ domains }, request, stream) =>
+    requestsCall.serve({ domains: domains() }, request, stream),
+  ),
   standby: forReaders((context, request, stream, _caller, from) =>
     serveStandby(started(context), request, stream, from),
   ),

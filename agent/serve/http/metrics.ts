@@ -16,6 +16,7 @@ import type { Identity } from '../../base/keys/keys.ts';
 import { VERSION } from '../../base/system/version.ts';
 import type { DnsNumbers } from '../../drivers/dns/counters.ts';
 import type { Dns } from '../../drivers/dns/server.ts';
+import type { Requests } from '../../features/domains/requests.ts';
 import type { EventRing } from '../../loop/events.ts';
 import type { Host } from '../requests/host.ts';
 import { restartsOf } from './restarts.ts';
@@ -99,6 +100,11 @@ const certificateLeft = gauge(
   'seconds until the certificate of a domain expires',
   'name',
 );
+const ofDomain = (name: string, help: string): Counter<'name'> =>
+  new Counter({ name: `shoal_domain_${name}_total`, help, labelNames: ['name'], registers: [registry] });
+const requests = ofDomain('requests', "requests for a domain at this host's proxy since its agent started");
+const failedRequests = ofDomain('failed_requests', 'those of them that ended with a status of 500 or more');
+const requestSeconds = ofDomain('request_seconds', 'the sum of the times until their answers began');
 const questions = gauge(
   'dns_questions',
   'DNS queries since this agent started, by outcome: reply, forward or drop',
@@ -109,7 +115,12 @@ const stale = gauge(
   'longest time since the last scrape that DNS answered without news from the agent',
 );
 
-export type HttpParts = { identity: Pick<Identity, 'mesh'>; events: EventRing; dns: Pick<Dns, 'numbers'> };
+export type HttpParts = {
+  identity: Pick<Identity, 'mesh'>;
+  events: EventRing;
+  dns: Pick<Dns, 'numbers'>;
+  domains: { requests: Pick<Requests, 'totals'> };
+};
 
 /** `type` is the content type of the format. */
 export async function metrics(host: Host<HttpParts>): Promise<{ type: string; text: string }> {
@@ -120,6 +131,11 @@ export async function metrics(host: Host<HttpParts>): Promise<{ type: string; te
   ready.set(host.ping().ready ? 1 : 0);
   if (member) member.loop.read((state) => readState(state, restartsOf(member.events)));
   if (member) setDns(member.dns.numbers());
+  for (const { domain: name, all, failed, ms } of member?.domains.requests.totals() ?? []) {
+    requests.inc({ name }, all);
+    failedRequests.inc({ name }, failed);
+    requestSeconds.inc({ name }, ms / 1000);
+  }
   const texts = await Promise.all([registry.metrics(), processRegistry.metrics()]);
   return { type: registry.contentType, text: texts.join('\n') };
 }

@@ -29,6 +29,7 @@ import {
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
   UPDATE_LABEL,
+  WATCH_REQUESTS_LABEL,
 } from '../../../protocol/shared/labels.ts';
 import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import type {
@@ -275,6 +276,7 @@ export const convertService = (
       : []),
     ...(draft.allowsOtherWriters ? [[OTHER_WRITERS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.readsMetrics ? [[METRICS_LABEL, 'true'] as [string, string]] : []),
+    ...(draft.watchesRequests === false ? [[WATCH_REQUESTS_LABEL, 'false'] as [string, string]] : []),
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),

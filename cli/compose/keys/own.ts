@@ -1,6 +1,12 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
-import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/shared/labels.ts';
+import { CHECK_FORMS, readCheck } from '../../../protocol/shared/check.ts';
+import {
+  CHECK_LABEL,
+  ENGINE_SOCKET_LABEL,
+  MESH_SOCKET_LABEL,
+  SOCKET_LABEL,
+} from '../../../protocol/shared/labels.ts';
 import { nearest } from '../../../protocol/shared/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -27,6 +33,15 @@ const SOCKET = 'engine-socket';
 const setEngineSocket = (draft: ServiceDraft, isOn: boolean): void =>
   addOption(draft, `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`, String(isOn));
 
+/** A check may also be a map of `port` and `path`. Returns an empty text for any other form. */
+function checkText(value: Value, scope: Scope): string {
+  if (value.kind === 'scalar') return readText(value, scope) ?? '';
+  if (value.kind !== 'map' || [...value.entries.keys()].some((key) => key !== 'port' && key !== 'path'))
+    return '';
+  const [port, path] = ['port', 'path'].map((key) => value.entries.get(key)?.value);
+  return [port, path].map((part) => (part ? (readText(part, scope) ?? '') : '')).join('');
+}
+
 /** Run `npm run docs` after a change. */
 export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   [SOCKET]: flag(
@@ -39,6 +54,21 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       'writes its volume or bind mount. By default it waits for that container to end.',
     (draft, isOn) => {
       draft.allowsOtherWriters = isOn;
+    },
+  ),
+  check: {
+    about:
+      'A path such as `/healthz`, or with a port `8080/healthz`: the agent [asks it by HTTP](../guides/health-checks.md#a-check-by-the-agent), so the image needs no tool.',
+    read: (value, draft, scope) => {
+      const check = readCheck(checkText(value, scope));
+      if (!check) return expected(value, scope, CHECK_FORMS);
+      addOption(draft, `ContainerSpec.Labels.${CHECK_LABEL}`, `${check.port ?? ''}${check.path}`);
+    },
+  },
+  watch_requests: flag(
+    '`false`: [failed requests](../guides/rolling-updates.md#failed-requests) do not fail an update of this service. Crashes still do.',
+    (draft, isOn) => {
+      draft.watchesRequests = isOn;
     },
   ),
   metrics: flag(

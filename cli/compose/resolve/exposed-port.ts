@@ -1,21 +1,27 @@
-/** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none. */
+/** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none for HTTP. */
 
 import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
 import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/shared/route.ts';
+import { mayServeHttp } from '../../../protocol/shared/web-port.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
 
-/** The first TCP port. Undefined if `ports` decides, or if port 80 is exposed, which needs no label. */
-export const exposedPort = ({ expose = [], ports = [] }: ServiceDraft): number | undefined =>
-  ports.some(({ Protocol }) => Protocol !== 'udp') ||
-  expose.some(({ first, last }) => first <= HTTP_PORT && HTTP_PORT <= last)
-    ? undefined
-    : expose[0]?.first;
+/** The first TCP port that may serve HTTP. Undefined if `ports` decides, or if port 80 is the default anyway, which needs no label. */
+export function exposedPort({ expose = [], ports = [] }: ServiceDraft): number | undefined {
+  const published = ports.filter(({ Protocol }) => Protocol !== 'udp');
+  if (published.some(({ TargetPort }) => mayServeHttp(TargetPort))) return undefined;
+  if (expose.some(({ first, last }) => first <= HTTP_PORT && HTTP_PORT <= last))
+    return published.length > 0 ? HTTP_PORT : undefined;
+  const firsts = expose.map(({ first }) => first);
+  return firsts.find(mayServeHttp) ?? (published.length > 0 ? undefined : firsts[0]);
+}
 
 /** Says which port a domain of the file gets, if `expose` has several. */
 export function noteExposedPort(draft: ServiceDraft, key: string, report: Report): void {
   const port = exposedPort(draft);
-  const other = draft.expose?.find(({ first, last }) => first !== port || last !== port);
+  const other = draft.expose?.find(
+    ({ first, last }) => mayServeHttp(first) && (first !== port || last !== port),
+  );
   if (port === undefined || !other) return;
   const routes = readRoutes(
     [draft.labels, draft.deploy?.labels].map((one) => one?.get(DOMAINS_LABEL)).join(),

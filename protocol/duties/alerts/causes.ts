@@ -10,9 +10,16 @@ type About = Pick<Trouble, 'key' | 'kind' | 'subject'>;
 /** A host with one of these troubles takes its tasks along. */
 const LOSSES: readonly TroubleKind[] = ['host-failed', 'host-silent', 'engine-down'];
 /** These troubles mostly follow from another one. */
-const EFFECTS: readonly TroubleKind[] = ['tasks-missing', 'waits-for-data', 'domain-fault'];
+const EFFECTS: readonly TroubleKind[] = ['tasks-missing', 'waits-for-data', 'domain-fault', 'requests-fail'];
 /** Troubles of one of these kinds that begin together have one cause, such as a power cut. */
-const SHARED: readonly TroubleKind[] = ['host-failed', 'host-silent', 'no-room', 'taken-over', 'set-aside'];
+const SHARED: readonly TroubleKind[] = [
+  'host-failed',
+  'host-silent',
+  'proxy-fault',
+  'no-room',
+  'taken-over',
+  'set-aside',
+];
 
 export const isEffect = ({ kind }: About): boolean => EFFECTS.includes(kind);
 

@@ -5,7 +5,8 @@ import { hostName, liveHosts, presentHosts } from '../../membership/view.ts';
 import { hashText } from '../../random.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
-import { follows, type Group, grouped, isEffect, isOfStoppedUpdate } from './causes.ts';
+import { areTasksMoving } from '../../troubles/host-failed.ts';
+import { follows, type Group, grouped, isEffect, isOfStoppedUpdate, subjectId } from './causes.ts';
 import {
   bytesOf,
   fitted,
@@ -21,6 +22,10 @@ import { isRipe, type Sightings, steadyMs } from './sightings.ts';
 
 /** Effects that show within this time after their cause belong to its incident. */
 const EFFECTS_MS = 30_000;
+/** Troubles that would be due within this time are told with one that is due now. */
+const TOGETHER_MS = 6_000;
+/** The tasks of a lost host have settled once none is on its way, but no sooner than the first and no later than the second time. */
+const SETTLED_MS = [15_000, 300_000] as const;
 /** More incidents than this that begin at once are told as one. */
 const MOST_AT_ONCE = 5;
 /** A message lists this many troubles, and counts the rest. */
@@ -52,12 +57,16 @@ export function nextJournal(state: State, sightings: Sightings, before: Journal)
   const open = incidents.filter(({ endedAt }) => endedAt === null);
   const known = new Set(open.flatMap((incident) => presentIn(look, incident).map(({ key }) => key)));
   const fresh = [...sightings.troubles.values()].filter(
-    (trouble) => !known.has(trouble.key) && !joinsIncident(look, open, trouble),
+    (trouble) =>
+      !known.has(trouble.key) && trouble.mutedUntil === undefined && !joinsIncident(look, open, trouble),
   );
   for (const incident of open) followUp(look, incident);
-  const ripe = grouped(state, fresh).filter(({ causes, effects }) =>
-    [...causes, ...effects].some((trouble) => isRipe(state, sightings, trouble)),
-  );
+  const groups = grouped(state, fresh);
+  const dueWithin = (ms: number): Group[] =>
+    groups.filter(({ causes, effects }) =>
+      [...causes, ...effects].some((trouble) => isRipe(state, sightings, trouble, ms)),
+    );
+  const ripe = dueWithin(0).length > 0 ? dueWithin(TOGETHER_MS) : [];
   const all = {
     causes: ripe.flatMap(({ causes }) => causes),
     effects: ripe.flatMap(({ effects }) => effects),
@@ -117,7 +126,7 @@ function joinsIncident(look: Look, open: Incident[], trouble: Trouble): boolean 
   return incident !== undefined && add(look, incident, trouble, false);
 }
 
-/** Tells of an open incident again if its cause has got worse, or if it is over. */
+/** Tells of an open incident again if its cause has got worse, if the tasks of its lost hosts have settled, or if it is over. */
 function followUp(look: Look, incident: Incident): void {
   const { state, sightings } = look;
   // A cause that returns while its effects are still healing is no new incident.
@@ -141,8 +150,31 @@ function followUp(look: Look, incident: Incident): void {
     Object.assign(member, memberOf(look, trouble, true), !isGraver && { severity: member.severity });
     isWorse = true;
   }
-  if (isWorse) tell(look, incident, 'firing', presentIn(look, incident));
+  if (isWorse || hasSettled(look, incident)) tell(look, incident, 'firing', presentIn(look, incident));
   else if (incident.members.every(({ isOver }) => isOver)) end(look, incident);
+}
+
+const lostIn = (troubles: Trouble[]): Trouble[] =>
+  troubles.filter(({ kind, mutedUntil }) => kind === 'host-failed' && !mutedUntil);
+const tasksOf = (troubles: Trouble[]): string =>
+  hashText(
+    lostIn(troubles)
+      .map(({ done }) => done)
+      .join(),
+    12,
+  );
+
+/** True once in an incident, if its lost hosts' tasks have settled in another state than was told. */
+function hasSettled(look: Look, incident: Incident): boolean {
+  const { state, sightings } = look;
+  const lost = lostIn(presentIn(look, incident));
+  if (!incident.toldTasks || lost.length === 0 || incident.isFlapping) return false;
+  const lostMs = Math.min(...lost.map(({ key }) => steadyMs(state, sightings, key)));
+  const isMoving = lost.some((trouble) => areTasksMoving(state, subjectId(trouble)));
+  if (lostMs < SETTLED_MS[isMoving ? 1 : 0]) return false;
+  const isNews = incident.toldTasks !== tasksOf(lost);
+  incident.toldTasks = '';
+  return isNews;
 }
 
 function isCalm({ state, sightings: { calmSince } }: Look, key: string, mayFlap: boolean): boolean {
@@ -180,6 +212,7 @@ function begin(look: Look, { causes, effects }: Group): void {
     endedAt: null,
     isFlapping: former !== undefined,
     isOfMinority: first.key.startsWith('host:') && liveHosts(state).length * 2 < members.length,
+    toldTasks: undefined,
     members: [],
   };
   const added = [...causes, ...effects].filter((trouble) =>
@@ -203,6 +236,7 @@ function tell(look: Look, incident: Incident, state: Told['state'], troubles: Tr
   const [last, more] = [listed.at(-1), troubles.length - listed.length];
   if (last && more > 0) last.text = line(`${last.text}, and ${more} more`);
   incident.number += 1;
+  if (lostIn(troubles).length > 0) incident.toldTasks ??= tasksOf(troubles);
   const { id, number } = incident;
   const from = line(hostName(look.state, look.state.self));
   look.journal.messages.push({ incident: id, number, state, at: look.wall, from, troubles: listed });

@@ -3,7 +3,17 @@ import type { Trouble, TroubleKind } from '../../contract/troubles.ts';
 import type { Remembered } from '../../records/duty.ts';
 import { LAST_DATE_MS } from '../../time.ts';
 import { encode } from '../../wire/codec.ts';
-import { type Check, flag, integer, list, nullable, object, oneOf, text } from '../../wire/shape.ts';
+import {
+  type Check,
+  flag,
+  integer,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  text,
+} from '../../wire/shape.ts';
 
 export const LINE_LENGTH = 400;
 /** The incidents and the messages each get this much of the row's 64 KB. */
@@ -33,6 +43,8 @@ const incident = object({
   isFlapping: flag,
   /** A minority of the hosts has told that hosts are away. */
   isOfMinority: flag,
+  /** a hash of what was told about the tasks of its lost hosts; empty once they have settled */
+  toldTasks: optional(text(40)),
   members: list(member, 10_000),
 });
 export type Incident = ReturnType<typeof incident>;

@@ -30,6 +30,7 @@ const WAITS: Partial<Record<TroubleKind, Millis>> = {
   // A single crash is healed by then.
   'tasks-missing': 30_000,
   'domain-fault': 30_000,
+  'requests-fail': 30_000,
   'host-silent': 30_000,
 };
 const KILLED_AGENT_MS = 4_000;

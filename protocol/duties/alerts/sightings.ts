@@ -64,7 +64,8 @@ export function observe(state: State, sightings: Sightings): void {
 export const steadyMs = ({ now }: State, { seen }: Sightings, key: string): Millis =>
   now - (seen.get(key)?.steadySince ?? now);
 
-/** True if a present trouble has lasted long enough to be told. */
-export const isRipe = (state: State, sightings: Sightings, trouble: Trouble): boolean =>
+/** True if a present trouble has lasted long enough to be told, or will have after `aheadMs`. A muted one never has (rule U9). */
+export const isRipe = (state: State, sightings: Sightings, trouble: Trouble, aheadMs = 0): boolean =>
+  trouble.mutedUntil === undefined &&
   steadyMs(state, sightings, trouble.key) >= GATHER_MS &&
-  state.now - (sightings.seen.get(trouble.key)?.since ?? state.now) >= waitOf(state, trouble);
+  state.now + aheadMs - (sightings.seen.get(trouble.key)?.since ?? state.now) >= waitOf(state, trouble);

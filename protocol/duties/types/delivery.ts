@@ -26,8 +26,8 @@ interface Receiver extends Subject {
 export interface Parcel {
   target: Target;
   message: AlertMessage;
-  /** null for the call to a watcher */
-  receipt: Receipt | null;
+  /** one for each incident in the message; none for the call to a watcher */
+  receipts: Receipt[];
 }
 
 /** the last message of an incident that the target has got */
@@ -47,7 +47,7 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
     receipts: newest([...other.receipts, ...later.receipts]),
     sentAt: Math.max(later.sentAt, other.sentAt),
   }),
-  timeoutMs: 20_000,
+  timeoutMs: 100_000,
   longestPauseMs: 60_000,
   subjects: (state) => listObjects(state, target),
   isAble: (state, { id }, host) => hasKey(state, id, host),
@@ -57,25 +57,33 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
     if (!value) return null;
     if (value.kind === 'watcher') {
       if (calledAt !== null && state.now - calledAt < (value.everyMs ?? USUAL_EVERY_MS)) return null;
-      return { action: { target: value, message: signOfLife(state), receipt: null } };
+      return { action: { target: value, message: signOfLife(state), receipts: [] } };
     }
-    const [next] = pausedUntil(state, subject.name) === null ? waitingFor(state, subject, memory) : [];
+    const waiting = pausedUntil(state, subject.name) === null ? waitingFor(state, subject, memory) : [];
+    const [next] = waiting;
     if (!next) return null;
-    const items = next.troubles.map((trouble) => ({ ...trouble, state: next.state }));
+    const together = waiting.filter(
+      ({ at, from, state: is }) => at === next.at && from === next.from && is === next.state,
+    );
+    const items = together
+      .toSorted((a, b) => Number(isCritical(b)) - Number(isCritical(a)))
+      .flatMap(({ troubles }) => troubles.map((trouble) => ({ ...trouble, state: next.state })));
     const message = { id: messageId(next), at: next.at, from: next.from, items };
-    return { action: { target: value, message, receipt: receiptOf(next) } };
+    return { action: { target: value, message, receipts: together.map(receiptOf) } };
   },
   finish(state, { memory, notes }, parcel) {
     notes.calledAt = state.now;
-    if (!parcel.receipt) return null;
+    if (parcel.receipts.length === 0) return null;
     const { incidents, messages } = journalOf(state);
     const known = new Set([...incidents.map(({ id }) => id), ...messages.map(({ incident }) => incident)]);
-    const receipts = newest([...(memory?.receipts ?? []), parcel.receipt]).filter(
+    const receipts = newest([...(memory?.receipts ?? []), ...parcel.receipts]).filter(
       ({ incident }, at, all) => known.has(incident) || at >= all.length - RECEIPTS_KEPT,
     );
     return { receipts, sentAt: Math.max(0, Math.floor(state.wall)) };
   },
 };
+
+const isCritical = ({ troubles }: Told): boolean => troubles[0]?.severity === 'critical';
 
 const receiptOf = ({ incident, number, state }: Told): Receipt => ({
   incident,

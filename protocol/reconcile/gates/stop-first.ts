@@ -19,7 +19,8 @@ import type { Gate } from './gate.ts';
 export const stopFirst: Gate = (state, { service, work, claim }) => {
   if (!replacementOf(service, handsOver(state, work.slot, state.self)).awaitsEnd) return 'go';
   const isAwaited = entriesOf(state.table, 'claim', work.slot).some(
-    (entry) => entry.row.group < work.generation && isStillThere(state, entry),
+    (entry) =>
+      (entry.row.group < work.generation || entry.body.placed === 'leaves') && isStillThere(state, entry),
   );
   if (isAwaited) return { wait: { kind: 'awaits-end' } };
   if (claim?.body.reason?.kind === 'awaits-end') updateClaim(state, claim, { reason: undefined });

@@ -5,6 +5,11 @@ import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
 
 const TROUBLES: Record<TroubleKind, string> = {
   'host-failed': 'A host has failed.',
+  'slow-crashes':
+    'Containers of one release have crashed three times within an hour, each after 30 s or more.',
+  'out-of-memory':
+    'Within the last hour the kernel has killed a process for memory, and its container ran on.',
+  'requests-fail': 'The latest requests for a domain have mostly ended with a status of 500 or more.',
   'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
   dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',

@@ -39,6 +39,8 @@ export function tracer(): (event: EngineEvent) => string {
         return `startFailed ${event.claim}: ${classOf(event.reason)}`;
       case 'changed':
         return `changed ${shown(event.container)} ${stateOf(event.container)}`;
+      case 'oom':
+        return `oom ${event.name}`;
       case 'gone':
         return `gone ${event.name === event.claim.split('|')[0] ? '' : `${event.name} of `}${event.claim}`;
     }

@@ -17,6 +17,8 @@ describe('a domain without a port', () => {
     [['expose: [53/udp, 3000/TCP]'], 3000],
     [['expose: [53/udp]'], 80],
     [['expose: [3000, 22]'], 3000],
+    [['expose: [22, 3000]'], 3000],
+    [['expose: [3000]', 'ports: ["2222:22"]'], 3000],
     [['expose: [9090, 80]'], 80],
     [['expose: [8000-8010]'], 8000],
     [['expose: [70-90]'], 80],
@@ -34,12 +36,20 @@ describe('a domain without a port', () => {
   });
 
   it('gets a note if there is a choice', () => {
-    expect(notesOf(DOMAIN, 'expose: [22, 3000]')).toEqual([
-      'git.test leads to the first port, 22; for another one write http://git.test:3000 in shoal.host',
+    expect(notesOf(DOMAIN, 'expose: [9229, 3000]')).toEqual([
+      'git.test leads to the first port, 9229; for another one write http://git.test:3000 in shoal.host',
     ]);
     expect(notesOf(DOMAIN, 'expose: [3000, 3000/udp]')).toEqual([]);
     expect(notesOf('labels: {shoal.host: "git.test:3000"}', 'expose: [22, 3000]')).toEqual([]);
     expect(notesOf('expose: [web]')).toEqual([expect.stringContaining('ignored: expected a port')]);
+  });
+
+  it('keeps the port of SSH if its route exists, with a note', () => {
+    const mesh = readyMesh(1);
+    deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22]'));
+    expect(deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22, 3000]')).result).toMatchObject({
+      data: [{ result: 'unchanged', notes: [expect.stringContaining('git.test leads to port 22')] }],
+    });
   });
 
   it('of a service from a version that ignored `expose` moves with a note, and no container is replaced', () => {

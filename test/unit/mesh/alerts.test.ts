@@ -221,7 +221,9 @@ it.each([
   heal(mesh);
   mesh.world.outside.offline.clear();
   runFor(mesh, 120_000);
-  const all = told(mesh).map((line) => line.replace('h2', 'h1'));
+  const all = received(mesh).flatMap(({ message }) => [
+    ...new Set(message.items.map(({ state, text }) => `${state}: ${text.replace('h2', 'h1')}`)),
+  ]);
   expect(all.sort()).toEqual([...FAILED, ...ofSmaller].sort());
   atRest(mesh, 10_000);
 });
@@ -254,7 +256,12 @@ it('a deploy, an update and the restart of an agent are not told, but an agent t
   awaitTold(mesh, 1, 10_000);
   cutPower(hostOf(mesh, 3));
   runFor(mesh, 100_000);
-  expect(told(mesh)).toEqual(['firing: h3 is silent', FAILED[0]]);
+  expect(told(mesh)).toEqual(['firing: h3 is silent', FAILED[0], FAILED[0]]);
+  const [, atFirst, settled] = received(mesh).map(({ message }) => message.items[0]?.done);
+  expect([atFirst, settled]).toEqual([
+    expect.stringContaining('but not yet app.'),
+    'other hosts run all of its 2 tasks',
+  ]);
 });
 
 const NOWHERE = { Placement: { Constraints: ['node.labels.disk==ssd'] } };

@@ -74,7 +74,7 @@ describe('restart policy', () => {
     deploy(mesh, hostOf(mesh, 1), { ...job('done'), TaskTemplate: { ContainerSpec: { Image: 'done' } } });
     runUntilTrue(mesh, 10_000, () => told(hostOf(mesh, 1))[0]?.includes('starts again in') === true);
     expect(told(hostOf(mesh, 1))[0]).toMatch(
-      /exited with code 0; starts again in [\d.]+ s, since no restart: is written; for a job write restart: "no"$/,
+      /exited with code 0; starts again in [\d.]+ s, since no restart: is written; for a job write restart: "no", and for a schedule the label shoal\.schedule$/,
     );
   });
 

@@ -64,9 +64,9 @@ it('a deploy with a migration and an update that go well are no trouble at any m
 it('a proxy that fails on another host is a trouble until it runs', () => {
   const mesh = meshWith();
   const { loop } = hostOf(mesh, 2).agent!;
-  loop.post({ kind: 'proxy', fails: true });
+  loop.post({ kind: 'proxy', fault: 'no image' });
   expect(awaited(mesh, 'proxy-fault')).toMatchObject({ subject: { name: 'h2' }, command: 'shoal domains' });
-  loop.post({ kind: 'proxy', fails: false });
+  loop.post({ kind: 'proxy', fault: null });
   awaitNone(mesh);
 });
 
@@ -118,7 +118,7 @@ it('a failed host says where its tasks are, and a task waits for its data until 
     command: 'shoal why db',
   });
   runFor(mesh, 5_000);
-  expect(awaited(mesh, 'host-failed').done).toBe('other hosts run 1 of its 2 tasks');
+  expect(awaited(mesh, 'host-failed').done).toBe('other hosts run 1 of its 2 tasks, but not yet db.1');
   expect(new Set(alive(mesh).map((host) => JSON.stringify(listTroubles(stateOf(host))))).size).toBe(1);
   boot(home);
   awaitNone(mesh);

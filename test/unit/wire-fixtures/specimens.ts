@@ -161,6 +161,8 @@ function host(): Bodies['host'] {
     fullDisk: undefined,
     fullDataDisks: undefined,
     proxyFails: undefined,
+    proxyFault: undefined,
+    failingDomains: undefined,
     ipv6: undefined,
   };
 }

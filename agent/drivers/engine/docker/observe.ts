@@ -3,7 +3,7 @@ import type { ObservedContainer, ObservedPort } from '../../../../protocol/engin
 import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/shared/labels.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
-import { areInherited, claimOf, isOurs, joinedOf, type Labels, type Owner } from '../owner.ts';
+import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';
 import { CallFailed, type Connection, isStatus, nullIfMissing } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
@@ -191,7 +191,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
     id: found.Id,
     name: found.Name.slice(1),
     claim: claimOf(Config.Labels ?? {}),
-    ...joinedOf(Config.Labels ?? {}),
+    ...factsOf(Config.Labels ?? {}),
     state,
     health: healthOf(State.Health?.Status),
     ports: publishedPorts(found),
@@ -220,7 +220,7 @@ export function fromListed(listed: Listed): ObservedContainer {
     id: listed.Id,
     name: nameOf(listed),
     claim: claimOf(listed.Labels),
-    ...joinedOf(listed.Labels),
+    ...factsOf(listed.Labels),
     state: stateOf(listed.State),
     health: healthOf(listed.Status.match(/\((?:health: )?(starting|healthy|unhealthy)\)/)?.[1]),
     ports: listedPorts(listed),

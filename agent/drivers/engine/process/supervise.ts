@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { ObservedContainer } from '../../../../protocol/engine.ts';
 import { LAST_LINES, lastLineOf } from '../last-words.ts';
-import { claimOf, joinedOf } from '../owner.ts';
+import { claimOf, factsOf } from '../owner.ts';
 import type { Timing } from '../timing.ts';
 import { type Collector, collectOutput } from './collect.ts';
 import { isAlive, killRest, signalExitCode } from './group.ts';
@@ -129,7 +129,7 @@ function observed(stored: Stored): ObservedContainer {
   const { instance, name, labels, health, probe, ports, stopGraceMs, pid, exitCode, endedMs = 0 } = stored;
   const grace = stopGraceMs === undefined ? {} : { stopGraceMs };
   const said = probe === undefined ? {} : { probe };
-  const own = { claim: claimOf(labels), ...joinedOf(labels) };
+  const own = { claim: claimOf(labels), ...factsOf(labels) };
   const container = { id: instance, name, ...own, health, ports, ...grace, ...said };
   if (exitCode !== undefined)
     return { ...container, state: 'exited', exitCode, oomKilled: false, endedAt: endedMs };

@@ -9,6 +9,34 @@ export const FIRST_CONFIG = 'start.json';
 const SOCKET = 'admin.sock';
 const ANSWER_MS = 30_000;
 
+const ACCESS = 'http.log.access';
+export const REQUESTS_FILE = 'requests.log';
+
+/** One short line for each request: no client, no header, and of the path only its first two parts (rule E11). */
+const REQUEST_LOG = {
+  include: [ACCESS],
+  writer: {
+    output: 'file',
+    filename: `${FOLDER_INSIDE}/${REQUESTS_FILE}`,
+    roll_size_mb: 8,
+    roll_keep: 1,
+    roll_gzip: false,
+  },
+  encoder: {
+    format: 'filter',
+    wrap: { format: 'json', time_key: '', level_key: '', name_key: '', message_key: '' },
+    fields: {
+      ...Object.fromEntries(
+        ['request', 'resp_headers', 'user_id', 'bytes_read', 'size'].map((key) => [
+          key,
+          { filter: 'delete' },
+        ]),
+      ),
+      path: { filter: 'regexp', regexp: '(?s)^(/?[^/]{0,40}(/[^/]{0,40})?).*', value: '$1' },
+    },
+  },
+};
+
 /** `id` names the configuration, so that a later agent recognises it. */
 const configOf = (id: string, apps: object): string =>
   JSON.stringify({
@@ -17,7 +45,7 @@ const configOf = (id: string, apps: object): string =>
       origins: ['proxy'],
       config: { '@id': id, persist: false },
     },
-    logging: { logs: { default: { level: 'WARN', exclude: ['admin'] } } },
+    logging: { logs: { default: { level: 'WARN', exclude: ['admin', ACCESS] }, requests: REQUEST_LOG } },
     apps,
   });
 

@@ -1,4 +1,4 @@
-/** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores nothing on disk. */
+/** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores no key on disk. */
 
 import type { Destination, ProxyPlan, Site } from '../../../../protocol/domains/proxy.ts';
 import { BACKEND_PORTS } from '../../../../protocol/network/backends.ts';
@@ -13,7 +13,7 @@ const HEALTH_PATH = '/.well-known/shoal-health';
 
 export interface Setting {
   mesh: string;
-  /** false for a Caddy before 2.8, which may close WebSockets at a reload and cannot find the client in `X-Forwarded-For` */
+  /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
   isRecent: boolean;
 }
 
@@ -109,6 +109,7 @@ const serverOf = (port: number, { trusted, isRecent }: Context, routes: object[]
   ...(trusted.length > 0 &&
     isRecent && { trusted_proxies: { source: 'static', ranges: trusted }, trusted_proxies_strict: 1 }),
   automatic_https: { disable: true },
+  ...(isRecent && { logs: {} }),
   routes: [...routes, NOT_FOUND],
 });
 
@@ -154,7 +155,20 @@ const toHttps = ({ certificate }: Site): object => ({
 /** gRPC needs HTTP/2 all the way to the task. gRPC-Web has another content type, and does not. */
 const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+*'] } };
 
-const routesOf = ({ routes }: Site, setting: Context): object[] =>
+/** Adds to the line of a request what `requests.ts` counts. Only the answer of a task has `waited`. */
+const logged = (domain: string): object[] =>
+  Object.entries({
+    domain,
+    path: '{http.request.uri.path}',
+    waited: '{http.reverse_proxy.upstream.latency_ms}',
+  }).map(([key, value]) => ({ handler: 'log_append', key, value }));
+
+const routesOf = (site: Site, setting: Context): object[] => [
+  ...(setting.isRecent ? [{ handle: logged(site.name) }] : []),
+  ...pathRoutes(site, setting),
+];
+
+const pathRoutes = ({ routes }: Site, setting: Context): object[] =>
   routes.flatMap(({ path, to }) => {
     const below = path === '' ? {} : { path: [path, `${path}/*`] };
     if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];

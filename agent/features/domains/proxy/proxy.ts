@@ -79,8 +79,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
       if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
-    const fails = fault !== null;
-    if (read(({ local }) => local.proxyFails) !== fails) post({ kind: 'proxy', fails });
+    if (read(({ local }) => local.proxyFault === null) !== (fault === null)) post({ kind: 'proxy', fault });
   };
   let often: NodeJS.Timeout | undefined;
   const look = (): void => {
@@ -160,7 +159,7 @@ async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null):
   const id = hash('sha256', JSON.stringify(apps));
   if (id !== present)
     await load(place.folder, id, apps).catch((error) => {
-      if (!/stream_close_delay|trusted_proxies/.test(textOf(error))) throw error;
+      if (!/stream_close_delay|trusted_proxies|log_append/.test(textOf(error))) throw error;
       return load(place.folder, id, appsOf(plan, { mesh, isRecent: false }));
     });
   caddy.loaded = plan;

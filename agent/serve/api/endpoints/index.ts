@@ -38,6 +38,7 @@ import { notify } from './notify.ts';
 import { operations, streamOperation } from './operations.ts';
 import { services } from './services.ts';
 import { streamState } from './state.ts';
+import { status } from './status.ts';
 import { tasks } from './tasks.ts';
 import { usage } from './usage.ts';
 import { beginVolumeData } from './volume-data.ts';
@@ -67,6 +68,7 @@ export const HANDLERS = {
   ...entry,
   ...whatif,
   ...notify,
+  ...status,
   ...operations,
 } satisfies Handlers<never>;
 

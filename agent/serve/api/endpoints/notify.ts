@@ -39,6 +39,11 @@ const addBody = z.strictObject({
 const testBody = z.strictObject({ names });
 const pauseBody = z.strictObject({ names, forMs: z.number().int().min(0).max(LONGEST_PAUSE_MS) });
 
+const muteBody = z.strictObject({
+  name: z.string().min(1).max(600),
+  forMs: z.number().int().min(0).max(LONGEST_PAUSE_MS),
+});
+
 const heldTargets = (request: Request) => read(request, (state) => list(state, target));
 
 /** Returns the named targets, or all. Throws unless this host can read each of them. */
@@ -107,6 +112,8 @@ export const notify = {
       ),
       warnings: targetWarnings(state),
     })),
+  'POST /alerts/mute': (request) =>
+    command(request, { command: 'mute', ...readBody(muteBody, request.body) }),
   'GET /notify': async (request) => ({ data: read(request, listTargets) }),
   'POST /notify': async (request) => {
     const { name: given, ...rest } = readBody(addBody, request.body);

@@ -1,5 +1,7 @@
-/** Collects the current CPU and memory usage of hosts and tasks, from all hosts that answer. */
+/** Collects the current CPU and memory usage of hosts and tasks, and the requests for domains, from all hosts that answer. */
+
 import type { UsageInfo } from '../../../../protocol/contract/api.ts';
+import { domainsOf } from '../../../../protocol/domains/routes.ts';
 import type { HostId } from '../../../../protocol/identity.ts';
 import { claimsOfHost } from '../../../../protocol/membership/endpoints.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
@@ -10,6 +12,7 @@ import type { State } from '../../../../protocol/state.ts';
 import { type Asked, type Asking, presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { usageCall } from '../../../between/calls/usage.ts';
 import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';
+import { add, type Requests, requestsCall, type Totals } from '../../../features/domains/requests.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */
@@ -19,10 +22,26 @@ export const usage = {
   'GET /usage': async (request) => {
     const member = memberOf(request);
     const hosts = presentHosts(member);
-    const asked = await usageCall.ask(member, hosts, GATHER_MS, {});
-    return { data: member.loop.read((state) => usageOf(state, hosts, asked)) };
+    const names = member.loop.read(domainsOf).map(({ name }) => name);
+    const [asked, counted] = await Promise.all([
+      usageCall.ask(member, hosts, GATHER_MS, {}),
+      requestsCall.ask(member, names.length > 0 ? hosts : [], GATHER_MS, {}),
+    ]);
+    const usage = member.loop.read((state) => usageOf(state, hosts, asked));
+    return { data: { ...usage, ...(names.length > 0 && { domains: requestsOf(names, counted) }) } };
   },
-} satisfies Partial<Handlers<Asking & { engine: Pick<Engine, 'containerUsage'> }>>;
+} satisfies Partial<
+  Handlers<Asking & { engine: Pick<Engine, 'containerUsage'>; domains: { requests: Requests } }>
+>;
+
+function requestsOf(names: string[], counted: Asked<Totals[]>[]): UsageInfo['domains'] {
+  const sums = new Map<string, Totals>();
+  for (const one of counted.flatMap((asked) => ('answer' in asked ? asked.answer : []))) add(sums, one);
+  return names.map((domain) => {
+    const { all = 0, failed = 0, ms = 0 } = sums.get(domain) ?? {};
+    return { domain, requests: all, failed, meanMs: all > 0 ? Math.round(ms / all) : null };
+  });
+}
 
 function usageOf(state: State, hosts: HostId[], asked: Asked<ContainerUsage[]>[]): UsageInfo {
   const infos = hosts.map((host) => hostInfo(state, host));

@@ -1,12 +1,11 @@
 /** One chart with its heading. The heading shows the mean, or the step under the pointer. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { UsageSeries } from '../../../../protocol/contract/history.ts';
 import { Failed } from '../parts/index.ts';
-import { type Figure, inWords, overall } from './figures.ts';
+import { type Figure, inWords, overall, type Series } from './figures.ts';
 
 interface Props {
   figure: Figure;
-  usage: UsageSeries;
+  usage: Series;
   fromMs: number;
   stepMs: number;
   /** `1 hour` */
@@ -28,13 +27,13 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
   const element = useRef<HTMLDivElement>(null);
   const [step, setStep] = useState<number | null>(null);
   const [error, setError] = useState<unknown>(null);
-  const isMeasured = figure.lines.some(({ key }) => overall(figure, usage[key]) !== null);
+  const isMeasured = figure.lines.some(({ key }) => overall(figure, usage[key] ?? []) !== null);
   useEffect(() => {
     if (!isMeasured) return undefined;
     let [erase, isOver] = [(): void => undefined, false];
-    const times = usage.cpuMille.map((_, at) => fromMs + at * stepMs);
+    const times = (usage.cpuMille ?? usage.perMinute ?? []).map((_, at) => fromMs + at * stepMs);
     const lines = figure.lines.map(({ key }) =>
-      usage[key].map((value) => (figure.isCount ? value || null : value)),
+      (usage[key] ?? []).map((value) => (figure.isCount ? value || null : value)),
     );
     import('./plot.ts').then(({ plot }) => {
       if (!isOver && element.current)
@@ -61,9 +60,10 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
         {isMeasured && (
           <span class="chart-values" aria-hidden="true">
             <small>{when}</small>
-            {figure.lines.map(({ key, label }) => (
+            {figure.lines.map(({ key, label }, at) => (
               <span key={key}>
-                {label && <small class={`chart-key ${label}`}>{label}</small>} {textOf(usage[key])}
+                {label && <small class={`chart-key ${at === 0 ? 'in' : 'out'}`}>{label}</small>}{' '}
+                {textOf(usage[key] ?? [])}
               </span>
             ))}
           </span>

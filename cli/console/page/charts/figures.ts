@@ -1,12 +1,14 @@
-/** The four charts: their lines, units and summaries. */
+/** The charts: their lines, units and summaries. */
 
-import type { UsageSeries } from '../../../../protocol/contract/history.ts';
+import type { RequestSeries, UsageSeries } from '../../../../protocol/contract/history.ts';
 import { bytes } from '../../../../protocol/shared/bytes.ts';
 import { percent, summaryOf } from '../../../../protocol/shared/history.ts';
 
+export type Series = Partial<UsageSeries & RequestSeries>;
+
 export interface Figure {
   title: string;
-  lines: { key: keyof UsageSeries; label?: string }[];
+  lines: { key: keyof Series; label?: string }[];
   text(value: number): string;
   /** The axis reaches at least this value, so that noise does not look like load. */
   least: number;
@@ -35,6 +37,26 @@ export const FIGURES: Figure[] = [
   { title: 'Restarts', lines: [{ key: 'restarts' }], text: String, least: 2, ticks: DECIMAL, isCount: true },
 ];
 
+export const REQUEST_FIGURES: Figure[] = [
+  {
+    title: 'Requests',
+    lines: [
+      { key: 'perMinute', label: 'all' },
+      { key: 'failedPerMinute', label: 'failed' },
+    ],
+    text: (value) => `${Math.round(value * 10) / 10}/min`,
+    least: 10,
+    ticks: DECIMAL,
+  },
+  {
+    title: 'Response time',
+    lines: [{ key: 'meanMs' }],
+    text: (value) => `${Math.round(value)} ms`,
+    least: 10,
+    ticks: DECIMAL,
+  },
+];
+
 /** The figure of a line over the whole range. Null if nothing was measured. */
 export function overall({ text, isCount }: Figure, values: (number | null)[]): string | null {
   const summary = summaryOf(values);
@@ -42,9 +64,9 @@ export function overall({ text, isCount }: Figure, values: (number | null)[]): s
 }
 
 /** A chart in words, for screen readers. */
-export function inWords(figure: Figure, usage: UsageSeries, range: string): string {
+export function inWords(figure: Figure, usage: Series, range: string): string {
   const lines = figure.lines.map(({ key, label }) => {
-    const values = usage[key];
+    const values = usage[key] ?? [];
     const summary = summaryOf(values);
     const name = label ? `${figure.title} ${label}` : figure.title;
     if (!summary) return `${name}: not measured.`;

@@ -1,10 +1,10 @@
-/** The past usage of a host or service: a choice of ranges, and four charts. */
+/** The past usage of a host or service: a choice of ranges, and its charts. */
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { HistoryInfo } from '../../../../protocol/contract/history.ts';
 import { duration, Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
 import { Chart } from './chart.tsx';
-import { FIGURES } from './figures.ts';
+import { FIGURES, REQUEST_FIGURES } from './figures.ts';
 import './charts.css';
 
 const RANGES = [
@@ -77,6 +77,17 @@ function Charts({ host, service }: Subject) {
               unit={at === 0 ? cores : undefined}
             />
           ))}
+          {data.domains?.flatMap(({ domain, requests }) =>
+            REQUEST_FIGURES.map((figure) => (
+              <Chart
+                key={figure.title + domain}
+                {...{ figure, fromMs, stepMs }}
+                usage={requests}
+                range={words}
+                unit={domain}
+              />
+            )),
+          )}
         </div>
       ) : (
         <Empty title={`No figures in the last ${words}`}>

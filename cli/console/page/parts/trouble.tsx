@@ -5,7 +5,7 @@ import { Command, Sentence } from './command.tsx';
 import { Notice } from './state.tsx';
 
 export const TroubleNotice = ({
-  trouble: { severity, text, cause, done, command },
+  trouble: { severity, text, cause, done, command, mutedUntil },
 }: {
   trouble: Trouble;
 }) => (
@@ -13,7 +13,7 @@ export const TroubleNotice = ({
     <div class="trouble-notice">
       <div>
         <strong>{text}</strong>
-        {[cause, done].map(
+        {[cause, done, mutedUntil && `muted until ${new Date(mutedUntil).toLocaleString()}`].map(
           (line) =>
             line && (
               <p key={line}>

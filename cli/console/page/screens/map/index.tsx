@@ -7,6 +7,7 @@ import { HostBox } from './box.tsx';
 import { keyOf, useFlights } from './flight.ts';
 import { Headline } from './headline.tsx';
 import { boxesOf } from './layout.ts';
+import { Risks } from './risks.tsx';
 import { Stacks } from './stacks.tsx';
 import { losses } from './watch.ts';
 
@@ -40,6 +41,7 @@ export function Screen({ query }: ScreenProps) {
         ))}
       </section>
       {stacks}
+      <Risks />
       {asked && <OnDemand key={asked} load={loadWhatIf} props={{ host: asked, onClose: closeWhatIf }} />}
     </div>
   );

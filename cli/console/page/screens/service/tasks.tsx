@@ -1,7 +1,9 @@
 /** The tasks of one service or of a stack. */
+
 import { useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
 import { isRestartable } from '../../../../../protocol/shared/restarting.ts';
+import { pastOf } from '../../../../../protocol/shared/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
 import { mesh } from '../../connection/index.ts';
 import {
@@ -9,9 +11,11 @@ import {
   Button,
   byName,
   type Column,
+  duration,
   Empty,
   Failed,
   links,
+  now,
   Section,
   Sentence,
   Table,
@@ -23,6 +27,8 @@ import {
 const FIRST_ROWS = 50;
 
 const isWell = ({ state }: TaskInfo): number => Number(state === 'running' || state === 'finished');
+
+const ago = (time: string): string => duration(now.value - Date.parse(time));
 
 interface TasksProps {
   services: readonly ServiceInfo[];
@@ -103,14 +109,16 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
     },
     {
       title: 'State',
-      cell: ({ state, message, host }) => (
+      cell: (task) => (
         <>
-          <TaskStatus state={state} host={host} />
-          {message && !said.has(message) && (
-            <p class="task-message">
-              <Sentence text={message} />
-            </p>
-          )}
+          <TaskStatus state={task.state} host={task.host} />
+          {[task.message && !said.has(task.message) ? task.message : [], pastOf(task, ago)]
+            .flat()
+            .map((line) => (
+              <p key={line} class="task-message">
+                <Sentence text={line} />
+              </p>
+            ))}
         </>
       ),
     },

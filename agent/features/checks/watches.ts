@@ -1,0 +1,95 @@
+/** Asks a container by HTTP whether it is well (rule C31), or waits until it listens (rule C32). */
+
+import { get } from 'node:http';
+import type { ObservedContainer } from '../../../protocol/engine.ts';
+import type { Checked } from '../../../protocol/queries/checks.ts';
+import { readCheck } from '../../../protocol/shared/check.ts';
+import { HTTP_PORT } from '../../../protocol/shared/route.ts';
+import { fromNanos } from '../../../protocol/time.ts';
+import { backOff, delay, LONGEST_TIMER_MS } from '../../base/waiting.ts';
+import { probeTcp } from '../../drivers/mesh/probe.ts';
+
+export type Finding = Partial<Pick<ObservedContainer, 'health' | 'probe' | 'isNotListening'>>;
+
+export interface Subject {
+  container: ObservedContainer;
+  checked(): Checked | null;
+  isPaused(): boolean;
+  /** aborts when the container has ended */
+  signal: AbortSignal;
+  tell(found: Finding): void;
+}
+
+/** The times of a check whose service has no `healthcheck`. */
+const USUAL = { intervalMs: 5_000, timeoutMs: 5_000, startMs: 30_000, retries: 3 };
+const STARTING_EVERY_MS = 500;
+const CONNECT_MS = 1_000;
+
+/** Begins the watch that the container needs, if any. Returns what holds until the watch tells more. */
+export function watchOf(subject: Subject): Finding {
+  const { container } = subject;
+  const checked = subject.checked();
+  const check = readCheck(container.check ?? '');
+  if (check) {
+    // Without its service, as after a lost store, a container must not be taken for starting and replaced.
+    const isHealthy = checked?.wasHealthy ?? true;
+    void keepChecking(subject, check, isHealthy);
+    return { health: isHealthy ? 'healthy' : 'starting' };
+  }
+  if (container.health !== 'none' || !checked?.ports.length || !checked.wasNotListening) return {};
+  void untilListening(subject);
+  return { isNotListening: true };
+}
+
+/** Only a refusal counts. An agent that cannot reach the container at all must hold no update up. */
+async function untilListening({ checked, signal, tell }: Subject): Promise<void> {
+  const pauses = backOff(50, 1_000);
+  for (; !signal.aborted; await delay(pauses.next(), signal, false)) {
+    const { address = null, ports = [] } = checked() ?? {};
+    const outcomes = await Promise.all(ports.map((port) => address && probeTcp(address, port, CONNECT_MS)));
+    if (outcomes.length === 0 || outcomes.some((outcome) => outcome !== 'refused')) return tell({});
+  }
+}
+
+async function keepChecking(
+  subject: Subject,
+  { port, path }: { port: number | null; path: string },
+  wasHealthy: boolean,
+): Promise<void> {
+  const { container, checked, isPaused, signal, tell } = subject;
+  const { Interval = 0, Timeout = 0, StartPeriod = 0, Retries } = container.healthcheck ?? {};
+  const [intervalMs, timeoutMs] = [
+    fromNanos(Interval) || USUAL.intervalMs,
+    fromNanos(Timeout) || USUAL.timeoutMs,
+  ];
+  const startEndsAt = performance.now() + (fromNanos(StartPeriod) || USUAL.startMs);
+  let [isHealthy, failures] = [wasHealthy, 0];
+  const isStarting = (): boolean => !isHealthy && performance.now() < startEndsAt;
+  do {
+    const where = checked();
+    if (!where || isPaused()) continue;
+    const fault = await faultOf(where.address, port ?? HTTP_PORT, path, timeoutMs);
+    failures = fault === null || isStarting() || isPaused() ? 0 : failures + 1;
+    if (failures >= (Retries || USUAL.retries)) return tell({ health: 'unhealthy', probe: fault ?? '' });
+    if (fault === null && !isHealthy) tell({ health: 'healthy' });
+    isHealthy ||= fault === null;
+  } while (
+    await delay(isStarting() ? STARTING_EVERY_MS : intervalMs, signal, false).then(() => !signal.aborted)
+  );
+}
+
+/** Returns null for a status from 200 to 399. The name is `localhost`, which servers with a list of allowed names mostly take. */
+function faultOf(host: string | null, port: number, path: string, ms: number): Promise<string | null> {
+  const asked = `GET ${path} at port ${port}`;
+  if (host === null) return Promise.resolve(`${asked}: the container has no address`);
+  const headers = { host: `localhost:${port}`, 'user-agent': 'shoal-check' };
+  const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), LONGEST_TIMER_MS));
+  return new Promise((resolve) => {
+    get({ host, port, path, headers, agent: false, signal }, (answer) => {
+      const { statusCode: status = 0 } = answer.on('error', () => undefined).resume();
+      resolve(status < 400 ? null : `${asked} answered ${status}`);
+    }).on('error', ({ message }) =>
+      resolve(`${asked}: ${signal.aborted ? `no answer within ${ms / 1000} s` : message}`),
+    );
+  });
+}

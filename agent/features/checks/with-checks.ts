@@ -1,0 +1,76 @@
+/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32). */
+import type { EngineEvent, ObservedContainer } from '../../../protocol/engine.ts';
+import { checkedOf } from '../../../protocol/queries/checks.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { type Finding, type Subject, watchOf } from './watches.ts';
+
+interface Watched {
+  /** the engine's own last report */
+  seen: ObservedContainer;
+  found: Finding;
+  stop: AbortController;
+}
+
+/** A container with two checks is as well as the worse one says. */
+const RANKS = ['none', 'healthy', 'starting', 'unhealthy'];
+
+const shown = ({ seen, found }: Watched): ObservedContainer =>
+  found.health && RANKS.indexOf(found.health) < RANKS.indexOf(seen.health) ? seen : { ...seen, ...found };
+
+/** `core.read` is null until the loop runs. */
+export function withChecks(engine: Engine, core: { read: Loop['read'] | null }): Engine {
+  const watched = new Map<string, Watched>();
+  let report: (event: EngineEvent) => void = () => undefined;
+
+  function forget(name: string): void {
+    watched.get(name)?.stop.abort();
+    watched.delete(name);
+  }
+
+  function begin(seen: ObservedContainer): Watched {
+    const one: Watched = { seen, found: {}, stop: new AbortController() };
+    const subject: Subject = {
+      container: seen,
+      checked: () => core.read?.((state) => checkedOf(state, one.seen)) ?? null,
+      isPaused: () => one.seen.isPaused === true || engine.isFrozen?.(seen.id) === true,
+      signal: one.stop.signal,
+      tell(found) {
+        if (one.stop.signal.aborted) return;
+        one.found = found;
+        report({ event: 'changed', container: shown(one) });
+      },
+    };
+    one.found = watchOf(subject);
+    watched.set(seen.name, one);
+    return one;
+  }
+
+  function mark(seen: ObservedContainer): ObservedContainer {
+    if (watched.get(seen.name)?.seen.id !== seen.id || seen.state !== 'running') forget(seen.name);
+    if (seen.state !== 'running') return seen;
+    return shown(Object.assign(watched.get(seen.name) ?? begin(seen), { seen }));
+  }
+
+  function marked(event: EngineEvent): EngineEvent {
+    if (event.event === 'gone') forget(event.name);
+    if (event.event === 'started' || event.event === 'changed')
+      return { ...event, container: mark(event.container) };
+    if (event.event !== 'inventory' && event.event !== 'down') return event;
+    const names = new Set(event.event === 'down' ? [] : event.containers.map(({ name }) => name));
+    for (const name of watched.keys()) if (!names.has(name)) forget(name);
+    return event.event === 'down' ? event : { ...event, containers: event.containers.map(mark) };
+  }
+
+  return {
+    ...engine,
+    start(to) {
+      report = to;
+      engine.start((event) => to(marked(event)));
+    },
+    close() {
+      for (const name of watched.keys()) forget(name);
+      return engine.close();
+    },
+  };
+}

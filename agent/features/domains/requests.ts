@@ -1,0 +1,103 @@
+/** Counts the requests in the log of this host's proxy, and tells the core once a second (rule E11). */
+import { NO_REQUESTS, type RequestCount } from '../../../protocol/domains/requests.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { integer, list, object, text } from '../../../protocol/wire/shape.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import { NOTHING, question } from '../../between/calls/question.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { logTail } from './proxy/log-tail.ts';
+
+/** `ms`: the sum of the times until each answer began */
+export interface Totals {
+  domain: string;
+  all: number;
+  failed: number;
+  ms: number;
+}
+
+export interface Requests {
+  /** since the agent has started */
+  totals(): Totals[];
+  lastMinute(): Totals[];
+  close(): void;
+}
+
+const MOST_PATHS = 2_000;
+const MOST_DOMAINS = 1_000;
+const MINUTE_MS = 60_000;
+/** A server answers so to a method or version that it does not know, which is no failure. */
+const UNSUPPORTED = [501, 505];
+
+export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Totals): void {
+  const sum = sums.get(domain) ?? { domain, all: 0, failed: 0, ms: 0 };
+  sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
+}
+
+/** `isServing`: false while this host has no domains, so that it reads nothing. */
+export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): Requests {
+  const totals = new Map<string, Totals>();
+  /** paths that have been answered well, with `#` for each part that has a digit */
+  const working = new Set<string>();
+  let counts = new Map<string, RequestCount & { ms: number }>();
+  let recent: (Totals & { at: number })[] = [];
+  let isBusy = false;
+
+  const tail = logTail(path, (line, isOld) => {
+    const { domain, path: asked, status, waited, duration } = Object(tryOr(null, () => JSON.parse(line)));
+    if (typeof domain !== 'string' || typeof status !== 'number') return;
+    const place = domain + String(asked).replace(/[^/]*\d[^/]*/g, '#');
+    const isOfTask = typeof waited === 'number';
+    if (isOfTask && status < 400) working.add(place);
+    if (working.size > MOST_PATHS) working.delete(working.values().next().value ?? '');
+    if (isOld) return;
+    const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
+    counts.set(domain, count);
+    const isError = isOfTask && status >= 500 && !UNSUPPORTED.includes(status);
+    count.all += 1;
+    count.ms += isOfTask ? waited : Number(duration) * 1_000 || 0;
+    count.failed += Number(status >= 500);
+    count.answered += Number(isError || (isOfTask && status < 400));
+    count.errors += Number(isError);
+    count.regressions += Number(isError && working.has(place));
+    count.unavailable += Number(isError && working.has(place) && status >= 502 && status <= 504);
+  });
+
+  async function tell(): Promise<void> {
+    if (isBusy || !isServing()) return;
+    isBusy = true;
+    // A log that cannot be read leaves a gap, and must not stop the agent.
+    await tail.read().catch(() => undefined);
+    isBusy = false;
+    if (counts.size === 0) return;
+    const [at, news] = [performance.now(), [...counts]];
+    counts = new Map();
+    recent = [...lately(), ...news.map(([domain, { all, failed, ms }]) => ({ at, domain, all, failed, ms }))];
+    for (const [domain, count] of news) add(totals, { domain, ...count });
+    post({ kind: 'requests', counts: Object.fromEntries(news) });
+  }
+
+  const lately = () => recent.filter(({ at }) => performance.now() - at < MINUTE_MS);
+  const stop = everySeconds(1, () => void tell());
+  return {
+    totals: () => [...totals.values()],
+    lastMinute() {
+      const sums = new Map<string, Totals>();
+      for (const one of lately()) add(sums, one);
+      return [...sums.values()].map((one) => ({ ...one, ms: Math.round(one.ms) }));
+    },
+    close() {
+      stop();
+      void tail.close().catch(() => undefined);
+    },
+  };
+}
+
+/** The call `requests`: those of the last minute at another host's proxy. */
+export const requestsCall = question({
+  call: 'requests',
+  wanted: NOTHING,
+  key: 'domains',
+  answer: list(object({ domain: text(253), all: integer(), failed: integer(), ms: integer() }), MOST_DOMAINS),
+  here: async ({ domains }: { domains: { requests: Requests } }) =>
+    domains.requests.lastMinute().slice(0, MOST_DOMAINS),
+});

@@ -1,0 +1,22 @@
+/** Endpoints for the verdict on the mesh or a stack, and for its risks. */
+import { z } from 'zod';
+import { statusOf } from '../../../../protocol/overview/status.ts';
+import { findStack } from '../../../../protocol/services/find.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { command, type Handlers, read } from '../../requests/handler.ts';
+
+const name = z.string().min(1).max(600);
+const dismissBody = z.strictObject({ name, stack: name.optional(), isDismissed: z.boolean() });
+
+export const status = {
+  'GET /status': async (request) => ({
+    data: read(request, (state) => {
+      const stack = request.query.get('stack') ?? undefined;
+      if (stack !== undefined) orFail(findStack(state, stack));
+      return statusOf(state, stack);
+    }),
+  }),
+  'POST /status/dismiss': (request) =>
+    command(request, { command: 'dismiss', ...readBody(dismissBody, request.body) }),
+} satisfies Partial<Handlers>;

@@ -1,0 +1,87 @@
+/** `shoal status [STACK]`: says whether all is well, what is wrong, and what would hurt on a bad day. */
+import { Option } from 'commander';
+import type { Risk, StatusInfo } from '../../protocol/contract/status.ts';
+import { type Context, show } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { count, oneLine, type Style } from '../output/output.ts';
+import { describe } from './alerts.ts';
+import type { CommandModule } from './command.ts';
+
+/** More troubles than this would not fit on one screen with their causes. */
+const MOST_TROUBLES = 4;
+
+interface Options {
+  all?: boolean;
+  dismiss?: string;
+  restore?: string;
+}
+
+function verdictOf({ troubles, hosts, tasks, services }: StatusInfo, style: Style): string {
+  const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} run`;
+  const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive`;
+  if (troubles.length > 0)
+    return style.bad(
+      `${troubles.length === 1 ? '1 thing is' : `${troubles.length} things are`} wrong: ${facts}`,
+    );
+  return tasks.running < tasks.desired
+    ? `nothing is wrong yet, and tasks are starting: ${facts}`
+    : style.good(`all is well: ${facts}`);
+}
+
+const riskLines = ({ kind, text, fix, isDismissed }: Risk): string =>
+  `${isDismissed ? 'dismissed ' : ''}risk ${kind}: ${oneLine(text)}\n  fix:   ${fix}`;
+
+function draw(status: StatusInfo, isAll: boolean, style: Style): string {
+  const troubles = isAll ? status.troubles : status.troubles.slice(0, MOST_TROUBLES);
+  const risks = status.risks.filter(({ isDismissed }) => isAll || !isDismissed);
+  const [more, dismissed] = [status.troubles.length - troubles.length, status.risks.length - risks.length];
+  const rest = [
+    more > 0 && count(more, 'more trouble'),
+    dismissed > 0 && count(dismissed, 'dismissed risk'),
+  ].filter(Boolean);
+  const parts = [
+    [verdictOf(status, style)],
+    troubles.map((one) => describe(one, style)),
+    risks.map(riskLines),
+    rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
+  ];
+  return parts.flatMap((lines) => lines.join('\n') || []).join('\n\n');
+}
+
+async function status(
+  context: Context,
+  stack: string | undefined,
+  { all = false, dismiss, restore }: Options,
+): Promise<number> {
+  const name = dismiss ?? restore;
+  if (name !== undefined) {
+    const body = { name, stack, isDismissed: dismiss !== undefined };
+    const answer = await context.call('POST /status/dismiss', { body });
+    show(
+      context,
+      answer,
+      ({ names }) => `${body.isDismissed ? 'dismissed' : 'restored'} ${names.join(', ')}`,
+    );
+    return EXIT.done;
+  }
+  const answer = await context.call('GET /status', { query: { stack } });
+  show(context, answer, (data) => draw(data, all, context.style));
+  return answer.data.isWell ? EXIT.done : EXIT.failed;
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal status', 'end with 1 if something is wrong; risks do not count'],
+  ['shoal status shop', 'show only what concerns one stack'],
+  ['shoal status --dismiss no-backup:shop_cache', 'accept one risk'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command
+    .argument('[stack]', 'name of a stack')
+    .option('-a, --all', 'show all troubles, and the dismissed risks')
+    .option('--dismiss <risk>', 'hide the present risks of a KIND, a SUBJECT, or KIND:SUBJECT')
+    .addOption(new Option('--restore <risk>', 'show dismissed risks again').conflicts('dismiss'))
+    .action((stack: string | undefined, options: Options) =>
+      act((context) => status(context, stack, options)),
+    );
+};

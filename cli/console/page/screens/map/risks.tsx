@@ -1,0 +1,42 @@
+/** The risks of `shoal status`, below the hosts. */
+import { useState } from 'preact/hooks';
+import type { Risk } from '../../../../../protocol/contract/status.ts';
+import { call } from '../../connection/index.ts';
+import { Button, Command, Confirm, Icon, now, Section, useCall } from '../../parts/index.ts';
+
+/** The stream of the state has no risks, so the map asks again after this time. */
+const REFRESH_MS = 10_000;
+
+export function Risks() {
+  const { data, reload } = useCall('GET /status', { query: {} }, [Math.floor(now.value / REFRESH_MS)]);
+  const [asked, setAsked] = useState<Risk | null>(null);
+  const risks = data?.risks.filter(({ isDismissed }) => !isDismissed) ?? [];
+  if (risks.length === 0) return null;
+  const dismiss = (name: string) =>
+    call('POST /status/dismiss', { body: { name, isDismissed: true } }).then(reload);
+  return (
+    <Section title="Risks" note="what would hurt on a bad day">
+      {risks.map((risk) => (
+        <div key={risk.kind} class="risk tone-idle">
+          <Icon name="warn" />
+          <span>{risk.text}</span>
+          <Command words={risk.fix} />
+          <Button kind="quiet" changes aria-label={`Dismiss ${risk.kind}`} onClick={() => setAsked(risk)}>
+            Dismiss
+          </Button>
+        </div>
+      ))}
+      {asked && (
+        <Confirm
+          title="Dismiss this risk?"
+          verb="Dismiss the risk"
+          command={['shoal', 'status', '--dismiss', asked.kind]}
+          run={() => dismiss(asked.kind)}
+          onClose={() => setAsked(null)}
+        >
+          <p>The map and the status no longer say that {asked.text}.</p>
+        </Confirm>
+      )}
+    </Section>
+  );
+}

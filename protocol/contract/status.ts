@@ -1,0 +1,36 @@
+/** The answer to "is all well?". */
+import type { Trouble } from './troubles.ts';
+
+/** Something that would hurt on a bad day. */
+export interface Risk {
+  /** such as `no-backup`; later versions may add kinds */
+  kind: string;
+  /** names of the volumes, domains or tasks that have it, or `mesh` */
+  subjects: string[];
+  text: string;
+  /** the command or the line of a compose file that ends it */
+  fix: string;
+  isDismissed: boolean;
+}
+
+export interface StatusInfo {
+  /** true if there is no trouble; risks do not count */
+  isWell: boolean;
+  /** the critical ones first */
+  troubles: Trouble[];
+  risks: Risk[];
+  hosts: { alive: number; all: number };
+  /** `running` includes jobs that have finished */
+  tasks: { running: number; desired: number };
+  services: number;
+}
+
+export interface StatusRoutes {
+  /** Returns the troubles and the risks of the mesh, or those that concern one `stack`. */
+  'GET /status': { query: { stack?: string }; out: StatusInfo };
+  /** Dismisses the present risks whose kind or subject is `name`, or restores them. `names` has each as `KIND:SUBJECT`. */
+  'POST /status/dismiss': {
+    body: { name: string; stack?: string; isDismissed: boolean };
+    out: { names: string[] };
+  };
+}

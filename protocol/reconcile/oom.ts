@@ -1,0 +1,17 @@
+/** Notes that the kernel has killed a process for memory in a container that runs on. */
+import { ownClaim, updateClaim } from '../claims/write.ts';
+import { ofTask } from '../events/tasks.ts';
+import { happened } from '../events.ts';
+import { splitClaimId } from '../slot.ts';
+import type { State } from '../state.ts';
+
+/** A server may lose a worker each second, and each note goes to all hosts. */
+const NOTED_EVERY_MS = 60_000;
+
+export function onOom(state: State, name: string): void {
+  const container = state.local.containers.get(name);
+  const claim = container?.state === 'running' ? ownClaim(state, splitClaimId(container.claim)) : undefined;
+  if (!claim || Math.abs(state.wall - (claim.body.oomAt ?? 0)) < NOTED_EVERY_MS) return;
+  updateClaim(state, claim, { oomAt: Math.floor(state.wall) });
+  happened(state, { kind: 'task.out-of-memory', ...ofTask(state, claim.row.id) });
+}

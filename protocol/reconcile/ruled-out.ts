@@ -1,0 +1,30 @@
+/** Offers own replicas to other hosts, one at a time, once a changed label rules this host out (rule C47). */
+import { updateClaim } from '../claims/write.ts';
+import { claimsOfHost } from '../membership/endpoints.ts';
+import { canBid } from '../placement/auction.ts';
+import { bareCandidate } from '../placement/candidates.ts';
+import { unmetConstraint } from '../placement/constraints/expression.ts';
+import { constraintsOf, misfitsOf } from '../placement/misfits.ts';
+import { RUN } from '../records/claim.ts';
+import { slotService } from '../slot.ts';
+import type { State } from '../state.ts';
+import { isSteady } from './movable.ts';
+
+/** Called once a second. */
+export function leaveRuledOut(state: State): void {
+  if (!canBid(state)) return;
+  for (const claim of claimsOfHost(state, state.self)) {
+    const service = claim.body.run >= RUN.started ? state.services.get(slotService(claim.row.id)) : undefined;
+    if (!service || constraintsOf(service).length === 0) continue;
+    // The claims of an older agent lack this mark, and get it only where their host suits.
+    if (unmetConstraint(bareCandidate(state, state.self), constraintsOf(service)) === null) {
+      if (claim.body.placed !== 'fits') updateClaim(state, claim, { placed: 'fits' });
+      continue;
+    }
+    if (claim.body.placed === undefined) continue;
+    const moving = misfitsOf(state, service).filter(({ stays }) => stays === null);
+    if (!moving.some((one) => one.claim === claim)) updateClaim(state, claim, { placed: 'fits' });
+    else if (moving[0]?.claim === claim && isSteady(state, service))
+      updateClaim(state, claim, { placed: 'leaves' });
+  }
+}

@@ -1,0 +1,147 @@
+/** Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them fail (rules C29, E11). */
+import {
+  baselineOf,
+  failsRequests,
+  isMostlyFailing,
+  type RequestCount,
+  verdictText,
+} from '../domains/requests.ts';
+import { routesOf } from '../domains/routes.ts';
+import { allObey } from '../membership/level.ts';
+import { publishHost } from '../membership/self.ts';
+import { hostState, presentHosts } from '../membership/view.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { configStamp, keepsData, updateFailures } from '../placement/rollout-rows.ts';
+import { publishedClaim } from '../placement/slots.ts';
+import { viewsOf } from '../placement/watch.ts';
+import { ageOf, updateInfo } from '../queries/update.ts';
+import type { RequestWatch } from '../reconcile/local.ts';
+import { hasOldRows, writeUpdate } from '../reconcile/rollout.ts';
+import { MAX_FAILING_DOMAINS } from '../records/host.ts';
+import { isRollback } from '../services/history.ts';
+import { isJob, type Service } from '../services/read.ts';
+import { updatePolicyOf } from '../services/update-policy.ts';
+import { WATCH_REQUESTS_LABEL } from '../shared/labels.ts';
+import type { State } from '../state.ts';
+import { sameValue } from '../wire/same.ts';
+
+/** The counts of so many seconds with requests are kept for each domain. */
+const KEPT = 300;
+const FORGET_MS = 3_600_000;
+/** Requests do not count for so long after a disturbance. */
+const SETTLE_MS = 4_000;
+/** A task without a health check may need this long until it listens. */
+const START_MS = 60_000;
+/** A host that has been lost for longer is part of the baseline. */
+const LOSS_MS = 60_000;
+
+export function onRequests(state: State, counts: Record<string, RequestCount>): void {
+  const { domains } = state.local.requests;
+  if (state.commands.readOnly === null) watchUpdates(state, counts);
+  for (const [name, count] of Object.entries(counts))
+    domains.set(name, { at: state.now, counts: [...(domains.get(name)?.counts ?? []), count].slice(-KEPT) });
+}
+
+/** Called once a second. */
+export function reviewRequests(state: State): void {
+  const { requests } = state.local;
+  for (const [name, { at }] of requests.domains)
+    if (state.now - at > FORGET_MS) requests.domains.delete(name);
+  const failing = [...requests.domains]
+    .flatMap(([name, { counts }]) => (isMostlyFailing(counts, requests.failing.includes(name)) ? name : []))
+    .sort()
+    .slice(0, MAX_FAILING_DOMAINS);
+  if (sameValue(failing, requests.failing)) return;
+  requests.failing = failing;
+  publishHost(state);
+}
+
+function watchUpdates(state: State, counts: Record<string, RequestCount>): void {
+  const { requests } = state.local;
+  const updated = [...state.services.values()].filter((service) => isJudged(state, service));
+  // A database that is updated with its application is seldom the cause, and cannot go back.
+  const suspects = updated.filter(
+    (one) =>
+      !keepsData(state, one) ||
+      !updated.some((other) => other.stack === one.stack && !keepsData(state, other)),
+  );
+  const before = requests.watches;
+  requests.watches = new Map();
+  for (const service of allObey(state, 'requestWatch') ? suspects : []) {
+    const key = `${service.id} ${service.generation} ${configStamp(state.table, service)}`;
+    const watch = before.get(key) ?? { countsFrom: 0, domains: new Map() };
+    requests.watches.set(key, watch);
+    watchUpdate(state, service, watch, counts);
+  }
+}
+
+const isServer = (service: Service): boolean => !isJob(service.spec) && !isOneOff(service);
+
+const isJudged = (state: State, service: Service): boolean =>
+  isServer(service) &&
+  service.spec.Labels?.[WATCH_REQUESTS_LABEL] !== 'false' &&
+  hasOldRows(state, service) &&
+  updatePolicyOf(service).onFailure !== 'continue' &&
+  !isRollback(state.table, service) &&
+  !updateFailures(state, service).isOfRequests &&
+  updateInfo(state, service, viewsOf(state, service)).update === 'updating';
+
+function watchUpdate(
+  state: State,
+  service: Service,
+  watch: RequestWatch,
+  counts: Record<string, RequestCount>,
+): void {
+  const stack = [...state.services.values()].filter(
+    (one) => one === service || (one.stack !== null && one.stack === service.stack),
+  );
+  if (isDisturbed(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
+  const serving = viewsOf(state, service).flatMap(({ slot }) => publishedClaim(state, slot) ?? []);
+  const fresh = serving.filter(({ row }) => row.group === service.generation);
+  if (fresh.length === 0) return;
+  const mayStart = fresh.some((claim) => !claim.body.isChecked && ageOf(state, claim) < START_MS);
+  for (const name of new Set(stack.flatMap(({ spec }) => routesOf(spec).map((route) => route.name)))) {
+    const past = state.local.requests.domains.get(name);
+    const seen = watch.domains.get(name) ?? {
+      before: past?.counts ?? [],
+      trial: { answered: 0, errors: 0, atNew: 0, badSeconds: 0 },
+    };
+    watch.domains.set(name, seen);
+    const count = counts[name];
+    if (!count || state.now < watch.countsFrom) continue;
+    const { trial } = seen;
+    const errors = count.regressions - (mayStart ? count.unavailable : 0);
+    const answered = count.answered - count.errors + errors;
+    trial.answered += answered;
+    trial.errors += errors;
+    trial.atNew += (answered * fresh.length) / serving.length;
+    trial.badSeconds += Number(errors > 0);
+    const baseline = baselineOf(seen.before);
+    if (!failsRequests(baseline, trial)) continue;
+    const why = verdictText(name, baseline, trial);
+    // These failures must not excuse the next release.
+    if (past && !keepsData(state, service)) past.counts = seen.before;
+    writeUpdate(state, service, { requests: { config: configStamp(state.table, service), why } });
+    return;
+  }
+}
+
+/** True while requests may fail for another reason: a host is lost, or a task of the stack is down or goes back. */
+function isDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
+  const isLost = (host: string): boolean =>
+    hostState(state, host) !== 'alive' &&
+    state.now - (state.membership.peers.get(host)?.stateSince ?? 0) < LOSS_MS;
+  const isDown = (one: Service): boolean => {
+    const views = viewsOf(state, one);
+    const goesBack =
+      one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
+    return (
+      goesBack || views.some(({ slot, holder }) => !holder?.body.finished && !publishedClaim(state, slot))
+    );
+  };
+  // A job that is still to run has no task that could be down.
+  const servers = stack.filter(
+    (one) => isServer(one) && (one.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any',
+  );
+  return presentHosts(state).some(isLost) || servers.some(isDown);
+}

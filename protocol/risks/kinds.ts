@@ -1,0 +1,108 @@
+/** All kinds of risks: what would hurt on a bad day, and the line that ends it. To add one, declare it here. */
+import { contentsOf } from '../data/backups/contents.ts';
+import { backupPlans } from '../data/backups/plans.ts';
+import { isOfSource, sourcesOf, usersOf, writesVolumes } from '../data/volumes/of-slot.ts';
+import { oldProxyText } from '../domains/old-proxy.ts';
+import { routedPorts, routesOf } from '../domains/routes.ts';
+import { hostName, listedAddress, presentHosts } from '../membership/view.ts';
+import { isEncrypted } from '../network/encrypted.ts';
+import { list } from '../objects/store.ts';
+import { target } from '../objects/types/target.ts';
+import { misfitsOf } from '../placement/misfits.ts';
+import { desiredSlots, runningClaims } from '../placement/slots.ts';
+import { taskName } from '../placement/task-name.ts';
+import { listVolumes } from '../queries/volumes.ts';
+import type { Service } from '../services/read.ts';
+import { DEFAULT_PROXY_IMAGE } from '../shared/domains.ts';
+import { isPublic } from '../shared/public-address.ts';
+import type { State } from '../state.ts';
+
+interface Kind {
+  /** Lists what has this risk, among these services and the mesh. */
+  subjects(state: State, services: readonly Service[]): string[];
+  text(subjects: string): string;
+  fix: string;
+}
+
+const ofMesh = (isAtRisk: boolean): string[] => (isAtRisk ? ['mesh'] : []);
+const withDomains = (services: readonly Service[]): Service[] =>
+  services.filter(({ spec }) => routedPorts(spec).length > 0);
+
+export const RISKS: Record<string, Kind> = {
+  'no-alerts': {
+    subjects: (state) => ofMesh(list(state, target).every(({ value }) => value?.kind === 'watcher')),
+    text: () => 'nobody is told when something goes wrong',
+    fix: 'shoal notify add URL',
+  },
+  'no-backup': {
+    subjects(state, services) {
+      const saved = backupPlans(state).flatMap((plan) =>
+        contentsOf(state, plan).volumes.map(({ name }) => name),
+      );
+      const excluded = backupPlans(state).flatMap(({ settings }) => settings.exclude ?? []);
+      const isWritten = (name: string) => (service: Service) =>
+        services.includes(service) &&
+        (writesVolumes(service) || !sourcesOf(service.spec).some((source) => isOfSource(source, name)));
+      return listVolumes(state)
+        .filter(
+          ({ name, usedBy, unnamed }) =>
+            usedBy.length > 0 && !saved.includes(name) && (!unnamed || unnamed.isDatabase),
+        )
+        .filter(
+          ({ name }) =>
+            usersOf(state, name).some(isWritten(name)) &&
+            !excluded.some((source) => isOfSource(source, name)),
+        )
+        .map(({ name, unnamed }) => unnamed?.task ?? name);
+    },
+    text: (volumes) => `no backup has the data of ${volumes}`,
+    fix: 'x-shoal: {backup: {to: REPOSITORY, password: SECRET}}',
+  },
+  'single-task': {
+    subjects: (state, services) =>
+      withDomains(services)
+        .filter((service) => desiredSlots(state, service).length === 1)
+        .flatMap(({ spec }) =>
+          routesOf(spec).flatMap(({ name, redirect }) => (redirect === null ? name : [])),
+        ),
+    text: (domains) => `a single task serves ${domains}`,
+    fix: 'deploy: {replicas: 2}',
+  },
+  'no-check': {
+    subjects: (state, services) =>
+      withDomains(services)
+        .filter((service) =>
+          runningClaims(state, service).some(({ body }) => body.container !== null && !body.isChecked),
+        )
+        .map(({ name }) => name),
+    text: (services) => `no health check guards the domains of ${services}`,
+    fix: 'x-shoal: {check: /healthz}',
+  },
+  misplaced: {
+    subjects: (state, services) =>
+      services
+        .flatMap((service) => misfitsOf(state, service))
+        .flatMap(({ claim: { row }, stays }) =>
+          stays === null ? [] : `${taskName(state, row.id)}@${hostName(state, row.origin)}`,
+        ),
+    text: (tasks) => `the constraints rule out the host of ${tasks}, so a new container may find none`,
+    fix: 'shoal host label HOST KEY=VALUE',
+  },
+  'plain-network': {
+    subjects(state) {
+      const hosts = presentHosts(state);
+      return ofMesh(
+        !isEncrypted(state) &&
+          hosts.length > 1 &&
+          hosts.some((host) => isPublic(listedAddress(state, host)?.address ?? '')),
+      );
+    },
+    text: () => 'the traffic of containers goes unencrypted between public addresses',
+    fix: 'shoal network encrypt on',
+  },
+  'old-proxy': {
+    subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyText(state) !== null),
+    text: () => 'the image of the proxy has known faults that visitors can reach',
+    fix: `shoal domains set --image ${DEFAULT_PROXY_IMAGE}`,
+  },
+};

@@ -1,0 +1,11 @@
+/** Reads `x-shoal: {check: ...}` and its label: a path, after a port or not (rule C31). */
+import { isPortText } from './route.ts';
+
+export const CHECK_FORMS = 'a path such as /healthz, or a port and a path such as 8080/healthz';
+
+/** Returns null for any other text. */
+export function readCheck(text: string): { port: number | null; path: string } | null {
+  const [, port, path = '/'] = /^(?::?(\d+))?(\/[!-~]{0,500})?$/.exec(text) ?? [text, ''];
+  if (text === '' || (port !== undefined && !isPortText(port))) return null;
+  return { port: port === undefined ? null : Number(port), path };
+}

@@ -1,0 +1,19 @@
+/** A proxy has seen the latest requests for a domain mostly fail (rule E11). */
+import type { Domain } from '../domains/routes.ts';
+import { hostBody, liveHosts, sortedNames } from '../membership/view.ts';
+import { fewOf } from '../shared/few-of.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const requestsFail: Check<Domain> = (state, { name, routes }) => {
+  const hosts = liveHosts(state).filter((host) => hostBody(state, host)?.failingDomains?.includes(name));
+  const service = routes.findLast(({ redirect }) => redirect === null)?.service;
+  if (hosts.length === 0 || !service) return null;
+  return {
+    kind: 'requests-fail',
+    severity: 'critical',
+    text: `most requests for ${name} fail`,
+    cause: `they end with a status of 500 or more, at ${fewOf(sortedNames(state, hosts), 3)}`,
+    done: null,
+    command: shoal('logs', service.stack ?? service.name),
+  };
+};

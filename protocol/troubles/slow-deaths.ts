@@ -1,0 +1,48 @@
+/** A service runs, but its containers crash too rarely for a crash loop, or lose processes for memory. Both last for an hour, or until the next release. */
+import type { ClaimEntry } from '../claims/order.ts';
+import { hostName } from '../membership/view.ts';
+import { wantedClaims } from '../placement/rollout-rows.ts';
+import { taskName } from '../placement/task-name.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { LATE_CRASHES } from '../records/claim.ts';
+import { bytes } from '../shared/bytes.ts';
+import type { State } from '../state.ts';
+import { type Check, shoal } from './finding.ts';
+
+const HOUR_MS = 3_600_000;
+
+const claimsOf = (state: State, { service, slots }: ServiceReport): ClaimEntry[] =>
+  [...slots].flatMap((slot) => wantedClaims(state, service, slot));
+
+const isRecent = ({ wall }: State, at = 0): boolean => Math.abs(wall - at) < HOUR_MS;
+
+export const slowCrashes: Check<ServiceReport> = (state, report) => {
+  const exits = claimsOf(state, report).flatMap(({ body }) => body.lastExit ?? []);
+  const crashes = exits.flatMap(({ lateCrashes }) => lateCrashes).filter((at) => isRecent(state, at));
+  if (crashes.length < LATE_CRASHES) return null;
+  const last = exits.reduce((latest, one) => (one.at > latest.at ? one : latest));
+  return {
+    kind: 'slow-crashes',
+    severity: 'warning',
+    text: `${report.info.name} has crashed ${LATE_CRASHES} times or more within an hour`,
+    cause: last.text,
+    done: 'shoal starts its tasks again each time',
+    command: shoal('logs', '--previous', report.info.name),
+  };
+};
+
+export const outOfMemory: Check<ServiceReport> = (state, report) => {
+  const claim = claimsOf(state, report).find(({ body }) => isRecent(state, body.oomAt));
+  if (!claim) return null;
+  const limit = report.service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes;
+  return {
+    kind: 'out-of-memory',
+    severity: 'warning',
+    text: `the kernel kills processes of ${report.info.name} for memory`,
+    cause: limit
+      ? `${taskName(state, claim.row.id)} has reached its limit of ${bytes(limit)}`
+      : `${hostName(state, claim.row.origin)} has run out of memory`,
+    done: 'shoal restarts nothing, since the container runs on',
+    command: shoal('top', '--since', '1h'),
+  };
+};

@@ -1,0 +1,58 @@
+/** The agent's count of the lines in its proxy's log (rule E11), and the forms of a check. */
+import { appendFileSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, it, onTestFinished } from 'vitest';
+import { countRequests } from '../../../agent/features/domains/requests.ts';
+import type { Event } from '../../../protocol/input.ts';
+import { readCheck } from '../../../protocol/shared/check.ts';
+
+const line = (path: string, status: number, waited: number | null = 2): string =>
+  `${JSON.stringify({ duration: 0.01, status, waited, path, domain: 'a.test' })}\n`;
+
+it('counts as regressions only the errors of tasks at paths that have worked, also across a new file', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'requests-'));
+  const path = join(folder, 'requests.log');
+  const posted: Event[] = [];
+  let looks = 0;
+  appendFileSync(path, line('/orders/1', 200));
+  const requests = countRequests(
+    path,
+    (event) => void posted.push(event),
+    () => ++looks > 0,
+  );
+  onTestFinished(() => {
+    requests.close();
+    rmSync(folder, { recursive: true });
+  });
+  await expect.poll(() => looks).toBeGreaterThan(1);
+  appendFileSync(path, `${line('/orders/77', 500)}${line('/.env', 500)}damaged\n${line('/admin', 404)}`);
+  renameSync(path, `${path}.old`);
+  appendFileSync(path, line('/orders/2', 502, null) + line('/orders/3', 502));
+  await expect
+    .poll(() => posted)
+    .toMatchObject([
+      { counts: { 'a.test': { all: 5, failed: 4, answered: 3, errors: 3, regressions: 2, unavailable: 1 } } },
+    ]);
+  expect(requests.lastMinute()).toEqual([{ domain: 'a.test', all: 5, failed: 4, ms: 18 }]);
+});
+
+it('a check is a path, a port or both, and nothing that a request line could not hold', () => {
+  expect(['/up', ':81/up?a=1', '81', 'up', '0/up', '/a b', ''].map(readCheck)).toEqual([
+    { port: null, path: '/up' },
+    { port: 81, path: '/up?a=1' },
+    { port: 81, path: '/' },
+    ...Array(4).fill(null),
+  ]);
+  fc.assert(
+    fc.property(fc.constantFrom('', '/', '80/'), fc.string({ unit: 'binary-ascii' }), (start, rest) => {
+      const check = readCheck(start + rest);
+      if (check)
+        expect([check.path, readCheck(`${check.port ?? ''}${check.path}`)]).toEqual([
+          expect.stringMatching(/^\/[!-~]*$/),
+          check,
+        ]);
+    }),
+  );
+});
