@@ -119,10 +119,11 @@ function stepOf(
   const serves = ({ holder }: SlotView): boolean =>
     holder?.row.group === service.generation && holder.body.run === RUN.healthy;
   const serving = views.filter(serves);
-  const mute = serving.find(
+  const awaited = serving.find(
     ({ holder, older }) => holder?.body.isNotListening && older.some(({ body }) => !body.isNotListening),
   );
-  if (mute) return { text: `waits until the new ${taskName(state, mute.slot)} listens`, isWatched: false };
+  if (awaited)
+    return { text: `waits until the new ${taskName(state, awaited.slot)} listens`, isWatched: false };
   const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
   const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)

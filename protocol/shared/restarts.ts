@@ -1,4 +1,4 @@
-/** Says what has befallen a task that runs, in the words that the command line and the console share. */
+/** Describes the restarts and memory kills of a running task, in the words that the command line and the console share. */
 import type { TaskInfo } from '../contract/services.ts';
 
 /** `ago` turns an ISO time into words such as `40 s`. Returns an empty list for a task without a past. */

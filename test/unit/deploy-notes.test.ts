@@ -1,4 +1,4 @@
-/** What a deploy says about external networks, and about notes that several services share. */
+/** A deploy names external networks that nothing else has, and joins equal notes of several services. */
 import { expect, it } from 'vitest';
 import type { Context } from '../../cli/context.ts';
 import { checkExternalNetworks } from '../../cli/deploy/external-networks.ts';
