@@ -44,6 +44,8 @@ export interface ServiceInfo {
   updated?: number | null;
   /** only if other programs have its published ports: one line for each host and port */
   shutPorts?: string[];
+  /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
+  notListening?: string;
   /** only for a service of a clone: the original stack */
   cloneOf?: string;
   /** only for a scheduled job, like the next two: its cron expression; `desired` is 0 between its runs */

@@ -14,6 +14,7 @@ export type TroubleKind =
   | 'overlay-fault'
   | 'tasks-missing'
   | 'crashing'
+  | 'not-listening'
   | 'slow-crashes'
   | 'out-of-memory'
   | 'waits-for-data'

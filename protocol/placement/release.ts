@@ -80,7 +80,7 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
 }
 
 /** The wait ends within a deploy's timeout, since a port may be unused, or a program may listen only once its predecessor has ended. */
-const LISTEN_MS = 45_000;
+export const LISTEN_MS = 45_000;
 
 /** True for a while if this container takes connections, and its successor does not yet (rule C32). */
 function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry): boolean {

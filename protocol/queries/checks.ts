@@ -1,10 +1,17 @@
 /** Tells the agent where to ask a container whether it is well, or listens (rules C31, C32). */
+
 import { ownClaim } from '../claims/write.ts';
+import type { ServiceInfo } from '../contract/api.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { routedPorts } from '../domains/routes.ts';
 import type { ObservedContainer } from '../engine.ts';
+import { LISTEN_MS } from '../placement/release.ts';
+import type { SlotView } from '../placement/slots.ts';
+import { taskName } from '../placement/task-name.ts';
 import { RUN } from '../records/claim.ts';
 import { isOnHostNetwork } from '../services/options/network-mode.ts';
-import { sharedPortsOf } from '../services/read.ts';
+import { type Service, sharedPortsOf } from '../services/read.ts';
+import { fewOf } from '../shared/few-of.ts';
 import { slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 
@@ -24,14 +31,35 @@ export function checkedOf(state: State, container: ObservedContainer): Checked |
   const held = ownClaim(state, splitClaimId(container.claim))?.body;
   const body = held?.container === container.name ? held : undefined;
   if (!spec) return null;
-  const routed = routedPorts(spec);
-  const shared = sharedPortsOf(spec).flatMap(({ Protocol, TargetPort }) =>
-    Protocol === 'udp' ? [] : TargetPort,
-  );
   return {
     address: isOnHostNetwork(spec) ? '127.0.0.1' : (container.address ?? body?.address ?? null),
-    ports: routed.length > 0 ? routed : shared,
+    ports: awaitedPorts(spec),
     wasHealthy: body?.run === RUN.healthy,
     wasNotListening: body === undefined || body.isNotListening === true,
   };
+}
+
+function awaitedPorts(spec: ServiceSpec): number[] {
+  const routed = routedPorts(spec);
+  const shared = sharedPortsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
+  return routed.length > 0 ? routed : shared.map(({ TargetPort }) => TargetPort);
+}
+
+/** Names the tasks for which no update would wait any longer. */
+export function notListeningOf(
+  state: State,
+  { spec }: Service,
+  views: readonly SlotView[],
+): Pick<ServiceInfo, 'notListening'> {
+  const tasks = views.flatMap(({ slot, holder }) =>
+    holder?.body.isNotListening &&
+    holder.body.run === RUN.healthy &&
+    state.wall - holder.body.since >= LISTEN_MS
+      ? taskName(state, slot)
+      : [],
+  );
+  const ports = awaitedPorts(spec);
+  if (tasks.length === 0 || ports.length === 0) return {};
+  const notListening = `nothing listens at port ${ports.join(' or ')} of ${fewOf(tasks, 3)}: check the port, and that the program listens at 0.0.0.0`;
+  return { notListening };
 }

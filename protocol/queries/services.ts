@@ -19,6 +19,7 @@ import { jobFault, lastEnded } from '../shared/job-words.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText, type Millis } from '../time.ts';
+import { notListeningOf } from './checks.ts';
 import { jobInfo } from './jobs.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
 import { updateInfo } from './update.ts';
@@ -56,6 +57,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
     ...scheduleInfo(state, service),
     ...shutPortsOf(state, service),
+    ...notListeningOf(state, service, views),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Says what a command that ends well has not proven: a port that a host cannot open, a global service without any task, and a job that has not ended. */
+/** Says what a command that ends well has not proven: a port that a host cannot open or at which no task listens, a global service without any task, and a job that has not ended. */
 
 import type { Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
@@ -19,6 +19,7 @@ export function endNotes(wanted: readonly Wanted[], standings: readonly Standing
     if (!spec || standing.isScheduled) return [];
     if (standing.shutPorts)
       return standing.shutPorts.map((line) => `${name}: ${line}; end that program, or choose another port`);
+    if (standing.notListening) return standing.notListening;
     if (desired === 0 && (spec.Mode?.Global ?? spec.Mode?.GlobalJob))
       return `${name} runs nowhere: it is global, and no active host meets its constraints`;
     return arrived.some(({ state }) => state === 'running') && isLikeJob(spec, standing)

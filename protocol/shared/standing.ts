@@ -35,6 +35,7 @@ export interface Standing {
   hasOutput: boolean;
   /** the published ports that other programs have */
   shutPorts?: string[] | undefined;
+  notListening?: string | undefined;
 }
 
 /** Changes of these field groups make a new version of a service. */
@@ -85,6 +86,7 @@ export const judge = (
     hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
     name: service?.name ?? result.service,
     ...(service?.shutPorts && { shutPorts: service.shutPorts }),
+    ...(service?.notListening && { notListening: service.notListening }),
     ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced, isScheduled },
     finished: arrived.filter(({ state }) => state === 'finished').length,
     isDone: service !== undefined && isComplete && !isLost,

@@ -30,6 +30,7 @@ import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
 import { longPause } from './long-pause.ts';
 import { noRoom } from './no-room.ts';
+import { notListening } from './not-listening.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
 import { requestsFail } from './requests-fail.ts';
@@ -66,6 +67,7 @@ const OF_HOSTS = {
 };
 const OF_SERVICES = {
   tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
+  listening: [notListening],
   crashes: [slowCrashes],
   memory: [outOfMemory],
   update: [rolledBack, updateStopped],

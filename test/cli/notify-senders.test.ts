@@ -135,6 +135,12 @@ describe('a fault is told without the address', () => {
   });
 });
 
+it('a receiver that refuses a text gets its title alone', async () => {
+  receiver.answer = (response) => response.writeHead(receiver.got.length > 1 ? 200 : 413).end();
+  const { body } = await sent('ntfy', messageOf(LOSS, LOSS));
+  expect(body).toMatch(/^Critical: h2 has failed\nDone: the target has refused the whole message/);
+});
+
 describe('mail', async () => {
   const server = await startMailServer();
   afterAll(server.close);
@@ -166,6 +172,27 @@ describe('mail', async () => {
       error: expect.stringContaining('no STARTTLS'),
     });
     expect(server.logins).toEqual([]);
+  });
+
+  it('greets with the domain of its sender, and tells the code of a refusal', async () => {
+    const strict = await startMailServer({
+      onMailFrom: (_from, { hostNameAppearsAs }, done) =>
+        done(hostNameAppearsAs === 'example.test' ? undefined : new Error('who?')),
+    });
+    const busy = await startMailServer({
+      onConnect: (_session, done) => done(Object.assign(new Error('later'), { responseCode: 421 })),
+    });
+    expect(await mail(`smtp://${strict.place}`)).toEqual({ ok: true });
+    expect(await mail(`smtp://${busy.place}`)).toMatchObject({ error: expect.stringContaining('SMTP 421') });
+    for (const one of [strict, busy]) one.close();
+  });
+
+  it('waits for a server that takes 11 s to confirm', { timeout: 60_000 }, async () => {
+    const slow = await startMailServer({
+      onData: (stream, _session, done) => void stream.resume().on('end', () => setTimeout(done, 11_000)),
+    });
+    expect(await mail(`smtp://${slow.place}`)).toEqual({ ok: true });
+    slow.close();
   });
 
   it('gives up on a server that hangs', async () => {

@@ -32,6 +32,8 @@ const WAITS: Partial<Record<TroubleKind, Millis>> = {
   'domain-fault': 30_000,
   'requests-fail': 30_000,
   'host-silent': 30_000,
+  // Some programs take minutes to start.
+  'not-listening': 180_000,
 };
 const KILLED_AGENT_MS = 4_000;
 /** An agent that has said goodbye is being restarted or upgraded. */

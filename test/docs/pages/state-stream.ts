@@ -7,6 +7,8 @@ const TROUBLES: Record<TroubleKind, string> = {
   'host-failed': 'A host has failed.',
   'slow-crashes':
     'Containers of one release have crashed three times within an hour, each after 30 s or more.',
+  'not-listening':
+    'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
   'out-of-memory':
     'Within the last hour the kernel has killed a process for memory, and its container ran on.',
   'requests-fail': 'The latest requests for a domain have mostly ended with a status of 500 or more.',

@@ -97,7 +97,7 @@ it('a new domain passes over the port of SSH', () => {
   expect(domainsOf(first(mesh))[0]?.routes[0]?.port).toBe(3000);
 });
 
-it('an old task serves until its successor listens', () => {
+it.each([true, false])('an old task serves until its successor listens, for 45 s at most: %s', (listens) => {
   const mesh = running(withDomain(service('app:1')));
   const backend = () => backendOf(first(mesh), [...first(mesh).services.keys()][0]!, 80)?.to;
   const before = backend();
@@ -109,15 +109,24 @@ it('an old task serves until its successor listens', () => {
   const { host, containerId } = tasks(mesh).find(({ image }) => image === 'app:2')!;
   const holder = mesh.hosts.find(({ name }) => name === host)!;
   const container = [...stateOf(holder).local.containers.values()].find(({ id }) => id === containerId)!;
-  holder.agent?.loop.post({
-    kind: 'engine',
-    event: { event: 'changed', container: { ...container, isNotListening: true } },
-  });
-  runFor(mesh, 15_000);
+  const report = (seconds: number, found: { isNotListening?: true }) => {
+    // The simulated engine's own lists know nothing of listening.
+    for (let second = 0; second < seconds; second++) {
+      holder.agent?.loop.post({
+        kind: 'engine',
+        event: { event: 'changed', container: { ...container, ...found } },
+      });
+      runFor(mesh, 1_000);
+    }
+  };
+  report(15, { isNotListening: true });
   expect([backend(), infoOf(mesh, 'app')?.progress]).toEqual([before, 'waits until the new app.1 listens']);
-  holder.agent?.loop.post({ kind: 'engine', event: { event: 'changed', container } });
-  runFor(mesh, 15_000);
+  expect(status(mesh).troubles).toEqual([]);
+  report(40, listens ? {} : { isNotListening: true });
   expect(imagesOf(mesh, 'app')).toEqual(['app:2']);
+  expect(status(mesh).troubles.map(({ cause }) => cause)).toEqual(
+    listens ? [] : [expect.stringContaining('nothing listens at port 80 of app.1')],
+  );
 });
 
 it('troubles that become due within seconds are one message, with the cause of a proxy', () => {
