@@ -177,11 +177,12 @@ const tellWarnings = (context: Context, { warnings }: Freshness): void => {
 
 /** Prints on standard error how fresh an answer is, for commands whose standard output contains the answer alone. */
 export const tellFreshness = (context: Context, freshness: Freshness): void => {
-  context.tell(context.tellStyle.dim(freshnessLine(freshness)));
+  const line = freshnessLine(freshness);
+  if (line !== null) context.tell(context.tellStyle.dim(line));
   tellWarnings(context, freshness);
 };
 
-/** Prints an answer: with --json the whole envelope, else `text`, where a change was saved, and how fresh the answer is. */
+/** Prints an answer: with --json the whole envelope, else `text`, where a change was saved, and what is stale or missing. */
 export const show = <T>(context: Context, envelope: Envelope<T>, text: (data: T) => string): void => {
   if (context.json) {
     sayJson(context, envelope);
@@ -190,6 +191,7 @@ export const show = <T>(context: Context, envelope: Envelope<T>, text: (data: T)
   context.say(text(envelope.data));
   const saved = savedLine(envelope);
   if (saved !== null) context.say(saved);
-  context.say(context.style.dim(freshnessLine(envelope.freshness)));
+  const line = freshnessLine(envelope.freshness);
+  if (line !== null) context.say(context.style.dim(line));
   tellWarnings(context, envelope.freshness);
 };

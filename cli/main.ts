@@ -2,7 +2,8 @@
 
 import { Command, CommanderError } from 'commander';
 import { wordHint } from '../protocol/shared/nearest.ts';
-import { OTHER_WORDS } from './arguments/other-words.ts';
+import { firstHelp } from './arguments/first-help.ts';
+import { OTHER_WORDS, SYNONYMS, withGuess } from './arguments/other-words.ts';
 import { usageText } from './arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
@@ -11,8 +12,6 @@ import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './f
 import { escaped } from './output/harmless.ts';
 import { endNow } from './process/ending.ts';
 import { OWN, versionText } from './process/own-version.ts';
-
-const DESCRIPTION = 'Containers on many Docker hosts, and no master.';
 
 let unheardCode: CommandEntry['whenUnheard'];
 
@@ -50,7 +49,8 @@ const createProgram = (
   globals: GlobalOptions,
   act: (job: Job, reach: Reach) => Promise<void>,
 ): Command => {
-  const program = new Command('shoal').description(DESCRIPTION).enablePositionalOptions();
+  const program = new Command('shoal').enablePositionalOptions();
+  program.helpInformation = firstHelp;
   program.showSuggestionAfterError(false).configureOutput({
     writeOut: (text) => io.stdout.write(text),
     writeErr: (text) => io.stderr.write(text),
@@ -60,10 +60,7 @@ const createProgram = (
   program.version(`shoal ${versionText(OWN)}`, '-v, --version', 'print the version of this program');
   addGlobals(program, globals);
   const entries: Record<string, CommandEntry> = COMMANDS;
-  for (const [name, { summary, heading, isHidden = false }] of Object.entries(entries)) {
-    if (heading !== undefined) program.commandsGroup(heading);
-    program.command(name, { hidden: isHidden }).summary(summary).description(summary);
-  }
+  for (const [name, { summary }] of Object.entries(entries)) program.command(name).description(summary);
   program.helpCommand('help [command]', 'show the help of a command');
   program.hook('preSubcommand', async (_, command) => {
     const { load, isHere = false, isOfOneHost = false, whenUnheard } = entries[command.name()] ?? {};
@@ -73,6 +70,10 @@ const createProgram = (
       act(job, isPartHere ? 'machine' : isOfOneHost ? 'host' : 'mesh'),
     );
     if (module) command.addHelpText('after', exampleText(module.examples));
+    for (const each of command.commands)
+      each.aliases(
+        SYNONYMS.find((words) => words.includes(each.name()))?.filter((word) => word !== each.name()) ?? [],
+      );
     for (const each of withSubcommands(command)) {
       explainInOneLine(each);
       // `shoal agent` passes all flags on to the agent, which reads them itself.
@@ -100,7 +101,8 @@ const unknownCommand = (name: string): UsageError => {
 };
 
 /** Runs one command line (without node and script) and returns its exit code. Throws only on a bug of this program. */
-export const run = async (args: readonly string[], io: Io): Promise<number> => {
+export const run = async (given: readonly string[], io: Io): Promise<number> => {
+  const args = withGuess(given);
   const globals: GlobalOptions = {};
   let code: number = EXIT.done;
   const program = createProgram(io, globals, async (job, reach) => {

@@ -121,6 +121,14 @@ export const EVENT_KINDS = {
     when: 'An operator, `failure_action: rollback` or a failed automatic update has begun a rollback.',
     words: (it) => `service ${it.service} goes back to the version before`,
   },
+  'service.stopped': {
+    when: '`shoal stop` has stopped a service, or `shoal rm --stack` ends it in order.',
+    words: (it) => `service ${it.service} was stopped`,
+  },
+  'service.started': {
+    when: '`shoal start`, or a deploy that changes nothing else, has started a stopped service.',
+    words: (it) => `service ${it.service} was started`,
+  },
   'service.removed': {
     when: 'A service was removed, alone or with its stack.',
     words: (it) => `service ${it.service} was removed`,

@@ -57,7 +57,9 @@ export function hear(state: State, input: Heard): void {
     case 'network':
       return onNetwork(state, input);
     case 'proxy':
-      return takeProxy(state, input.fault);
+      return takeLocal(state, { proxyFault: input.fault });
+    case 'missing':
+      return takeLocal(state, { missingVolumes: input.names });
     case 'requests':
       return onRequests(state, input.counts);
     case 'load':
@@ -74,8 +76,8 @@ export function hear(state: State, input: Heard): void {
   }
 }
 
-function takeProxy(state: State, fault: string | null): void {
-  state.local.proxyFault = fault;
+function takeLocal(state: State, news: Partial<State['local']>): void {
+  Object.assign(state.local, news);
   if (state.commands.readOnly === null) publishHost(state);
 }
 

@@ -106,6 +106,11 @@ type Order =
     }
   /** `to`: number of a former version; absent: the one before the last change */
   | { command: 'rollback'; service: string; to?: number; version?: number; monitorMs?: Millis }
+  /** `deploy`: the number of the last deploy that the client has read */
+  | { command: 'rollbackStack'; stack: string; deploy?: number; force?: boolean; monitorMs?: Millis }
+  | { command: 'storeStackFile'; stack: string; text: string | null }
+  /** `names`: services or stacks */
+  | { command: 'stop' | 'start'; names: string[] }
   /** replace the container of a task on this host */
   | { command: 'restartTask'; slot: Slot }
   /** run a scheduled job now */
@@ -178,6 +183,8 @@ export type Event =
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
   | { kind: 'duty'; token: number; outcome: Outcome }
   | { kind: 'proxy'; fault: string | null }
+  /** the volumes of stopped services that this host lacks */
+  | { kind: 'missing'; names: string[] }
   /** the requests at this host's proxy since the last such input, by domain */
   | { kind: 'requests'; counts: Record<string, RequestCount> }
   | {

@@ -17,6 +17,7 @@ import { keepMemorySmall } from '../base/system/memory.ts';
 import { ownEnded } from '../between/calls/ended.ts';
 import { openOperations } from '../between/operations/registry.ts';
 import { openData, resumeData } from '../data/open.ts';
+import { watchStopped } from '../data/volumes/watch-stopped.ts';
 import { keepNamesOpen, openDns, resolverOfContainers } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
@@ -220,6 +221,7 @@ function memberOf(
   const stops = [
     measureLoad(engine, loop, settings),
     history.close,
+    watchStopped(engine, loop),
     keepVisitingRemoved(running.mesh, loop.read),
   ];
   const member: Member = {

@@ -1,12 +1,13 @@
 /** Completes a command line: commands and flags from their definitions, names from the agent. */
+
 import { Command, type Option } from 'commander';
 import { COMMANDS } from '../commands/index.ts';
 import type { Context } from '../context.ts';
+import { WITH_VALUE } from './other-words.ts';
 
 /** timeout for fetching names; short, since the user has just pressed the Tab key */
 const NAMES_MS = 700;
 const GLOBAL_FLAGS = ['--json', '--socket', '-H', '--help'];
-const WITH_VALUE = ['--socket', '-H'];
 
 type Named = 'service' | 'host' | 'stack' | 'task' | 'volume' | 'config' | 'secret';
 
@@ -34,12 +35,15 @@ const KINDS: Readonly<Record<string, readonly Named[]>> = {
   volume: ['volume'],
   volumes: ['volume'],
   'stack|volume': ['stack', 'volume'],
+  'service|stack': ['service', 'stack'],
+  config: ['config'],
+  secret: ['secret'],
   configs: ['config'],
   secrets: ['secret'],
   target: ['service', 'task'],
   targets: ['service'],
   names: ['service', 'stack', 'host'],
-  name: ['service', 'host', 'task'],
+  name: ['service', 'stack', 'host', 'task'],
 };
 
 /** `words`: everything after the program's name. The last word is the one to complete, and may be empty. */

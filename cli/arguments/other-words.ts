@@ -1,31 +1,66 @@
-/** Commands of other tools, and the shoal command that does the same. */
+/** Words that users of other tools guess. */
+
+/** Guesses that only read, and have one clear meaning. They run as these words. */
+export const GUESSES: Readonly<Record<string, string>> = {
+  configs: 'config ls',
+  containers: 'ps',
+  cron: 'job ls',
+  describe: 'inspect',
+  images: 'image ls',
+  info: 'status',
+  jobs: 'job ls',
+  list: 'ps',
+  log: 'logs',
+  ls: 'ps',
+  members: 'host ls',
+  networks: 'network ls',
+  node: 'host',
+  nodes: 'host ls',
+  secrets: 'secret ls',
+  show: 'inspect',
+  stats: 'top',
+  tasks: 'ps',
+  volumes: 'volume ls',
+};
+
+/** Guesses that would change something, or have several meanings. An error names the command. */
 export const OTHER_WORDS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
   compose: 'shoal deploy',
-  containers: 'shoal ps',
   create: 'shoal deploy',
-  cron: 'shoal job ls',
   delete: 'shoal rm',
-  describe: 'shoal inspect',
-  down: 'shoal rm --stack STACK',
+  down: 'shoal stack rm STACK',
   drain: 'shoal host drain HOST',
-  info: 'shoal hosts',
-  kill: 'shoal scale SERVICE=0',
-  list: 'shoal ps',
-  ls: 'shoal ps',
-  members: 'shoal hosts',
-  node: 'shoal host',
-  nodes: 'shoal hosts',
+  export: 'shoal stack config STACK',
+  get: 'shoal inspect',
+  kill: 'shoal stop',
+  pause: 'shoal stop',
   port: 'shoal ps',
   remove: 'shoal rm',
-  service: 'shoal services',
   shell: 'shoal exec -it TASK sh',
   ssh: 'shoal exec -it TASK sh',
-  start: 'shoal scale SERVICE=1',
-  stats: 'shoal top',
-  status: 'shoal hosts',
-  stop: 'shoal scale SERVICE=0',
-  tasks: 'shoal ps',
   up: 'shoal deploy',
   upgrade: 'shoal update',
 };
+
+/** Names of subcommands that mean the same. */
+export const SYNONYMS = [
+  ['ls', 'list'],
+  ['rm', 'remove'],
+  ['inspect', 'show', 'describe'],
+];
+
+/** The global flags that take a value. */
+export const WITH_VALUE = ['--socket', '-H'];
+
+/** Replaces a guessed command. `volumes ls` has its `ls` already. */
+export function withGuess(args: readonly string[]): readonly string[] {
+  const at = args.findIndex(
+    (word, index) => !word.startsWith('-') && word !== 'help' && !WITH_VALUE.includes(args[index - 1] ?? ''),
+  );
+  const word = args[at] ?? '';
+  if (/^(host|service|stack)s$/.test(word) && args[at + 1] === 'ls') return args.toSpliced(at + 1, 1);
+  if (!Object.hasOwn(GUESSES, word)) return args;
+  const words = GUESSES[word]?.split(' ') ?? [];
+  return args.toSpliced(at, 1, ...(/^[a-z]/.test(args[at + 1] ?? '') ? words.slice(0, 1) : words));
+}

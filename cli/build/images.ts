@@ -9,7 +9,7 @@ import { sharedLayers } from '../../protocol/shared/image-archive.ts';
 import { familiarImage } from '../../protocol/shared/image-name.ts';
 import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/shared/labels.ts';
 import { isFor, machineOf } from '../../protocol/shared/platform.ts';
-import type { ImageBuild } from '../compose/resolve/builds.ts';
+import { exactName, type ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context, Io } from '../context.ts';
 import { joinCopy } from '../copy/there.ts';
 import { CommandError } from '../failure.ts';
@@ -32,8 +32,6 @@ interface Found {
   /** this command has built the image; otherwise a user may have loaded it */
   isNew?: boolean;
 }
-
-const LETTERS = 12;
 
 const find = async (context: Context, { image, isNamed }: ImageBuild): Promise<Found | null> => {
   const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', image] });
@@ -119,15 +117,6 @@ const provide = async (
   if (!isPulled) await build(context, wanted, users);
   const found = await find(context, wanted);
   return found && { ...found, isNew: !isPulled };
-};
-
-/** Returns a tag that contains the image's id. The plain tag would name another image after the next build. */
-const exactName = (image: string, id: string): string => {
-  const letters = id.replace(/^sha256:/, '').slice(0, LETTERS);
-  const at = image.lastIndexOf(':');
-  const [name, tag] =
-    at > image.lastIndexOf('/') ? [image.slice(0, at), image.slice(at + 1)] : [image, 'latest'];
-  return tag === 'latest' ? `${name}:${letters}` : `${name}:${tag}-${letters}`;
 };
 
 const send = async (context: Context, image: string, layers: string[], shared: number): Promise<void> => {

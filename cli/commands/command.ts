@@ -1,6 +1,7 @@
 /** The interface of a command's module, and parts that several commands share. */
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
+import { CommandError } from '../failure.ts';
 
 /** Does the work of a command and returns its exit code; nothing means 0. */
 export type Job = (context: Context) => Promise<number | undefined> | Promise<void>;
@@ -19,8 +20,10 @@ export interface CommandModule {
 }
 
 export interface CommandEntry {
-  /** heading in the help, above this command */
+  /** heading in the manual, above this command */
   heading?: string;
+  /** its place in the first help; absent: only its name is shown */
+  shown?: 'everyday' | 'kind' | 'not';
   summary: string;
   /** the command is for programs only: neither the help nor hints name it */
   isHidden?: boolean;
@@ -37,6 +40,39 @@ export interface CommandEntry {
 /** Help for arguments that take several kinds of names. The agent looks for a name in this order. */
 export const NAMES =
   'SERVICE, SERVICE.SLOT, STACK or HOST; write stack:NAME or host:NAME if a service has the same name';
+
+/** Help for arguments that take a service or a stack. */
+export const STACKS = 'SERVICE or STACK; write stack:NAME if a service has the same name';
+
+/** Returns the stack that a name means, or null if it means something else, or nothing. */
+export async function stackNamed(context: Context, name: string): Promise<string | null> {
+  const answer = await context.call('GET /targets/:names', { params: { names: name } }).catch((error) => {
+    if (!(error instanceof CommandError) || error.code !== 'NOT_FOUND' || name.startsWith('stack:'))
+      throw error;
+  });
+  return answer?.data[0]?.kind === 'stack' ? name.replace(/^stack:/, '') : null;
+}
+
+export const SAME_AS = 'the same as';
+
+/** Adds a subcommand that is another spelling of the command `of`. `prefix` comes before each name that it is given. */
+export function spelling(
+  parent: Command,
+  name: string,
+  of: string,
+  module: CommandModule,
+  act: Act,
+  prefix?: string,
+): void {
+  const command = parent.command(name).description(`${SAME_AS} \`shoal ${of}\``);
+  module.define(command, act);
+  const [names] = command.registeredArguments;
+  if (prefix === undefined || !names) return;
+  const full = (text: string): string => (text.startsWith(prefix) ? text : prefix + text);
+  names.argParser<string | string[] | undefined>((text, earlier) =>
+    names.variadic ? [...(earlier ?? []), full(text)] : full(text),
+  );
+}
 
 /** Collects the values of an option that may be repeated. */
 export const collect = (value: string, earlier: string[] | undefined): string[] => [

@@ -1,5 +1,6 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 
+import { Option } from 'commander';
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
 import { ENCRYPTED_LABEL } from '../../protocol/shared/labels.ts';
@@ -10,6 +11,7 @@ import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import { type Context, show } from '../context.ts';
+import { storeFile, wayBack } from '../deploy/after-deploy.ts';
 import { withClientProxies } from '../deploy/client-proxies.ts';
 import { showPlan } from '../deploy/dry-run.ts';
 import { checkDuties } from '../deploy/duties.ts';
@@ -122,15 +124,8 @@ const checkEncryption = async (context: Context, services: readonly ServiceSpec[
 };
 
 const deploy = async (context: Context, stackName: string | undefined, options: Options): Promise<number> => {
-  const {
-    stack,
-    services: written,
-    files,
-    builds,
-    binds,
-    externalNetworks,
-    notes,
-  } = await load(context, stackName, options);
+  const loaded = await load(context, stackName, options);
+  const { stack, services: written, files, builds, binds, externalNetworks, notes } = loaded;
   tellNotes(context, notes);
   await checkEncryption(context, written);
   await checkDuties(context, written);
@@ -141,11 +136,15 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   await checkLocalFiles(context, { ...rest, services: given }, binds);
   const services = await withBuilt(context, given, builds, options);
   const body = { ...rest, services, ...(pull && { pull }) };
+  const store = async () =>
+    tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   if (options.replaceCompose) {
     const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
-    return replaceCompose(context, request, options.detach ?? false, (results) =>
+    const code = await replaceCompose(context, request, options.detach ?? false, (results) =>
       resultTable(context, results),
     );
+    if (!options.dryRun && !options.detach) await store();
+    return code;
   }
   if (options.dryRun) return showPlan(context, body);
   const unnamed = options.detach ? null : await listUnnamed(context);
@@ -153,10 +152,13 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   if (!context.json) tellResults(context, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? []);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
+  await store();
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
   const code = options.detach
     ? EXIT.done
-    : await settle(context, wantedOf(services, envelope.data), options, envelope);
+    : await settle(context, wantedOf(services, envelope.data), options, envelope, () =>
+        wayBack(context, stack, envelope.data),
+      );
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   tellResults(context, [{ notes: await foreign }]);
   return code;
@@ -175,6 +177,8 @@ export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
     .argument('[stack]', "name of the stack (default: `name:` in the file, else the folder's name)")
     .option('-f, --file <file>', 'compose file, - for standard input; later files win (repeatable)', collect)
+    // The flag of `docker stack deploy`.
+    .addOption(new Option('-c, --compose-file <file>').argParser(collect).hideHelp())
     .option('--profile <name>', 'also deploy services of this profile, * for all (repeatable)', collect)
     .option('--env-file <file>', 'variables for the compose files instead of .env (repeatable)', collect)
     .option('--prune', 'remove services of this stack that the files no longer have')
@@ -183,7 +187,10 @@ export const define: CommandModule['define'] = (command, act) => {
     .addOption(pullOption())
     .option('--replace-compose', 'stop the Compose project of this name; it returns if the tasks fail')
     .option('--dry-run', 'show what would happen, and change nothing')
-    .action((stack: string | undefined, options: Options) =>
-      act((context) => deploy(context, stack, options)),
+    .action(
+      (stack: string | undefined, { composeFile, ...options }: Options & { composeFile?: string[] }) => {
+        const file = composeFile ? [...composeFile, ...(options.file ?? [])] : options.file;
+        return act((context) => deploy(context, stack, { ...options, file }));
+      },
     );
 };

@@ -1,4 +1,5 @@
 /** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
+
 import { resolve } from 'node:path';
 import type { DomainSettings } from '../../protocol/contract/domains.ts';
 import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/shared/domains.ts';
@@ -8,6 +9,7 @@ import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';
 import { badRequest, UsageError } from '../failure.ts';
+import { withInspect } from '../output/inspect.ts';
 import { tree } from '../output/output.ts';
 import { readTextFile, TextFileError } from '../text/text-file.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
@@ -112,6 +114,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('ls', { isDefault: true })
     .description('list the domains')
     .action(() => act(list));
+  withInspect(command, act, 'domain', (context) => context.call('GET /domains', {}));
   command
     .command('set')
     .description('change the settings for all domains; without flags, show them')

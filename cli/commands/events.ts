@@ -3,12 +3,13 @@
 import type { EventGap, EventInfo } from '../../protocol/contract/api.ts';
 import { toneOfEvent } from '../../protocol/shared/event-tone.ts';
 import { type Context, writeTo } from '../context.ts';
+import { UsageError } from '../failure.ts';
 import { escaped } from '../output/harmless.ts';
 import { oneLine, type Style } from '../output/output.ts';
 import { wrap } from '../output/table.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import { parseMoment } from '../text/moment.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, STACKS } from './command.ts';
 
 interface Options {
   follow?: boolean;
@@ -66,13 +67,15 @@ const show = async (context: Context, options: Options): Promise<void> => {
 
 export const examples: CommandModule['examples'] = [
   ['shoal events', 'show the last hour'],
-  ['shoal events -f --service shop_web', 'follow one service'],
+  ['shoal events shop', 'show the last hour of a stack'],
+  ['shoal events -f shop_web', 'follow one service'],
   ['shoal events --since 2d --host h3', 'show the last two days of one host'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   const moment = (text: string): number => parseMoment(text);
   command
+    .argument('[service|stack]', STACKS)
     .option('-f, --follow', 'keep printing new events')
     .option(
       '--since <when>',
@@ -80,7 +83,13 @@ export const define: CommandModule['define'] = (command, act) => {
       moment,
     )
     .option('--until <when>', 'only events before this time, such as 10m or 2026-01-31', moment)
-    .option('--service <service>', 'only events of this service')
+    .option('--service <service>', 'only events of this service or stack')
     .option('--host <host>', 'only events of this host')
-    .action((options: Options) => act((context) => show(context, options)));
+    .action((name: string | undefined, options: Options) =>
+      act((context) => {
+        if (name !== undefined && options.service !== undefined)
+          throw new UsageError('give either a name or --service, not both');
+        return show(context, { service: name, ...options });
+      }),
+    );
 };

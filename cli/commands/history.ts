@@ -1,12 +1,14 @@
-/** `shoal history SERVICE`: lists the versions of a service that `shoal rollback --to` can go back to. */
+/** `shoal history NAME`: lists the deploys of a stack, or the versions of a service that `shoal rollback --to` can go back to. */
+
 import type { VersionInfo } from '../../protocol/contract/api.ts';
+import type { StackDeploy } from '../../protocol/contract/stacks.ts';
 import { pinnedText } from '../../protocol/shared/image-name.ts';
 import { isImageGone } from '../../protocol/shared/images.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { since } from '../output/output.ts';
 import { table } from '../output/table.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, STACKS, stackNamed } from './command.ts';
 
 /** The history is shown without news of images if a host is slow. */
 const IMAGES_MS = 3_000;
@@ -32,7 +34,24 @@ export async function withGoneImages(context: Context, versions: VersionInfo[]):
   );
 }
 
+const deployRows = ({ number, at, by, caller, services }: StackDeploy): string[][] =>
+  services.map(({ service, result, changes }, line) => [
+    ...(line === 0 ? [String(number), `${since(at)} ago`, caller ? `${caller} on ${by}` : by] : ['', '', '']),
+    service,
+    changes.join('; ') || result,
+  ]);
+
+async function stackHistory(context: Context, stack: string): Promise<void> {
+  show(context, await context.call('GET /stacks/:stack/history', { params: { stack } }), (deploys) =>
+    deploys.length === 0
+      ? `no deploy of ${stack} is recorded: \`shoal history SERVICE\` lists the versions of a service`
+      : table(['deploy', 'when', 'by', 'service', 'changed'], deploys.flatMap(deployRows), context.style),
+  );
+}
+
 const history = async (context: Context, service: string): Promise<void> => {
+  const stack = await stackNamed(context, service);
+  if (stack !== null) return stackHistory(context, stack);
   const envelope = await context.call('GET /services/:service/history', { params: { service } });
   const data = await withGoneImages(context, envelope.data);
   show(context, { ...envelope, data }, (versions) =>
@@ -41,11 +60,12 @@ const history = async (context: Context, service: string): Promise<void> => {
 };
 
 export const examples: CommandModule['examples'] = [
+  ['shoal history shop', 'list the last deploys of a stack, and what each has changed'],
   ['shoal history shop_web', 'show when each version began, who made it and what it changed'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<service>', 'name of the service')
+    .argument('<service|stack>', STACKS)
     .action((service: string) => act((context) => history(context, service)));
 };

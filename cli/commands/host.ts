@@ -1,4 +1,4 @@
-/** `shoal host add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
+/** `shoal host ls|ps|add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
 import { type Context, show } from '../context.ts';
@@ -10,8 +10,10 @@ import type { UpgradeOptions } from '../provision/upgrade.ts';
 import type { VolumesOptions } from '../provision/volumes.ts';
 import { type DrainOptions, drain } from '../wait/drain.ts';
 import { parseTimeout, withWaitOptions } from '../wait/settle.ts';
-import { type Act, type CommandModule, collect } from './command.ts';
+import { type Act, type CommandModule, collect, spelling } from './command.ts';
 import { tellResults } from './deploy.ts';
+import * as hosts from './hosts.ts';
+import * as ps from './ps.ts';
 
 const inspect = async (context: Context, host: string): Promise<void> => {
   show(context, await context.call('GET /hosts/:host', { params: { host } }), tree);
@@ -34,8 +36,8 @@ const setAvailability = async (
 const remove = async (context: Context, [host = '', ...others]: string[], force: boolean): Promise<void> => {
   const query = { ...(others.length > 0 && { others: others.join(',') }), ...(force && { force }) };
   const answer = await context.call('DELETE /hosts/:host', { params: { host }, query });
-  const { removed, hosts = [removed], secrets = [] } = answer.data;
-  show(context, answer, () => hosts.map((name) => `removed host ${name}`).join('\n'));
+  const { removed, hosts: all = [removed], secrets = [] } = answer.data;
+  show(context, answer, () => all.map((name) => `removed host ${name}`).join('\n'));
   if (answer.data.hosts === undefined && others.length > 0)
     throw new UsageError(
       `this agent is older, and has removed only ${removed}: repeat the command for each other host`,
@@ -171,6 +173,8 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
+  spelling(command, 'ls', 'hosts', hosts, act);
+  spelling(command, 'ps', 'ps HOST', ps, act, 'host:');
   defineAdd(command, act);
   defineUpgrade(command, act);
   defineVolumes(command, act);

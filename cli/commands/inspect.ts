@@ -1,4 +1,4 @@
-/** `shoal inspect NAME`: shows all details of a service, host or task. */
+/** `shoal inspect NAME`: shows all details of a service, stack, host or task. */
 import { show } from '../context.ts';
 import { tree } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
@@ -9,10 +9,12 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.argument('<name>', 'a service, host or task').action((name: string) =>
-    act(async (context) => {
-      const envelope = await context.call('GET /inspect/:name', { params: { name } });
-      show(context, envelope, ({ type, object }) => `type: ${type}\n${tree(object)}`);
-    }),
-  );
+  command
+    .argument('<name>', 'a service, stack, host or task; write stack:NAME or host:NAME to choose')
+    .action((name: string) =>
+      act(async (context) => {
+        const envelope = await context.call('GET /inspect/:name', { params: { name } });
+        show(context, envelope, ({ type, object }) => `type: ${type}\n${tree(object)}`);
+      }),
+    );
 };

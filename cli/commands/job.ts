@@ -1,9 +1,11 @@
 /** `shoal job ls|run`: lists the jobs that have a schedule, or runs one now. */
+
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/contract/jobs.ts';
 import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/shared/job-words.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
+import { withInspect } from '../output/inspect.ts';
 import { type Style, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { followRun } from '../wait/job-run.ts';
@@ -89,6 +91,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .description('list the scheduled jobs; times are in the time zone of each job')
     .argument('[service]', 'only this job, with its last runs')
     .action((service: string | undefined) => act((context) => list(context, service)));
+  withInspect(command, act, 'job', (context) => context.call('GET /jobs', {}));
   command
     .command('run')
     .description('run a scheduled job now, show its output, and end with its exit code')

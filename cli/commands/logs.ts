@@ -18,6 +18,8 @@ interface Options {
   previous?: boolean;
   tail?: number;
   since?: number;
+  until?: number;
+  grep?: RegExp;
   host?: string;
   timestamps?: boolean;
   /** false with --no-prefix, else undefined: commander sets no default for options that are defined this late */
@@ -28,6 +30,19 @@ const parseTail = (text: string): number => {
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected a whole number.');
   return Number(text);
 };
+
+/** As with `journalctl`, a pattern in lower case matches either case. */
+const parsePattern = (text: string): RegExp => {
+  try {
+    return new RegExp(text, text === text.toLowerCase() ? 'i' : '');
+  } catch {
+    throw new InvalidArgumentError('Expected a regular expression; write \\ before a sign such as ( or [.');
+  }
+};
+
+const isWanted = ({ stream, at, line }: LogLine, { until, grep }: Options): boolean =>
+  stream === 'shoal' ||
+  ((until === undefined || !(Date.parse(at ?? '') > until)) && (grep?.test(line) ?? true));
 
 const headOf = (context: Context, { prefix = true, timestamps }: Options, line: LogLine): string => {
   const { task, host, stream, at } = line;
@@ -45,11 +60,14 @@ const stream = async (context: Context, names: readonly string[], options: Optio
   if (names.length === 0 && host === undefined)
     throw new UsageError('name a service, a task, a stack or a host to read');
   if (follow && previous) throw new UsageError(NOTHING_TO_FOLLOW);
+  if (follow && options.until !== undefined)
+    throw new UsageError('--until ends the log, and --follow does not: give only one');
   if (follow) endOnInterrupt();
   const query = { follow, previous, tail, sinceMs: since, host };
   const service = names.length === 0 ? `host:${host}` : names.join();
   const print = logPrinter(context, (line) => headOf(context, options, line));
-  for await (const line of context.logs({ params: { service }, query })) await print(line);
+  for await (const line of context.logs({ params: { service }, query }))
+    if (isWanted(line, options)) await print(line);
 };
 
 export const examples: CommandModule['examples'] = [
@@ -57,6 +75,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal logs shop_web.2 shop_db', 'show one task and another service'],
   ['shoal logs shop', 'show a whole stack'],
   ['shoal logs --previous shop_web', 'show tasks that have ended, such as after a crash'],
+  ['shoal logs --grep timeout shop', 'search a stack, also its former releases'],
   ['shoal logs --host h2', 'show all tasks on a host'],
   ['shoal logs --since 10m -n 100 shop_web', 'show at most 100 lines of each task, from the last 10 minutes'],
 ];
@@ -67,9 +86,19 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--host <host>', 'only tasks on this host')
     .option('-f, --follow', 'keep printing new lines, including those of new tasks')
     .option('-p, --previous', 'only ended tasks: the last one of each slot on each host')
-    .option('-n, --tail <lines>', 'only the last lines of each task', parseTail)
+    .option(
+      '-n, --tail <lines>',
+      'only the last lines of each task; --until and --grep choose among them',
+      parseTail,
+    )
     .option('--since <when>', 'only lines after this time, such as 10m or 2026-01-31', (text) =>
       parseMoment(text),
+    )
+    .option('--until <when>', 'only lines before this time', (text) => parseMoment(text))
+    .option(
+      '--grep <pattern>',
+      'only lines that match this regular expression; in lower case it matches either case',
+      parsePattern,
     )
     .option('-t, --timestamps', 'print the time of each line')
     .option('--no-prefix', 'leave out the task and host before each line')

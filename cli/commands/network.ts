@@ -1,9 +1,11 @@
 /** `shoal network ls|encrypt`: lists the networks, and turns encryption between hosts on or off. */
+
 import { Argument } from 'commander';
 import type { ListedNetwork, Traffic } from '../../protocol/contract/encryption.ts';
 import { mixedText } from '../../protocol/shared/encryption.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
+import { withInspect } from '../output/inspect.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { awaitChangeover, tellShortfall, tellSlowHosts, trafficText } from '../wait/encryption.ts';
@@ -64,6 +66,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('ls')
     .description('list the networks with their services')
     .action(() => act(list));
+  withInspect(command, act, 'network', (context) => context.call('GET /networks', {}));
   withWaitOptions(command.command('encrypt'))
     .description('turn encryption between hosts on or off, and wait until every pair has changed over')
     .addArgument(new Argument('<setting>', 'on or off').choices(['on', 'off']))

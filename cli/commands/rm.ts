@@ -28,8 +28,15 @@ const text = ({ removed, volumes = [], outside = [] }: Removed): string => {
   ].join('\n');
 };
 
-const removeStack = async (context: Context, stack: string): Promise<void> => {
-  show(context, await context.call('DELETE /stacks/:stack', { params: { stack } }), text);
+/** The agent answers once the services that depend on others have ended, each within its grace period. */
+const ENDING_MS = 3_600_000;
+
+export const removeStack = async (context: Context, stack: string): Promise<void> => {
+  show(
+    context,
+    await context.call('DELETE /stacks/:stack', { params: { stack }, deadlineMs: ENDING_MS }),
+    text,
+  );
 };
 
 const removeServices = async (context: Context, services: readonly string[]): Promise<void> => {

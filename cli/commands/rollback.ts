@@ -1,11 +1,14 @@
-/** `shoal rollback SERVICE`: returns a service to the image and container settings of an earlier version. */
+/** `shoal rollback NAME`: returns a service to an earlier version, or takes back the last deploy of a stack. */
+
 import { InvalidArgumentError } from 'commander';
 import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { CommandError, EXIT, UsageError } from '../failure.ts';
+import { ask } from '../output/confirm.ts';
+import { oneLine } from '../output/output.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, STACKS, stackNamed } from './command.ts';
 import { withGoneImages } from './history.ts';
-import { follow } from './update.ts';
+import { follow, followAll } from './update.ts';
 
 const parseNumber = (text: string): number => {
   if (!/^[1-9]\d{0,8}$/.test(text))
@@ -25,21 +28,52 @@ export async function refuseGoneImage(context: Context, service: string, to: num
   throw new CommandError({ code: 'NOT_FOUND', message });
 }
 
+type Options = ReleaseOptions & { to?: number; yes?: boolean };
+
+async function rollbackStack(context: Context, stack: string, options: Options): Promise<number> {
+  if (options.to !== undefined)
+    throw new UsageError(`${stack} is a stack, and --to takes a version of one service: name that service`);
+  const params = { stack };
+  const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params });
+  for (const { service, to } of plan.returns) if (to !== null) await refuseGoneImage(context, service, to);
+  if (plan.asks.length > 0 && !options.yes) {
+    const what = `gives ${plan.asks.join(', ')} another image or other mounts, while the data stays as the new release has left it`;
+    if (!(await ask(context, what, `This ${what}. Go on?`))) return EXIT.failed;
+  }
+  const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
+  const answer = await context.call('POST /stacks/:stack/rollback', {
+    params,
+    body,
+    query: monitorQuery(options),
+  });
+  const { services, ...done } = answer.data;
+  const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
+  if (!context.json)
+    for (const { service, why } of done.stays) context.tell(`note: ${service} stays: ${oneLine(why)}`);
+  if (services.length > 0) return followAll(context, services, options, envelope);
+  const message = `deploy ${plan.deploy.number} of ${stack} has no containers left to take back: \`shoal history ${stack}\` lists what it has changed`;
+  throw new CommandError({ code: 'BAD_REQUEST', message });
+}
+
 export const examples: CommandModule['examples'] = [
+  ['shoal rollback shop', 'take back the last deploy of a stack'],
   ['shoal rollback shop_web', 'return to the image, environment and ports before the last change'],
   ['shoal rollback shop_web --to 3', 'return to a version that `shoal history shop_web` lists'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
-    .argument('<service>', 'name of the service')
+    .argument('<service|stack>', STACKS)
     .option(
       '--to <number>',
-      'version number from `shoal history` (default: the version before the last change)',
+      'for a service: version number from `shoal history` (default: the version before the last change)',
       parseNumber,
     )
-    .action((service: string, options: ReleaseOptions & { to?: number }) =>
+    .option('--yes', 'for a stack: do not ask before a service with data gets another image')
+    .action((service: string, options: Options) =>
       act(async (context) => {
+        const stack = await stackNamed(context, service);
+        if (stack !== null) return rollbackStack(context, stack, options);
         const { to } = options;
         if (to !== undefined) await refuseGoneImage(context, service, to);
         const body = to === undefined ? {} : { to };

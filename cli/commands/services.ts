@@ -16,7 +16,8 @@ const nextText = ({ nextRun }: ServiceInfo): string | null | undefined =>
     : nextRun && `next run in ${span(Date.parse(nextRun) - Date.now())}`;
 
 const remark = (service: ServiceInfo): string => {
-  const { conflict, update, progress, message } = service;
+  const { conflict, update, progress, message, stopped } = service;
+  if (stopped) return stopped;
   // Leave out the word "paused" if `progress` says why the update has stopped.
   const standing = update === 'paused' && progress ? null : update;
   const parts = [standing, progress, conflict === null ? null : `the name belongs to ${conflict}`, message];
@@ -24,8 +25,12 @@ const remark = (service: ServiceInfo): string => {
 };
 
 /** A scheduled job between its runs is neither good nor bad, unless its last run has failed. */
-const runningCell = ({ running, desired, schedule, lastResult }: ServiceInfo, { style }: Context): Cell => {
+const runningCell = (
+  { running, desired, schedule, lastResult, stopped }: ServiceInfo,
+  { style }: Context,
+): Cell => {
   const text = `${running}/${desired}`;
+  if (stopped) return text;
   if (running < desired || isFailed(lastResult)) return { text, paint: style.bad };
   return schedule !== undefined && desired === 0 ? text : { text, paint: style.good };
 };
@@ -45,17 +50,19 @@ export const examples: CommandModule['examples'] = [
   ['shoal services --stack shop', 'list the services of one stack'],
 ];
 
-export const define: CommandModule['define'] = (command, act) => {
-  command.option('--stack <stack>', 'only services of this stack').action(({ stack }: { stack?: string }) =>
-    act(async (context) => {
-      const envelope = await context.call('GET /services', { query: { stack } });
-      show(context, envelope, (services) =>
-        table(
-          HEAD,
-          services.map((service) => row(service, context)),
-          context.style,
-        ),
-      );
-    }),
+export async function listServices(context: Context, stack: string | undefined): Promise<void> {
+  const envelope = await context.call('GET /services', { query: { stack } });
+  show(context, envelope, (services) =>
+    table(
+      HEAD,
+      services.map((service) => row(service, context)),
+      context.style,
+    ),
   );
+}
+
+export const define: CommandModule['define'] = (command, act) => {
+  command
+    .option('--stack <stack>', 'only services of this stack')
+    .action(({ stack }: { stack?: string }) => act((context) => listServices(context, stack)));
 };

@@ -1,13 +1,25 @@
-/** `shoal stack restore`: brings a stack back from a scheduled backup, and waits until it runs. */
+/** `shoal stack`: the compose file of a stack, its restore from a scheduled backup, and the spellings of `docker stack`. */
+import type { Command } from 'commander';
 import type { RestoredStack } from '../../protocol/contract/recover.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { EXIT, UsageError } from '../failure.ts';
+import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { type ChoiceOptions, readChoice, withChoiceOptions } from '../recover/choice.ts';
 import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
-import { type CommandModule, collect } from './command.ts';
+import { type CommandModule, collect, spelling } from './command.ts';
+import * as deploy from './deploy.ts';
+import * as history from './history.ts';
+import * as inspect from './inspect.ts';
+import * as logs from './logs.ts';
+import * as ps from './ps.ts';
+import { removeStack } from './rm.ts';
+import * as rollback from './rollback.ts';
+import { listServices } from './services.ts';
+import * as stacks from './stacks.ts';
+import * as start from './start.ts';
+import * as stop from './stop.ts';
 
 interface Options extends ChoiceOptions, ReleaseOptions {
   keepData?: boolean;
@@ -45,16 +57,25 @@ async function restore(context: Context, stack: string, options: Options): Promi
   return missing > 0 ? EXIT.failed : EXIT.done;
 }
 
-/** The subcommands of `docker stack`, and the commands that do the same here. */
-const ELSEWHERE = new Map([
-  ['deploy', 'shoal deploy'],
-  ['ls', 'shoal stacks'],
-  ['ps', 'shoal ps STACK'],
-  ['rm', 'shoal rm --stack STACK'],
-  ['services', 'shoal services --stack STACK'],
-]);
+async function config(context: Context, stack: string): Promise<void> {
+  const envelope = await context.call('GET /stacks/:stack/config', { params: { stack } });
+  const { text, changed } = envelope.data;
+  if (text === null) {
+    const message = `${stack} has no current file: \`shoal deploy\` stores one, and \`shoal inspect SERVICE\` shows what runs`;
+    throw new CommandError({ code: 'NOT_FOUND', message });
+  }
+  if (context.json) return sayJson(context, envelope);
+  context.say(text.replace(/\n$/, ''));
+  if (changed.length > 0) context.tell(`note: changed since this file was deployed: ${changed.join(', ')}`);
+  tellFreshness(context, envelope.freshness);
+}
+
+const ofStack = (command: Command, name: string, summary: string): Command =>
+  command.command(name).description(summary).argument('<stack>', 'name of the stack');
 
 export const examples: CommandModule['examples'] = [
+  ['shoal stack ls', 'list the stacks'],
+  ['shoal stack config shop', 'print the compose file as it was deployed'],
   ['shoal stack restore shop --from /mnt/backups', 'bring a stack back; asks for the password'],
   [
     'shoal stack restore shop --keep-data',
@@ -65,16 +86,30 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
-  command.on('command:*', ([name = '']: string[]) => {
-    const here = ELSEWHERE.get(name);
-    throw new UsageError(
-      `no such command: stack ${name}; ${here ? `here it is \`${here}\`` : 'there is only `shoal stack restore`'}`,
+  spelling(command, 'ls', 'stacks', stacks, act);
+  spelling(command, 'deploy', 'deploy', deploy, act);
+  for (const [name, module] of Object.entries({ ps, logs, inspect, history, rollback, stop, start }))
+    spelling(command, name, `${name} STACK`, module, act, 'stack:');
+  ofStack(command, 'services', 'list the services of a stack').action((stack: string) =>
+    act((context) => listServices(context, stack)),
+  );
+  ofStack(
+    command,
+    'config',
+    'print the compose file of the last deploy, merged and with its variables filled in',
+  ).action((stack: string) => act((context) => config(context, stack)));
+  command
+    .command('rm')
+    .description('remove stacks; the data of their volumes stays')
+    .argument('<stack...>', 'names of the stacks')
+    .action((names: string[]) =>
+      act(async (context) => {
+        if (context.json && names.length > 1)
+          throw new UsageError('--json prints one document: name one stack');
+        for (const stack of names) await removeStack(context, stack);
+      }),
     );
-  });
-  const restoring = command
-    .command('restore')
-    .description('bring a stack back from a scheduled backup, with its data')
-    .argument('<stack>', 'name of the stack');
+  const restoring = ofStack(command, 'restore', 'bring a stack back from a scheduled backup, with its data');
   withScaleOptions(withChoiceOptions(restoring))
     .option('--keep-data', 'use the volumes that have data as they are, and restore the rest')
     .option(

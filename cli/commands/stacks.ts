@@ -3,6 +3,7 @@
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
 import { isFailed } from '../../protocol/shared/job-words.ts';
 import { show } from '../context.ts';
+import { count } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
@@ -11,6 +12,8 @@ interface Stack {
   services: number;
   running: number;
   desired: number;
+  /** only with stopped services: their number */
+  stopped?: number;
   /** only for a clone: the original stack */
   cloneOf?: string;
   /** only with scheduled jobs: their number, and how many of them have failed in their last run */
@@ -19,7 +22,7 @@ interface Stack {
 
 const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   const stacks = new Map<string, Stack>();
-  for (const { stack: name, running, desired, schedule, lastResult, cloneOf } of services) {
+  for (const { stack: name, running, desired, schedule, lastResult, cloneOf, stopped } of services) {
     if (name === null) continue;
     const stack = stacks.get(name) ?? { name, services: 0, running: 0, desired: 0 };
     const { scheduled, failed } = stack.jobs ?? { scheduled: 0, failed: 0 };
@@ -28,6 +31,7 @@ const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
       services: stack.services + 1,
       running: stack.running + running,
       desired: stack.desired + desired,
+      ...(stopped && { stopped: (stack.stopped ?? 0) + 1 }),
       ...(cloneOf !== undefined && { cloneOf }),
       ...(schedule !== undefined && {
         jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailed(lastResult)) },
@@ -36,6 +40,11 @@ const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   }
   return [...stacks.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 };
+
+const runningText = ({ running, desired, services, stopped }: Stack): string =>
+  stopped === services
+    ? 'stopped'
+    : `${running}/${desired}${stopped ? `, ${count(stopped, 'service')} stopped` : ''}`;
 
 const jobsText = ({ jobs }: Stack): string =>
   jobs ? `${jobs.scheduled} scheduled${jobs.failed > 0 ? `, ${jobs.failed} failed` : ''}` : '';
@@ -52,7 +61,7 @@ export const define: CommandModule['define'] = (command, act) => {
         const rows = stacks.map((stack) => [
           stack.cloneOf === undefined ? stack.name : `${stack.name} (clone of ${stack.cloneOf})`,
           String(stack.services),
-          `${stack.running}/${stack.desired}`,
+          runningText(stack),
           jobsText(stack),
         ]);
         return table(

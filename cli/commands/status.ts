@@ -1,6 +1,8 @@
 /** `shoal status [STACK]`: says whether all is well, what is wrong, and what would hurt on a bad day. */
+
 import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/contract/status.ts';
+import { fewOf } from '../../protocol/shared/few-of.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { count, oneLine, type Style } from '../output/output.ts';
@@ -16,13 +18,14 @@ interface Options {
   restore?: string;
 }
 
-function verdictOf({ troubles, hosts, tasks, services }: StatusInfo, style: Style): string {
+function verdictOf({ troubles, hosts, tasks, services, stopped = [] }: StatusInfo, style: Style): string {
   const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} run`;
-  const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive`;
+  const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive${stopped.length > 0 ? `; stopped: ${fewOf(stopped, 5)}` : ''}`;
   if (troubles.length > 0)
     return style.bad(
       `${troubles.length === 1 ? '1 thing is' : `${troubles.length} things are`} wrong: ${facts}`,
     );
+  if (services > 0 && stopped.length === services) return `nothing is wrong, and nothing runs: ${facts}`;
   return tasks.running < tasks.desired
     ? `nothing is wrong yet, and tasks are starting: ${facts}`
     : style.good(`all is well: ${facts}`);

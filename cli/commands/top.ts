@@ -1,9 +1,12 @@
 /**
- * `shoal top [--once]`: shows the CPU and memory use of hosts and tasks, busiest first. A terminal is redrawn until q or
+ * `shoal top [NAME...]`: shows the CPU and memory use of hosts and tasks, busiest first. A terminal is redrawn until q or
  * Ctrl-C. `--since` shows the past usage of hosts and services instead.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Option } from 'commander';
 import type { Envelope, UsageInfo } from '../../protocol/contract/api.ts';
+import type { HistoryInfo } from '../../protocol/contract/history.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { drawHistory } from '../output/history.ts';
@@ -11,7 +14,7 @@ import { freshnessLine, mille, oneLine } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { enterRawMode } from '../process/raw-mode.ts';
 import { parseMoment } from '../text/moment.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, NAMES } from './command.ts';
 
 const EVERY_MS = 2_000;
 /** moves the cursor to the top left and clears the screen below. Clearing the whole screen first would flicker. */
@@ -59,11 +62,15 @@ const draw = ({ hosts, tasks, domains = [], silent }: UsageInfo, context: Contex
   const busiest = hosts.toSorted((a, b) => (b.cpuMille ?? -1) - (a.cpuMille ?? -1) || byName(a.host, b.host));
   const first = tasks.toSorted((a, b) => b.cpuMille - a.cpuMille || byName(a.task, b.task));
   const parts = [
-    table(
-      HOST_HEAD,
-      busiest.map((host) => hostRow(host, context)),
-      style,
-    ),
+    ...(hosts.length > 0
+      ? [
+          table(
+            HOST_HEAD,
+            busiest.map((host) => hostRow(host, context)),
+            style,
+          ),
+        ]
+      : []),
     ...(domains.length > 0 ? [table(DOMAIN_HEAD, domains.map(domainRow), style)] : []),
     first.length === 0 ? 'no task runs' : table(TASK_HEAD, first.map(taskRow), style),
     ...silent.map(({ host, reason }) => style.bad(`no figures from ${host}: ${oneLine(reason)}`)),
@@ -73,7 +80,7 @@ const draw = ({ hosts, tasks, domains = [], silent }: UsageInfo, context: Contex
 
 /** Cuts the text to the height of the terminal. Lines that scroll away could not be redrawn. */
 const screen = (context: Context, { data, freshness }: Envelope<UsageInfo>): string => {
-  const lines = `${draw(data, context)}\n\n${context.style.dim(freshnessLine(freshness))}`.split('\n');
+  const lines = `${draw(data, context)}\n\n${context.style.dim(freshnessLine(freshness) ?? '')}`.split('\n');
   return lines.slice(0, Math.max(3, (context.io.stdout.rows ?? 25) - 1)).join('\n');
 };
 
@@ -87,7 +94,28 @@ const keyPressed = (context: Context): Promise<void> | undefined =>
       })
     : undefined;
 
-const watch = async (context: Context): Promise<void> => {
+/** Returns the function that leaves only the figures of these stacks, services and hosts in an answer. */
+async function chooser(context: Context, names: readonly string[]) {
+  if (names.length === 0) return <T>(envelope: T): T => envelope;
+  const { data: meant } = await context.call('GET /targets/:names', { params: { names: names.join() } });
+  const hosts = meant.flatMap(({ kind, name }) => (kind === 'host' ? name.replace(/^host:/, '') : []));
+  const services = meant.flatMap((one) => (one.kind === 'host' ? [] : one.services.map(({ name }) => name)));
+  const { data: domains } = await context.call('GET /domains', {});
+  const served = domains.flatMap(({ name, routes }) =>
+    routes.some(({ service }) => services.includes(service)) ? name : [],
+  );
+  const isMeant = ({ service = '', host = '', domain = '' }): boolean =>
+    services.includes(service) || hosts.includes(host) || served.includes(domain);
+  return <T extends Envelope<UsageInfo | HistoryInfo>>(envelope: T): T => {
+    const lists = Object.entries(envelope.data).filter(([key]) =>
+      ['hosts', 'tasks', 'services', 'domains'].includes(key),
+    );
+    const chosen = lists.map(([key, list]) => [key, list.filter(isMeant)]);
+    return { ...envelope, data: { ...envelope.data, ...Object.fromEntries(chosen) } };
+  };
+}
+
+const watch = async (context: Context, choose: Awaited<ReturnType<typeof chooser>>): Promise<void> => {
   const { stdin, stdout } = context.io;
   const leave = stdin?.isTTY ? enterRawMode(stdin) : () => {};
   const over = new AbortController();
@@ -95,7 +123,7 @@ const watch = async (context: Context): Promise<void> => {
   stdout.write(`${REDRAW}measuring ...\n`);
   try {
     while (!over.signal.aborted) {
-      const envelope = await context.call('GET /usage', { abandon: over.signal });
+      const envelope = choose(await context.call('GET /usage', { abandon: over.signal }));
       stdout.write(`${REDRAW}${screen(context, envelope)}\n`);
       await sleep(EVERY_MS, undefined, { signal: over.signal });
     }
@@ -109,26 +137,32 @@ const watch = async (context: Context): Promise<void> => {
 
 export const examples: CommandModule['examples'] = [
   ['shoal top', 'refresh every 2 seconds; q quits'],
+  ['shoal top shop', 'show only the tasks and domains of a stack'],
   ['shoal top --once --json', 'print once as JSON for programs'],
   ['shoal top --since 1h', 'show means, peaks and restarts of the last hour'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
+    .argument('[names...]', NAMES)
+    .addOption(new Option('--no-stream').hideHelp())
     .option('--once', 'print once and exit (the default without a terminal)')
     .option(
       '--since <when>',
       'show the usage since this time, such as 1h or 2026-01-31; hosts keep 35 days',
       (text) => Math.round(parseMoment(text)),
     )
-    .action(({ once, since }: { once?: boolean; since?: number }) =>
-      act(async (context) => {
-        if (since !== undefined) {
-          const past = await context.call('GET /history', { query: { sinceMs: since } });
-          return show(context, past, (data) => drawHistory(data, context.style));
-        }
-        if (context.io.stdout.isTTY && !once && !context.json) return watch(context);
-        show(context, await context.call('GET /usage', {}), (data) => draw(data, context));
-      }),
+    .action(
+      (names: string[], { once, since, stream }: { once?: boolean; since?: number; stream?: boolean }) =>
+        act(async (context) => {
+          const choose = await chooser(context, names);
+          if (since !== undefined) {
+            const past = await context.call('GET /history', { query: { sinceMs: since } });
+            return show(context, choose(past), (data) => drawHistory(data, context.style));
+          }
+          if (context.io.stdout.isTTY && !once && stream !== false && !context.json)
+            return watch(context, choose);
+          show(context, choose(await context.call('GET /usage', {})), (data) => draw(data, context));
+        }),
     );
 };

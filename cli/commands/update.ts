@@ -2,8 +2,10 @@
  * `shoal update NAME...`: changes a running service and replaces its tasks one by one, starting each new task before
  * the old one stops.
  */
+
 import { InvalidArgumentError } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
+import type { Wanted } from '../../protocol/contract/results.ts';
 import type { PullChoice } from '../../protocol/contract/spec.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { type Context, show } from '../context.ts';
@@ -117,6 +119,19 @@ const update = async (context: Context, names: readonly string[], options: Optio
   });
   return follow(context, answer, options);
 };
+
+/** Shows the results of a command that has changed several services, and waits for them. */
+export async function followAll(
+  context: Context,
+  wanted: Wanted[],
+  options: ReleaseOptions,
+  envelope: Envelope<unknown>,
+): Promise<number> {
+  const results = wanted.map(({ result }) => result);
+  if (!context.json) tellResults(context, results);
+  if (!context.json || options.detach) show(context, envelope, () => resultTable(context, results));
+  return options.detach ? EXIT.done : settle(context, wanted, options, envelope);
+}
 
 export const examples: CommandModule['examples'] = [
   ['shoal update shop_web --image nginx:1.29', 'change the image, one task after the other'],

@@ -223,6 +223,8 @@ export interface ServiceDraft {
   at: Position;
   image?: string;
   build?: BuildDraft | undefined;
+  /** id of an earlier build of `image`, which the hosts have */
+  builtId?: string;
   entrypoint?: string[];
   command?: string[];
   environment?: Variables;

@@ -1,9 +1,12 @@
 /** Reads compose files and returns the services to deploy. Other folders use only this file. */
 
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { FileInput } from '../../protocol/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../protocol/shared/labels.ts';
 import { stackFault } from '../../protocol/shared/stack-name.ts';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import { convertService } from './convert/service.ts';
 import type { ProjectDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';
@@ -11,11 +14,12 @@ import { TOP_KEYS } from './keys/top.ts';
 import { type Layer, type Origin, scopeOf } from './merge/layer.ts';
 import { readLayers } from './merge/layers.ts';
 import { mergeProjects } from './merge/projects.ts';
+import { mergedFile } from './print/file.ts';
 import { type Choice, chooseProject, type Given } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import { interpolate, type Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
-import type { Value } from './read/tree.ts';
+import { parseTree, type Value } from './read/tree.ts';
 import { ComposeError, createReport, joined, problem, type Remark, type Report } from './report.ts';
 import { resolveBackups } from './resolve/backups.ts';
 import { takeFilesAlong } from './resolve/beside.ts';
@@ -51,6 +55,8 @@ export interface Loaded {
   /** names of the `external` networks */
   externalNetworks: string[];
   notes: Remark[];
+  /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
+  merged(deployed: readonly ServiceSpec[]): string | null;
 }
 
 const startOf = (file: string): Position => ({ file, line: 1, column: 1 });
@@ -92,9 +98,10 @@ const readProject = (trees: readonly Value[], choice: Choice, stack: string, cwd
   const lookup: Lookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? stack : choice.lookup(name));
   const origin: Origin = { report, folder: choice.folder, lookup, cwd, path: [] };
   const empty: ProjectDraft = { services: new Map() };
-  const project = readLayers(trees, origin).map(readLayer).reduce(mergeProjects, empty);
+  const layers = readLayers(trees, origin);
+  const project = layers.map(readLayer).reduce(mergeProjects, empty);
   selectProfiles(project, choice.profiles);
-  return project;
+  return { layers, project };
 };
 
 /** Throws ComposeError with all mistakes in the files. */
@@ -102,9 +109,30 @@ export const loadCompose = (options: LoadOptions): Loaded => {
   const report = createReport();
   const choice = chooseProject(options, report);
   const trees = choice.files.flatMap((file) => readTree(file, report) ?? []);
+  return loadTrees(trees, choice, options, report);
+};
+
+/** Reads a merged file again. Returns true if it gives these services. */
+const gives = (text: string, stack: string, services: readonly ServiceSpec[]): boolean => {
+  const choice = { files: [{ path: '', name: stack }], folder: '/', lookup: () => undefined, profiles: [] };
+  const report = createReport();
+  const trees = () => [parseTree(stack, text, report) ?? []].flat();
+  const again = tryOr(null, () => loadTrees(trees(), choice, { stack, cwd: '/', env: {} }, report));
+  return isDeepStrictEqual(again?.services, services);
+};
+
+/** Gives the services the images that were built for them. */
+const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpec[]): ServiceSpec[] =>
+  services.map((spec, at) => {
+    const { Image, Labels } = (deployed[at] ?? spec).TaskTemplate.ContainerSpec;
+    const ContainerSpec = { ...spec.TaskTemplate.ContainerSpec, Image, Labels };
+    return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+  });
+
+const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions, report: Report): Loaded => {
   const named = choice.lookup('COMPOSE_PROJECT_NAME') || writtenName(trees, choice.lookup);
   const stack = options.stack ?? (named || folderStack(choice.folder));
-  const project = readProject(trees, choice, stack, options.cwd, report);
+  const { layers, project } = readProject(trees, choice, stack, options.cwd, report);
   const isRead = report.problems.length === 0;
   const home = options.env['HOME'];
   resolveVolumes(project, report);
@@ -137,6 +165,13 @@ export const loadCompose = (options: LoadOptions): Loaded => {
       external ? (name ?? key) : [],
     ),
     notes: joined(report, report.notes),
+    merged(deployed) {
+      const ids = deployed.map(
+        ({ Name, TaskTemplate }) => [Name, TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]] as const,
+      );
+      const text = mergedFile(stack, layers, project, new Map(ids));
+      return gives(text, stack, asBuilt(services, deployed)) ? text : null;
+    },
   };
 };
 

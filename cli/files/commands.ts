@@ -1,12 +1,14 @@
-/** `shoal config` and `shoal secret` have the same subcommands: set, ls, rm. */
+/** `shoal config` and `shoal secret` have the same subcommands: set, ls, inspect, rm. Only a config can be printed. */
 
 import type { StoredFile } from '../../protocol/contract/files.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { resultTable } from '../commands/deploy.ts';
 import { settleAll } from '../commands/update.ts';
-import { type Context, show } from '../context.ts';
+import { type Context, sayJson, show, writeTo } from '../context.ts';
 import { badRequest, EXIT } from '../failure.ts';
+import { harmless } from '../output/harmless.ts';
+import { withInspect } from '../output/inspect.ts';
 import { since } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
@@ -72,6 +74,19 @@ const remove = async (context: Context, kind: Kind, names: readonly string[]): P
   }
 };
 
+async function get(context: Context, name: string): Promise<void> {
+  const envelope = await context.call('GET /configs/:name', { params: { name } });
+  if (context.json) return sayJson(context, envelope);
+  const { stdout } = context.io;
+  const { content, folder = [{ path: undefined, content }] } = envelope.data;
+  for (const file of folder) {
+    if (file.content === undefined) continue;
+    if (file.path !== undefined) context.say(`==> ${file.path} <==`);
+    const bytes = Buffer.from(file.content, 'base64');
+    await writeTo(stdout, stdout.isTTY ? bytes.toString().split('\n').map(harmless).join('\n') : bytes, true);
+  }
+}
+
 export const fileCommands = (kind: Kind): CommandModule => ({
   examples: [
     kind === 'config'
@@ -94,6 +109,14 @@ export const fileCommands = (kind: Kind): CommandModule => ({
       .command('ls')
       .description(`list all ${kind}s`)
       .action(() => act((context) => listFiles(context, kind, `there are no ${kind}s yet`)));
+    withInspect(command, act, kind, (context) => context.call('GET /files/:kind', { params: { kind } }));
+    if (kind === 'config')
+      command
+        .command('get')
+        .alias('cat')
+        .description('print the content of a config; of a folder, each file below its path')
+        .argument('<config>', 'its name')
+        .action((name: string) => act((context) => get(context, name)));
     command
       .command('rm')
       .description(`remove ${kind}s that no service uses`)

@@ -3,9 +3,12 @@ import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { escaped } from './harmless.ts';
 
-/** Asks for confirmation on a terminal before something is deleted. Without a terminal `--yes` is required. */
-export const confirm = async ({ io }: Context, what: string, question: string): Promise<boolean> => {
-  if (!io.stdin?.isTTY) throw new UsageError(`this deletes ${what}: add --yes to confirm`);
+export const confirm = (context: Context, deleted: string, question: string): Promise<boolean> =>
+  ask(context, `deletes ${deleted}`, question);
+
+/** Asks for confirmation on a terminal. Without a terminal `--yes` is required. */
+export const ask = async ({ io }: Context, what: string, question: string): Promise<boolean> => {
+  if (!io.stdin?.isTTY) throw new UsageError(`this ${what}: add --yes to confirm`);
   io.stderr.write(`${escaped(question)} [y/N] `);
   const lines = createInterface({ input: io.stdin });
   try {

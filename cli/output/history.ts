@@ -55,9 +55,9 @@ export function drawHistory(history: HistoryInfo, style: Style): string {
     style.dim(`means since ${from}, in steps of ${span(history.stepMs)}; a peak is the highest step`),
   ];
   return [
-    tableOf('host', hosts, style),
+    ...(hosts.length > 0 ? [tableOf('host', hosts, style)] : []),
     services.length === 0 ? 'no service was measured in this time' : tableOf('service', services, style),
-    ...(history.domains
+    ...(history.domains?.length
       ? [
           table(
             DOMAIN_HEAD,

@@ -95,11 +95,14 @@ const silence = (name: string, freshness: Freshness): string => {
   return host ? `${name} (${host.state}, ${heard(host)})` : name;
 };
 
-/** `answered by a; news of 2 other hosts, at most 0.8 s old; no answer from c (failed, heard 12 s ago)`. */
-export const freshnessLine = (freshness: Freshness): string => {
+const STALE_MS = 5_000;
+
+/** `answered by a; news of 2 other hosts, at most 0.8 s old; no answer from c (failed, heard 12 s ago)`. Null: nothing is stale or missing. */
+export const freshnessLine = (freshness: Freshness): string | null => {
   const silent = new Set(freshness.silent);
   const others = freshness.hosts.filter(({ name }) => name !== freshness.host && !silent.has(name));
   const oldest = Math.max(...others.map(({ heardMsAgo }) => heardMsAgo ?? 0));
+  if (silent.size === 0 && oldest < STALE_MS) return null;
   const news = `news of ${others.length} other host${others.length === 1 ? '' : 's'}, at most ${span(oldest)} old`;
   const parts = [`answered by ${freshness.host}`];
   if (others.length > 0) parts.push(news);

@@ -72,6 +72,7 @@ const sayEnd = (
   standings: readonly Standing[],
   isDone: boolean,
   waitedMs: number,
+  stack?: string,
 ): void => {
   if (isDone) {
     context.say(context.style.good(doneText(standings)));
@@ -81,7 +82,7 @@ const sayEnd = (
   const troubled = late.flatMap((standing) => standing.troubled);
   const shown = troubled.map((task) => ({ ...task, state: shownState(task), message: taskText(task) }));
   if (shown.length > 0) context.say(taskTable(shown, context));
-  const { what, why, advice } = shortfallOf(standings);
+  const { what, why, advice } = shortfallOf(standings, stack);
   context.tell(`shoal: ${what} after ${span(waitedMs)}: ${oneLine(why)}`);
   if (advice) context.tell(advice);
 };
@@ -105,10 +106,13 @@ export const settle = async (
   wanted: Wanted[],
   waitOptions: ReleaseOptions,
   envelope: Envelope<unknown>,
+  wayBack?: () => Promise<{ name: string; line: string } | null>,
 ): Promise<number> => {
   const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions);
   const tasks = standings.flatMap(({ troubled }) => troubled);
+  const back = isDone ? null : await wayBack?.();
   if (context.json) sayJson(context, { ...envelope, converged: isDone, tasks });
-  else sayEnd(context, standings, isDone, waitedMs);
+  else sayEnd(context, standings, isDone, waitedMs, back?.name);
+  if (back) context.tell(back.line);
   return isDone ? EXIT.done : EXIT.failed;
 };

@@ -13,8 +13,18 @@ services:
     x-shoal:
       metrics: true
 
+  logs:
+    image: balabit/syslog-ng:3.38.1
+    entrypoint: [syslog-ng, --foreground, --no-caps]
+    ports:
+      - "5514:514/udp"
+    volumes:
+      - ./syslog-ng.conf:/etc/syslog-ng/syslog-ng.conf:ro
+      - logs:/var/log/services
+
 volumes:
   data:
+  logs:
 
 networks:
   shop:

@@ -64,6 +64,7 @@ import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts'
 import { setByHandNotes } from './set-by-hand.ts';
 import { socketFault, socketNotes } from './socket-rights.ts';
 import { refuseOrder } from './start-order.ts';
+import { refuseStopped } from './stop.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
 type Deploy = Extract<Command, { command: 'deploy' }>;
@@ -87,7 +88,10 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
       refuseBackups(state, checked, prepared) ??
       refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null));
-  const refusal = fault ?? refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
+  const refusal =
+    fault ??
+    refuseStopped(state, specs) ??
+    refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
   if (refusal) return refusal;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
   const ofBackups = exact ? [] : backupNotes(state, checked);

@@ -18,12 +18,11 @@ import { clockOffsets } from '../membership/clocks.ts';
 import { publishHost } from '../membership/self.ts';
 import { hostName } from '../membership/view.ts';
 import { serviceInfo } from '../queries/services.ts';
-import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
 import { checkStored } from '../services/check.ts';
-import { findService, findStack, isFailure } from '../services/find.ts';
-import { readService, type Service, scaledTo } from '../services/read.ts';
+import { findService, isFailure } from '../services/find.ts';
+import { readService, scaledTo } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
-import { beginCommand, removeService, writeMode } from '../services/write.ts';
+import { beginCommand, writeMode } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
@@ -50,12 +49,16 @@ import { dismissRisks, muteTroubles } from './mutes.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
 import { putObject, removeObject } from './objects.ts';
 import { refuseOtherFolder } from './other-folder.ts';
+import { removeServices, removeStack } from './remove.ts';
 import { removeHosts } from './remove-host.ts';
 import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
 import { runJob } from './run-job.ts';
+import { deployRecorder, storeStackFile } from './stack-records.ts';
+import { rollbackStack } from './stack-rollback.ts';
 import { addStandbyNotes, refuseStandbys } from './standbys.ts';
+import { startServices, stopServices } from './stop.ts';
 import { refuseTags } from './tags.ts';
 import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
 import { forgetVolume, useVolume } from './volumes.ts';
@@ -94,6 +97,7 @@ export function carryOut(state: State, command: Decision): unknown | Failure {
     refuseApart(state, command);
   if (refusal) return refusal;
   const former = formerNameNotes(state, command);
+  const record = deployRecorder(state, command);
   const result = execute(state, command);
   if (isFailure(result)) return result;
   if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
@@ -102,6 +106,7 @@ export function carryOut(state: State, command: Decision): unknown | Failure {
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
   addStandbyNotes(state, command, result);
+  record(result);
   return result;
 }
 
@@ -159,26 +164,6 @@ function clockRefusal(state: State): Failure | null {
 function execute(state: State, command: Decision): unknown | Failure {
   if (!changesOwnRowsOnly(command.command)) beginCommand(state);
   switch (command.command) {
-    case 'deploy':
-      return restartAfterDeploy(
-        state,
-        refuseTags(state, command) ??
-          (command.edit ? editService(state, command, command.edit) : deploy(state, command)),
-      );
-    case 'scale':
-      return scale(state, command);
-    case 'update':
-      return restartAfterUpdate(state, refuseTags(state, command) ?? updateService(state, command));
-    case 'rollback':
-      return restartAfterUpdate(state, rollbackService(state, command));
-    case 'restartTask':
-      return restartTask(state, command.slot);
-    case 'runJob':
-      return runJob(state, command.service);
-    case 'removeServices':
-      return removeServices(state, command.services);
-    case 'removeStack':
-      return removeStack(state, command.stack);
     case 'setFile':
       return setFile(state, command);
     case 'removeFile':
@@ -221,14 +206,63 @@ function execute(state: State, command: Decision): unknown | Failure {
     case 'leave':
       return leave(state, command);
     default:
+      return executeOnServices(state, command);
+  }
+}
+
+type Of<Name extends Command['command']> = Command & { command: Name };
+type OnVolume = Extract<Command, { volume: string } | { command: 'moveVolumes' }>;
+type OnServices = Of<
+  | 'deploy'
+  | 'scale'
+  | 'update'
+  | 'rollback'
+  | 'rollbackStack'
+  | 'storeStackFile'
+  | 'stop'
+  | 'start'
+  | 'restartTask'
+  | 'runJob'
+  | 'removeServices'
+  | 'removeStack'
+>;
+
+function executeOnServices(state: State, command: OnServices | OnVolume): unknown | Failure {
+  switch (command.command) {
+    case 'deploy':
+      return restartAfterDeploy(
+        state,
+        refuseTags(state, command) ??
+          (command.edit ? editService(state, command, command.edit) : deploy(state, command)),
+      );
+    case 'scale':
+      return scale(state, command);
+    case 'update':
+      return restartAfterUpdate(state, refuseTags(state, command) ?? updateService(state, command));
+    case 'rollback':
+      return restartAfterUpdate(state, rollbackService(state, command));
+    case 'rollbackStack':
+      return rollbackStack(state, command);
+    case 'storeStackFile':
+      return storeStackFile(state, command);
+    case 'stop':
+      return stopServices(state, command.names);
+    case 'start':
+      return startServices(state, command.names);
+    case 'restartTask':
+      return restartTask(state, command.slot);
+    case 'runJob':
+      return runJob(state, command.service);
+    case 'removeServices':
+      return removeServices(state, command.services);
+    case 'removeStack':
+      return removeStack(state, command.stack);
+    default:
       return executeOnVolume(state, command);
   }
 }
 
-function executeOnVolume(
-  state: State,
-  command: Extract<Command, { volume: string } | { command: 'moveVolumes' }>,
-): unknown | Failure {
+function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
   switch (command.command) {
     case 'useVolume':
       return useVolume(state, command);
@@ -281,37 +315,4 @@ function scale(
   const after = readService(state.table, service.id);
   const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];
   return after ? { ...serviceInfo(state, after), notes } : failure('NOT_FOUND', `no such service: ${name}`);
-}
-
-function removeServices(state: State, names: string[]): { removed: string[] } | Failure {
-  const services: Service[] = [];
-  for (const name of names) {
-    const service = findService(state, name);
-    if (isFailure(service)) return isFailure(findStack(state, name)) ? service : stackRefusal(name);
-    services.push(service);
-  }
-  return remove(state, services);
-}
-
-/** Asks for `--stack` instead of removing a whole stack by mistake, since a removal cannot be undone. */
-const stackRefusal = (name: string): Failure =>
-  failure('NOT_FOUND', `${name} is a stack: \`shoal rm --stack ${name}\` removes all of it`);
-
-function removeStack(state: State, stack: string): { removed: string[] } | Failure {
-  const services = findStack(state, stack);
-  return isFailure(services) ? services : remove(state, services);
-}
-
-function remove(
-  state: State,
-  services: Service[],
-): { removed: string[]; volumes: string[]; outside?: string[] } {
-  const volumes = volumesLeftBy(state, services);
-  const outside = volumesOutside(state, volumes);
-  for (const service of services) removeService(state, service.id);
-  return {
-    removed: services.map((service) => service.name),
-    volumes,
-    ...(outside.length > 0 && { outside }),
-  };
 }

@@ -17,9 +17,10 @@ import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
 export function restartAfterDeploy(
   state: State,
   results: DeployResult[] | Failure,
+  isSpared?: (service: Service) => boolean,
 ): DeployResult[] | Failure {
   if (isFailure(results)) return results;
-  const restarted = new Map(restartFollowers(state, results).map((result) => [result.id, result]));
+  const restarted = new Map(restartFollowers(state, results, isSpared).map((result) => [result.id, result]));
   const given = results.map((result) => ({ ...result, ...merged(result, restarted.get(result.id)) }));
   return [...given, ...[...restarted.values()].filter(({ id }) => !results.some((one) => one.id === id))];
 }
@@ -46,7 +47,11 @@ const merged = (given: DeployResult, restarted: DeployResult | undefined): Parti
     : {};
 
 /** Restarts dependants transitively: a restarted service counts as replaced for its own dependants. */
-function restartFollowers(state: State, results: readonly DeployResult[]): DeployResult[] {
+function restartFollowers(
+  state: State,
+  results: readonly DeployResult[],
+  isSpared?: (service: Service) => boolean,
+): DeployResult[] {
   const replaced = new Map(results.filter(isReplaced).map(({ id, service }) => [id, service]));
   if (replaced.size === 0) return [];
   const services = [...state.services.keys()].flatMap((id) => readService(state.table, id) ?? []);
@@ -57,6 +62,7 @@ function restartFollowers(state: State, results: readonly DeployResult[]): Deplo
       (one) =>
         !replaced.has(one.id) &&
         !isWaitingFor(one, name) &&
+        !isSpared?.(one) &&
         one.dependsOn.some(({ service, restart }) => restart && service === name),
     );
     for (const follower of followers) {

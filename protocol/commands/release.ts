@@ -19,7 +19,7 @@ import { modeOf } from '../services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
 import { beginCommand, groupsToWrite, writeChanges, writeGroup, writeMode } from '../services/write.ts';
 import { readDependsOn } from '../shared/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
+import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../shared/labels.ts';
 import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
 import { type Hlc, stampedAt } from '../time.ts';
@@ -91,11 +91,13 @@ export function writeRelease(
   return groups;
 }
 
-/** Changes the containers of a release that waits. The row gets a new stamp, so it takes over later scaling and domains. */
+/** Changes the containers of a release that waits. The row gets a new stamp, so it takes over later scaling, domains and a stop. */
 export function amendRelease(state: State, { id, spec: held, next }: Service, spec: ServiceSpec): void {
   if (!next) return;
   const Mode = modeOf(spec) === modeOf(held) ? held.Mode : spec.Mode;
-  const amended = { ...withExposed(held, spec), ...(Mode && { Mode }) };
+  const stop = held.Labels?.[STOPPED_LABEL];
+  const Labels = { ...spec.Labels, ...(stop !== undefined && { [STOPPED_LABEL]: stop }) };
+  const amended = { ...withExposed(held, { ...spec, Labels }), ...(Mode && { Mode }) };
   writeGroup(state, id, NEXT_GROUP, {
     awaits: next.awaits,
     spec: amended,

@@ -1,10 +1,10 @@
 /** Finds the services whose containers a deploy renews, and completes the results of commands that make releases. */
-import type { DeployResult } from '../contract/results.ts';
+import type { DeployResult, Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
-import { desiredSlots } from '../placement/slots.ts';
+import { lastingSlots } from '../placement/slots.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../services/read.ts';
 import { groupsToWrite, writeGroup } from '../services/write.ts';
@@ -39,7 +39,7 @@ export function pruneNotes(state: State, results: readonly DeployResult[], { sin
 export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
   const hasFailed =
     held &&
-    desiredSlots(state, held).some((slot) =>
+    lastingSlots(state, held).some((slot) =>
       wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
     );
   return hasFailed ? renewed(state, held, spec) : spec;
@@ -69,6 +69,8 @@ export function completeResults(state: State, command: Command, answer: unknown)
 
 function resultsIn({ command }: Command, answer: unknown): DeployResult[] {
   if (command === 'deploy') return answer as DeployResult[];
+  if (command === 'rollbackStack')
+    return (answer as { services: Wanted[] }).services.map(({ result }) => result);
   if (command === 'setFile') return (answer as { updated: DeployResult[] }).updated;
   return command === 'update' || command === 'rollback' ? [answer as DeployResult] : [];
 }

@@ -7,10 +7,11 @@ import { jobInfo } from '../queries/jobs.ts';
 import { runsOf } from '../schedules/runs.ts';
 import { jobTime } from '../schedules/ticks.ts';
 import { findService, isFailure } from '../services/find.ts';
-import { isGlobal } from '../services/read.ts';
+import { isAtStop, isGlobal } from '../services/read.ts';
 import { RUN_NOW_GROUP } from '../services/schedule.ts';
 import { writeGroup } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
+import { stoppedText } from '../shared/stopped.ts';
 import type { State } from '../state.ts';
 import { hlcWall, isoText } from '../time.ts';
 
@@ -21,6 +22,7 @@ export function runJob(state: State, given: string): JobRequested | Failure {
   const job = jobInfo(state, service);
   if (!job)
     return failure('BAD_REQUEST', `${name} has no schedule: \`shoal run ${name}\` runs its command once`);
+  if (isAtStop(service)) return failure('NOT_RUNNING', stoppedText(name));
   if (specifiedSlots(state, service).length === 0) {
     const why = isGlobal(service.spec)
       ? 'no active host meets its constraints'

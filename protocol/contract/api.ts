@@ -34,6 +34,7 @@ import type {
   VolumeMoveRequest,
 } from './sessions.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
+import type { StackDetail, StackRoutes } from './stacks.ts';
 import type { StateRoutes } from './state.ts';
 import type { StatusRoutes } from './status.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
@@ -70,6 +71,7 @@ export const AT_WORK_HEADER = 'x-shoal-at-work';
  */
 export interface Routes
   extends StatusRoutes,
+    StackRoutes,
     DomainRoutes,
     BackupRoutes,
     CloneRoutes,
@@ -168,7 +170,7 @@ export interface Routes
   'GET /services/:service/history': { query: { details?: boolean }; out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
   'DELETE /services/:service': { out: { removed: string[]; volumes?: string[] } };
-  /** Removes all services of a stack. The data of its volumes stays. */
+  /** Ends the services of a stack in the reverse order of `depends_on`, and removes them. The data of its volumes stays. */
   'DELETE /stacks/:stack': { out: { removed: string[]; volumes?: string[] } };
   /** Lists the volumes and the hosts with their data. `sizes` also measures them, which may take minutes. */
   'GET /volumes': { query: { sizes?: boolean }; out: VolumeInfo[] };
@@ -197,6 +199,8 @@ export interface Routes
   'POST /volumes/:volume/locate': { body: LocateRequest; out: Located };
   /** Lists configs, secrets or registry logins, without their content. `:kind` is `config`, `secret` or `login`. */
   'GET /files/:kind': { out: StoredFile[] };
+  /** Returns the content of a config. */
+  'GET /configs/:name': { out: Pick<FileInput, 'content' | 'folder'> };
   /** Stores a config or secret. `updated` lists the services that get it by a rolling update. A restore gives `stack`, the owner. */
   'POST /files': {
     query: Monitor;
@@ -233,16 +237,19 @@ export interface Routes
   'GET /usage': { out: UsageInfo };
   /** Tests every pair of hosts, over their own network and over the overlay network. Takes some seconds. */
   'GET /network': { out: NetworkInfo };
-  /** Returns the service, host or task of this name. */
+  /** Returns the service, host, task or stack of this name. */
   'GET /inspect/:name': {
-    out: { type: 'service' | 'host' | 'task'; object: ServiceDetail | HostInfo | TaskInfo };
+    out: {
+      type: 'service' | 'host' | 'task' | 'stack';
+      object: ServiceDetail | HostInfo | TaskInfo | StackDetail;
+    };
   };
   /**
    * Resolves a comma-separated list of names. The agent looks for each as SERVICE, SERVICE.SLOT, STACK and
    * HOST, in this order; `stack:NAME` and `host:NAME` choose one kind.
    */
   'GET /targets/:names': { out: TargetInfo[] };
-  /** Explains where tasks run, or why no host takes them. `:target` is SERVICE or SERVICE.SLOT. */
+  /** Explains where tasks run, or why no host takes them. `:target` is SERVICE, SERVICE.SLOT or STACK. */
   'GET /why/:target': { out: WhyInfo[] };
   /** Returns what the mesh's DNS answers when this host asks for a name. The default of `type` is `ANY`. */
   'GET /dns/:name': { query: { type?: string }; out: DnsAnswer };
@@ -250,7 +257,7 @@ export interface Routes
   'GET /dns': { out: DnsPlaces };
   /**
    * Streams the output of tasks. `:service` takes names as `GET /targets/:names` does. `follow` waits for new lines, with `untilEnd`
-   * only until the last task has ended. `previous` chooses ended tasks, `latest` those of the latest release,
+   * only until the last task has ended. `previous` chooses the last ended task of each slot on each host, `latest` those of the latest release,
    * `run` those of one run of a scheduled job, `host` the tasks of one host. `sinceMs` is Unix time.
    */
   'GET /services/:service/logs': {
@@ -266,7 +273,7 @@ export interface Routes
     };
     out: LogLine;
   };
-  /** Streams events, oldest first. Times are Unix time in ms. `follow` begins now, unless `sinceMs` is given. */
+  /** Streams events, oldest first. Times are Unix time in ms. `follow` begins now, unless `sinceMs` is given. `service` may name a stack. */
   'GET /events': {
     query: { follow?: boolean; sinceMs?: number; untilMs?: number; service?: string; host?: string };
     out: EventInfo | EventGap;

@@ -27,7 +27,7 @@ interface FolderFile {
   content?: string;
 }
 
-/** A config, secret or login. Its content is never shown. */
+/** A config, secret or login, without its content. */
 export interface StoredFile {
   kind: FileKind;
   name: string;

@@ -17,7 +17,7 @@ interface Row<Out> {
   /** The method does not decide (rule A5): some GET routes give secrets, and a POST may only read. */
   needs: Right;
   kind: KindFor<Out>;
-  /** The console passes the route on. Never set this for the mesh's backup, keys, new invites or the content of files. */
+  /** The console passes the route on. Never set this for the mesh's backup, keys, new invites or the content of configs and secrets. */
   inConsole?: true;
 }
 
@@ -58,6 +58,14 @@ export const ROUTE_TABLE = {
   'POST /services/:service/rollback': { needs: 'admin', kind: 'json', inConsole: true },
   'DELETE /services/:service': { needs: 'admin', kind: 'json' },
   'DELETE /stacks/:stack': { needs: 'admin', kind: 'json' },
+  'POST /stop': { needs: 'admin', kind: 'json', inConsole: true },
+  'POST /start': { needs: 'admin', kind: 'json', inConsole: true },
+  'GET /stacks/:stack/history': { needs: 'read', kind: 'json', inConsole: true },
+  'GET /stacks/:stack/rollback': { needs: 'read', kind: 'json', inConsole: true },
+  'POST /stacks/:stack/rollback': { needs: 'admin', kind: 'json', inConsole: true },
+  // The file has the values of variables.
+  'GET /stacks/:stack/config': { needs: 'admin', kind: 'json', inConsole: true },
+  'POST /stacks/:stack/config': { needs: 'admin', kind: 'json' },
   'POST /stacks/:stack/restore': { needs: 'admin', kind: 'operation' },
   'GET /jobs': { needs: 'read', kind: 'json' },
   'GET /jobs/:service': { needs: 'read', kind: 'json', inConsole: true },
@@ -95,6 +103,7 @@ export const ROUTE_TABLE = {
 
   // # Configs, secrets and images
   'GET /files/:kind': { needs: 'read', kind: 'json' },
+  'GET /configs/:name': { needs: 'admin', kind: 'json' },
   'POST /files': { needs: 'admin', kind: 'json' },
   'POST /files/:kind/:name/labels': { needs: 'admin', kind: 'json' },
   'DELETE /files/:kind/:name': { needs: 'admin', kind: 'json' },

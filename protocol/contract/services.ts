@@ -46,6 +46,10 @@ export interface ServiceInfo {
   shutPorts?: string[];
   /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
   notListening?: string;
+  /** only after `shoal stop`: `stopping` until the live hosts have ended its tasks; `desired` is 0 */
+  stopped?: 'stopping' | 'stopped';
+  /** only with `stopped`: hosts that do not answer, so that its tasks may run on there */
+  mayRunOn?: string[];
   /** only for a service of a clone: the original stack */
   cloneOf?: string;
   /** only for a scheduled job, like the next two: its cron expression; `desired` is 0 between its runs */

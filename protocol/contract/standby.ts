@@ -44,6 +44,8 @@ export interface StandbySend {
   maxPauseMs?: number | undefined;
   /** tells this data from earlier volumes of the same names on this host (rule F6) */
   line: number;
+  /** the tasks have ended by a stop. A change begins a sync at once. */
+  isStill?: true;
 }
 
 /** An action of the duty effect `standby`. An action may come again after a crash, and must then give the same result. */

@@ -23,6 +23,8 @@ export interface StatusInfo {
   /** `running` includes jobs that have finished */
   tasks: { running: number; desired: number };
   services: number;
+  /** only if there are any: names of the services that are stopped */
+  stopped?: string[];
 }
 
 export interface StatusRoutes {

@@ -18,7 +18,7 @@ import { changesOfMade, inWords } from '../services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
 import { callerOfRelease, NEXT_GROUP } from '../services/next-release.ts';
 import { PLATFORMS_GROUP } from '../services/platforms.ts';
-import { GROUPS, readService } from '../services/read.ts';
+import { GROUPS, readService, STOPPED_GROUP } from '../services/read.ts';
 import { groupRowBy, isServiceRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP } from '../services/schedule.ts';
 import { ROLE_LABEL } from '../shared/labels.ts';
@@ -84,6 +84,10 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
   }
   const changed = groups.filter((group) => !isUntold(group));
   if (changed.length === 0) return;
+  if (changed.join() === STOPPED_GROUP) {
+    const isStop = groupRowBy(state.table, serviceId, STOPPED_GROUP, by)?.body.value;
+    return happened(state, { kind: isStop ? 'service.stopped' : 'service.started', ...about });
+  }
   const detail = changed.map(groupName).sort().join(', ');
   const words = new Set(changed.map((group) => changeText(state, serviceId, group, by, hlc)));
   const change = [...words].sort().join(', ');

@@ -95,7 +95,7 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
 }
 
 /** Reasons to give up a claim that is no longer wanted. The next holder of the slot starts afresh. */
-const ENDED = new Set<Reason['kind']>(['scaled-down', 'unsuitable', 'outdated', 'run-over']);
+const ENDED = new Set<Reason['kind']>(['scaled-down', 'stopped', 'unsuitable', 'outdated', 'run-over']);
 /** Reasons to give up a claim because another host had the slot. */
 const NEVER_HELD = new Set<Reason['kind']>([
   'yielded',

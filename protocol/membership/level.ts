@@ -39,6 +39,8 @@ const FEATURES = {
   labelMoves: { level: 5, title: 'moving replicas after a change of labels' },
   /** rule U9 */
   mutes: { level: 5, title: 'muting a trouble' },
+  /** rule C50 */
+  stops: { level: 6, title: 'stopping a service' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

@@ -79,9 +79,13 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     proxyFails: state.local.proxyFault !== null || undefined,
     proxyFault: state.local.proxyFault?.slice(0, 300),
     failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
+    missingVolumes: missingOf(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };
 }
+
+const missingOf = ({ local: { missingVolumes: names } }: State): HostBody['missingVolumes'] =>
+  names.length > 0 ? names.slice(0, 20).map((name) => name.slice(0, 300)) : undefined;
 
 /**
  * Returns the requirements that this host lacks. Sorted, so that the record changes only with its content.

@@ -7,7 +7,7 @@ import { hostName } from '../membership/view.ts';
 import { leasesOf } from '../network/lease.ts';
 import type { Leases } from '../network/state.ts';
 import type { Translation } from '../network/translations.ts';
-import { desiredSlots } from '../placement/slots.ts';
+import { lastingSlots } from '../placement/slots.ts';
 import { hash32 } from '../random.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
@@ -27,7 +27,8 @@ export function addressesOf(
 ): ZoneAddresses | undefined {
   const { block, spec } = service;
   if (block === null || !state.config.network) return undefined;
-  const desired = desiredSlots(state, service).map(slotIndex);
+  // The addresses of a stopped service stay, since it serves until its dependants have ended.
+  const desired = lastingSlots(state, service).map(slotIndex);
   // A service that is scaled to 0 answers as with one replica, so that its clients can start.
   const wanted = isGlobal(spec)
     ? [...new Set([...desired, ...hosts])].sort()

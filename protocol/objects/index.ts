@@ -18,6 +18,8 @@ import { mute } from './types/mute.ts';
 import { network } from './types/network.ts';
 import { order } from './types/order.ts';
 import { secret } from './types/secret.ts';
+import { stackDeploys } from './types/stack-deploys.ts';
+import { stackFile } from './types/stack-file.ts';
 import { takeover } from './types/takeover.ts';
 import { target } from './types/target.ts';
 
@@ -47,6 +49,8 @@ export const TYPES: ObjectType[] = [
   backupRequest,
   drillResult,
   takeover,
+  stackDeploys,
+  stackFile,
 ];
 
 /** Undefined for a type that only a later version knows. */

@@ -17,6 +17,7 @@ import { headersOf } from './headers.ts';
 import { FILE_TYPES, TYPES } from './index.ts';
 import { hasKey, openKey, writeKeys } from './keys.ts';
 import type { ObjectType } from './type.ts';
+import { stackFile } from './types/stack-file.ts';
 
 /** One host has this long to pass on the keys of a new type. */
 const TURN_MS = 2_000;
@@ -38,7 +39,10 @@ const sealedObjects = ({ table }: State): (Held & { type: ObjectType })[] =>
 export function secretsOf(state: State, host: HostId): string[] {
   const all = [
     ...versions(state.table).map((version) => ({ id: version.id, title: titleOf(version) })),
-    ...sealedObjects(state).map(({ id, type, name }) => ({ id, title: `the ${type.type} ${name}` })),
+    // Every host has the variables of a compose file anyway, in the specifications.
+    ...sealedObjects(state)
+      .filter(({ type }) => type !== stackFile)
+      .map(({ id, type, name }) => ({ id, title: `the ${type.type} ${name}` })),
   ];
   return [...new Set(all.flatMap(({ id, title }) => (hasKey(state, id, host) ? title : [])))].sort();
 }

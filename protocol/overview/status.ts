@@ -18,6 +18,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     .filter((trouble) => stack === undefined || concerns(state, trouble, stack, reports))
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
   const hosts = presentHosts(state);
+  const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
   return {
     isWell: troubles.length === 0,
@@ -26,6 +27,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     hosts: { alive: hosts.filter((host) => hostState(state, host) === 'alive').length, all: hosts.length },
     tasks: { running: sum('running'), desired: sum('desired') },
     services: reports.length,
+    ...(stopped.length > 0 && { stopped }),
   };
 }
 

@@ -17,7 +17,7 @@ import { hostBody, hostName, isEverybodyHeard, liveHosts } from '../membership/v
 import type { Failed, Reason } from '../reasons/reason.ts';
 import { type ClaimReasons, NO_CONTAINER, RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService, ownerBody } from '../records/table.ts';
-import { type Service, shortName } from '../services/read.ts';
+import { isAtStop, type Service, shortName } from '../services/read.ts';
 import { shorten } from '../shared/shorten.ts';
 import { claimId, type Slot, slotIndex, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
@@ -65,7 +65,9 @@ export function evaluateService(state: State, service: Service): void {
   // This host lacks a requirement, so it gives up being the first home of these tasks' volumes.
   if (isAble === false) for (const { slot } of open) declineHomes(state, service, slot);
   if (isAble !== null && canBid(state)) {
-    for (const { slot } of open) passOnVolumes(state, service, slot);
+    // A drained host must not take the volumes of a stopped service with it.
+    for (const slot of isAtStop(service) ? service.slots : open.map((view) => view.slot))
+      passOnVolumes(state, service, slot);
     bidFor(
       state,
       service,
@@ -128,10 +130,11 @@ function releaseUnneeded(state: State, service: Service, view: SlotView, desired
   }
 }
 
-/** Notes in a released claim that its container has ended. The next holder waits for that (`stop-first`). */
+/** Notes in a released claim that its container has ended. The next holder waits for that (`stop-first`), and so do the stopped services that it depends on. */
 function noteEnd(state: State, entry: ClaimEntry): void {
   const { reason } = entry.body;
-  if (reason?.kind !== 'gives-way' || reason.hasEnded || !state.local.hasInventory) return;
+  if (reason?.kind !== 'gives-way' && reason?.kind !== 'stopped') return;
+  if (reason.hasEnded || !state.local.hasInventory) return;
   const claim = claimId(entry.row.id, entry.row.group);
   const isRunning = [...state.local.containers.values()].some(
     (seen) => seen.claim === claim && seen.state === 'running',

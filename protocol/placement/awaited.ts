@@ -10,7 +10,7 @@ import { groupRow } from '../services/rows.ts';
 import type { State } from '../state.ts';
 import { hlcWall, stampedAt } from '../time.ts';
 import { isStopped, wantedClaims } from './rollout-rows.ts';
-import { desiredSlots } from './slots.ts';
+import { specifiedSlots } from './slots.ts';
 
 interface Unmet extends Awaited {
   /** the awaited release has failed for good, so only an operator can end the wait */
@@ -44,7 +44,7 @@ function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRel
   const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
   if (isTakenBack || other.back || isStopped(state, other)) return 'failed';
   if (other.schedule) return 'met';
-  const claims = desiredSlots(state, other).map((slot) => wantedClaims(state, other, slot));
+  const claims = specifiedSlots(state, other).map((slot) => wantedClaims(state, other, slot));
   const meets = (ofSlot: ClaimEntry[]): boolean =>
     ofSlot.some((claim) => isMet(state, claim, awaited.condition));
   const isAll = awaited.condition === 'service_completed_successfully' || claims.length === 0;

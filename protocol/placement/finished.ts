@@ -12,11 +12,11 @@ import { responsibleFor } from '../membership/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../membership/view.ts';
 import { NO_CONTAINER } from '../records/claim.ts';
 import { joinsOf } from '../services/options/joins.ts';
-import type { Service } from '../services/read.ts';
+import { isAtStop, type Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
 import { isWantedIn, wantedClaims } from './rollout-rows.ts';
-import { isDesired, type SlotView, viewSlot } from './slots.ts';
+import { isDesired, isSpecified, type SlotView, viewSlot } from './slots.ts';
 
 /**
  * Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed service
@@ -90,7 +90,7 @@ export function takeOverFinished(state: State, host: HostId): void {
     const { id, group } = entry.row;
     const service = state.services.get(slotService(id));
     if (!entry.body.finished || !service || !isWantedIn(state, service, id, group)) continue;
-    if (!isDesired(state, service, id)) continue;
+    if (!(isAtStop(service) ? isSpecified : isDesired)(state, service, id)) continue;
     const view = viewSlot(state, service, id);
     if (view.holder === undefined || view.holder === entry) takeOverRecord(state, view, entry);
   }

@@ -62,22 +62,31 @@ export function awaitedByKnown(state: State, service: Service): ReasonOf<'waits-
     const standing = state.order.standings.get(one.service);
     if (!standing || standing[one.condition] || (!one.required && standing.hasFailed)) return false;
     // A job that runs again, or fails in a later release, keeps no version waiting that has run before.
-    return one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation);
+    return (
+      one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation, true)
+    );
   });
   return unmet ? waitFor(unmet) : null;
 }
 
-/** Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one count. */
-export const hasRun = ({ table }: State, service: Service, generation?: Generation): boolean =>
+/** Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one count. `orStopped`: stopped ones count too. */
+export const hasRun = (
+  { table }: State,
+  service: Service,
+  generation?: Generation,
+  orStopped = false,
+): boolean =>
   entriesOfService(table, service.id).some(
     ({ row, body }) =>
       row.kind === 'claim' &&
       (generation === undefined || row.group === generation || service.alike.includes(row.group)) &&
-      !isOfNoRun(body as ClaimBody),
+      (!isOfNoRun(body as ClaimBody) || (orStopped && isOfStoppedRun(body as ClaimBody))),
   );
 
+const isOfStoppedRun = (body: ClaimBody): boolean => ranTerm(body) >= 0 && body.reason?.kind === 'stopped';
+
 const isOfNoRun = (body: ClaimBody): boolean =>
-  ranTerm(body) < 0 || body.reason?.kind === 'scaled-down' || body.reason?.kind === 'run-over';
+  ranTerm(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
 
 export const waitFor = ({
   service,

@@ -11,7 +11,7 @@ import { hostState, isDrained, isEverybodyHeard } from '../membership/view.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { RUN } from '../records/claim.ts';
 import { ownRun } from '../schedules/runs.ts';
-import { isGlobal, type Service } from '../services/read.ts';
+import { isAtStop, isGlobal, type Service } from '../services/read.ts';
 import { claimId, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
@@ -21,6 +21,7 @@ import { isAtWork, isOneOff } from './one-off.ts';
 import { probeRival } from './rivals.ts';
 import { isWantedIn } from './rollout-rows.ts';
 import type { SlotView } from './slots.ts';
+import { reasonToStop } from './stopping.ts';
 import { isWithLeader } from './together.ts';
 import { keepsOldTasks } from './watch.ts';
 
@@ -33,9 +34,11 @@ export function reasonToRelease(
 ): Reason | null {
   // Each further write would be set aside with the rest, so this task waits for no successor (rule F5).
   if (!own.body.finished && isOnGivenUpData(state, service, view.slot)) return { kind: 'taken-over' };
+  // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
+  const run = own.body.run >= RUN.started ? ownRun(state, service, view.slot) : undefined;
+  if (run && (run.result === undefined || !isAtStop(service))) return null;
+  if (isAtStop(service)) return reasonToStop(state, service, own);
   if (service.schedule) {
-    // A task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
-    if (own.body.run >= RUN.started && ownRun(state, service, view.slot)) return null;
     if (!desired) return { kind: 'run-over' };
     if (!isWantedIn(state, service, view.slot, own.row.group)) return { kind: 'outdated' };
   }
@@ -55,6 +58,7 @@ export function reasonToRelease(
 
 /** Returns why the service does not want this slot, or not on this host. */
 export function reasonOfUnwanted(state: State, service: Service): Reason {
+  if (isAtStop(service)) return { kind: 'stopped' };
   if (!isGlobal(service.spec)) return { kind: 'scaled-down' };
   return { kind: isDrained(state, state.self) ? 'drained' : 'unsuitable' };
 }

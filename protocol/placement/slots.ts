@@ -10,7 +10,7 @@ import { MAX_TERM, RUN, ranTerm } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { entriesOf } from '../records/table.ts';
 import { type DueTask, dueTasks } from '../schedules/due.ts';
-import { isGlobal, replicasOf, type Service } from '../services/read.ts';
+import { isAtStop, isGlobal, replicasOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
 import { bareCandidate, itemOf } from './candidates.ts';
@@ -46,23 +46,30 @@ export function specifiedSlots(state: State, service: Service): readonly Slot[] 
     .map((host) => slotOf(service.id, host));
 }
 
-/** Returns the slots that are to be filled now. A scheduled job has none between its runs. */
+/** Returns the slots that are to be filled now. A stopped service has none, nor has a scheduled job between its runs. */
 export function desiredSlots(state: State, service: Service): readonly Slot[] {
+  if (isAtStop(service)) return [];
   const slots = specifiedSlots(state, service);
   return service.schedule ? dueTasks(state, service, slots).map(({ slot }) => slot) : slots;
 }
 
+/** Like `desiredSlots`, but a stopped service has those of its next start. */
+export const lastingSlots = (state: State, service: Service): readonly Slot[] =>
+  (service.schedule ? desiredSlots : specifiedSlots)(state, service);
+
 /** Returns the task of a scheduled job that is wanted in this slot now. */
 export function dueTaskIn(state: State, service: Service, slot: Slot): DueTask | undefined {
-  if (!service.schedule || !isSpecified(state, service, slot)) return undefined;
+  if (!service.schedule || isAtStop(service) || !isSpecified(state, service, slot)) return undefined;
   const slots = isGlobal(service.spec) ? [slot] : service.slots;
   return dueTasks(state, service, slots).find((task) => task.slot === slot);
 }
 
 export const isDesired = (state: State, service: Service, slot: Slot): boolean =>
-  service.schedule ? dueTaskIn(state, service, slot) !== undefined : isSpecified(state, service, slot);
+  service.schedule
+    ? dueTaskIn(state, service, slot) !== undefined
+    : !isAtStop(service) && isSpecified(state, service, slot);
 
-function isSpecified(state: State, service: Service, slot: Slot): boolean {
+export function isSpecified(state: State, service: Service, slot: Slot): boolean {
   const index = slotIndex(slot);
   if (isGlobal(service.spec)) return liveHosts(state).includes(index) && isGlobalHost(state, service, index);
   const number = Number(index);

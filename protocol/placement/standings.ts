@@ -19,7 +19,7 @@ import { isOfOneCommand, stampedAt } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 import type { Standing } from './order.ts';
 import { wantedClaims } from './rollout-rows.ts';
-import { desiredSlots, publishedClaim, viewSlot } from './slots.ts';
+import { desiredSlots, publishedClaim, specifiedSlots, viewSlot } from './slots.ts';
 
 /**
  * Stores a service that was read anew, and records its dependencies. Otherwise it would wait for them for
@@ -90,12 +90,12 @@ export function refreshStanding(state: State, name: string): void {
 /**
  * Returns the conditions that a service meets. One running or healthy task is enough: DNS answers with it,
  * and another task may lack a host for long. A job is complete when all its tasks are. A service without
- * tasks, as when scaled to 0, meets every condition. `asked`: the dependencies on this service. Fields that
+ * tasks, as when scaled to 0, meets every condition; a stopped one does not. `asked`: the dependencies on this service. Fields that
  * need a pass over all tasks stay false unless a dependency asks for them.
  */
 function standingOf(state: State, service: Service, asked: readonly Dependency[]): Standing {
   // No service waits for the runs of a scheduled job (rule J8).
-  const slots = service.schedule ? [] : desiredSlots(state, service);
+  const slots = service.schedule ? [] : specifiedSlots(state, service);
   const isHealthy =
     slots.length === 0 ||
     slots.some((slot) => {

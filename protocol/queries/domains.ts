@@ -1,4 +1,5 @@
 /** Describes the domains as far as the rows tell. The agent adds what proxies and DNS answer. */
+
 import type { CertificateInfo } from '../contract/domains.ts';
 import type { KnownDomain } from '../contract/state.ts';
 import { type Certificate, certificateOf, type Order } from '../domains/documents.ts';
@@ -7,7 +8,9 @@ import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts'
 import { hostName } from '../membership/view.ts';
 import { backendOf } from '../network/backends.ts';
 import { versions } from '../objects/files/versions.ts';
+import { isAtStop } from '../services/read.ts';
 import { isWildcard } from '../shared/route.ts';
+import { stoppedText } from '../shared/stopped.ts';
 import type { State } from '../state.ts';
 import { isoText, LAST_DATE_MS, type Millis } from '../time.ts';
 import { serviceInfo } from './services.ts';
@@ -74,6 +77,7 @@ const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): numbe
 export function routeFaults(state: State, route: ServiceRoute): string[] {
   const { service, port, redirect } = route;
   if (redirect !== null || tasksOf(state, route) > 0) return [];
+  if (isAtStop(service)) return [stoppedText(service.name)];
   return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
     ? [`the tasks of ${service.name} are not on the overlay network: publish their port ${port}`]
     : [`no task of ${service.name} takes requests: \`shoal ps ${service.name}\` says why`];

@@ -17,6 +17,8 @@ export interface EndedContainer {
   endedMs: number;
   /** absent from older agents */
   generation?: string | undefined;
+  /** it has lost its claim, and is still ending */
+  isStopping?: boolean | undefined;
 }
 
 /** True if all tasks of the service have ended for good. */
@@ -25,8 +27,10 @@ export const isOver = (state: State, service: Service): boolean =>
 
 export const endedContainers = ({ local }: State, service: string): EndedContainer[] =>
   [...local.containers.values()]
-    .filter(({ state, claim }) => state === 'exited' && slotService(claim) === service)
-    .map(({ id, name, claim, endedAt = 0 }) => ({
+    .filter(({ claim }) => slotService(claim) === service)
+    .filter(({ state, name }) => state === 'exited' || (state === 'running' && local.ending.has(name)))
+    .map(({ id, name, claim, state, endedAt = 0 }) => ({
+      ...(state === 'running' && { isStopping: true }),
       ...splitClaimId(claim),
       container: name,
       containerId: id,

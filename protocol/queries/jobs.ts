@@ -7,7 +7,7 @@ import { taskName } from '../placement/task-name.ts';
 import { dueTasks } from '../schedules/due.ts';
 import { oldestKept, type Run, runsOf } from '../schedules/runs.ts';
 import { jobTime, ticksAround } from '../schedules/ticks.ts';
-import { isGlobal, type Service } from '../services/read.ts';
+import { isAtStop, isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText } from '../time.ts';
@@ -28,7 +28,7 @@ export function jobInfo(state: State, service: Service): JobInfo | null {
   const waiting = due.find(({ stage }) => stage !== 'running');
   const runs = runsOf(state, service, now);
   const { next } = ticksAround(state.calendar, schedule, now);
-  const isPaused = slots.length === 0 && !isGlobal(service.spec);
+  const isPaused = isAtStop(service) || (slots.length === 0 && !isGlobal(service.spec));
   const from = oldestKept(runs);
   return {
     ...{ id, name, stack, schedule: schedule.expression, timezone: schedule.zone },

@@ -8,11 +8,12 @@ import { hasEndedBadly } from '../placement/awaited.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../placement/slots.ts';
 import { updatedBefore } from '../placement/standings.ts';
+import { isStopping, silentAtWork } from '../placement/stopping.ts';
 import { RUN } from '../records/claim.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { cloneOf } from '../services/options/clone.ts';
 import { modeOf } from '../services/parts.ts';
-import { portsOf, releaseOf, type Service, sharedPortsOf } from '../services/read.ts';
+import { isAtStop, portsOf, releaseOf, type Service, sharedPortsOf } from '../services/read.ts';
 import { watchTimesOf } from '../services/update-policy.ts';
 import { digestOf, withoutDigest } from '../shared/image-name.ts';
 import { jobFault, lastEnded } from '../shared/job-words.ts';
@@ -56,6 +57,10 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     message: troubleOf(state, service, views),
     ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
     ...scheduleInfo(state, service),
+    ...(isAtStop(service) && {
+      stopped: isStopping(state, service) ? 'stopping' : 'stopped',
+      mayRunOn: silentAtWork(state, service),
+    }),
     ...shutPortsOf(state, service),
     ...notListeningOf(state, service, views),
   };

@@ -24,6 +24,7 @@ import { isComplete } from '../records/rollout.ts';
 import { entriesOfService } from '../records/table.ts';
 import type { NextRelease } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
+import { isAtStop } from '../services/read.ts';
 import { updatePolicyOf, watchTimesOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
@@ -32,6 +33,7 @@ type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'i
 
 export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
   const about = { wentBack: service.back !== undefined, isWatched: false };
+  if (isAtStop(service)) return { ...about, update: null, progress: null };
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
   if (service.schedule) return { ...about, update: null, progress: null };
   const failures = updateFailures(state, service);

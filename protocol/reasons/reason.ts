@@ -35,6 +35,7 @@ const FAILURES = {
 /** Why a host gives up a task. events/tasks.ts also reads from these kinds whether the task has moved. */
 const RELEASES = {
   'scaled-down': {},
+  stopped: { hasEnded: optional(flag) },
   /** the run of a scheduled job has ended, or is no longer due */
   'run-over': {},
   /** the host no longer meets the constraints of the service */

@@ -43,6 +43,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   told: ({ text }) => text,
 
   'scaled-down': () => 'scaled down',
+  stopped: () => 'stopped by a command',
   'run-over': () => 'its run is over',
   unsuitable: () => 'its host no longer meets the constraints',
   outdated: () => 'a newer version is wanted',

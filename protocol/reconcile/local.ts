@@ -61,6 +61,8 @@ export interface LocalState {
   bootCause?: string | undefined;
   /** why the proxy of this host does not run as planned */
   proxyFault: string | null;
+  /** the volumes of stopped services that this host lacks */
+  missingVolumes: string[];
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
   requests: {
     domains: Map<string, { at: Millis; counts: RequestCount[] }>;
@@ -103,6 +105,7 @@ export const createLocal = (): LocalState => ({
   engine: null,
   engineDown: '',
   proxyFault: null,
+  missingVolumes: [],
   requests: { domains: new Map(), failing: [], watches: new Map() },
   hasInventory: false,
   containers: new Map(),

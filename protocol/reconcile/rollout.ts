@@ -38,6 +38,7 @@ import { isComplete, nextReturn, type RolloutBody } from '../records/rollout.ts'
 import { entriesOfService, ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import type { Service } from '../services/read.ts';
+import { isAtStop } from '../services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../services/update-policy.ts';
 import { shorten } from '../shared/shorten.ts';
 import { type Slot, slotService } from '../slot.ts';
@@ -59,7 +60,8 @@ export function stewardOf(state: State, service: string): string {
  */
 export function driveRollout(state: State, service: Service): void {
   // A run of a scheduled job ends in its own version, and the next one has the new version.
-  if (!state.local.isReady || service.schedule) return;
+  // Without slots the update of a stopped service would count as complete.
+  if (!state.local.isReady || service.schedule || isAtStop(service)) return;
   // A proxy's verdict may cross the end of the update.
   if (!hasOldRows(state, service) && !updateFailures(state, service).isOfRequests) return;
   const steward = stewardOf(state, service.id);

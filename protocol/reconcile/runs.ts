@@ -18,7 +18,7 @@ import { writeRow } from '../records/write.ts';
 import { oldestKept, ownRun, ownRuns, runsOf } from '../schedules/runs.ts';
 import { jobTime, ticksAround } from '../schedules/ticks.ts';
 import { SCHEDULES } from '../services/needs.ts';
-import type { Service } from '../services/read.ts';
+import { isAtStop, type Service } from '../services/read.ts';
 import type { Schedule } from '../services/schedule.ts';
 import { shorten } from '../shared/shorten.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../slot.ts';
@@ -85,7 +85,7 @@ export function reviewRuns(state: State): void {
     const now = jobTime(state);
     const { latest: tick, next } = ticksAround(state.calendar, schedule, now);
     const before = schedules.get(id);
-    if (before && tick > before.tick) tellSkipped(state, service, tick);
+    if (before && tick > before.tick && !isAtStop(service)) tellSkipped(state, service, tick);
     for (const run of hasInventory ? ownRuns(state, service) : [])
       if (run.endedAt === undefined) watchRun(state, service, schedule, run, now);
     endOlderTasks(state, service);
@@ -123,6 +123,10 @@ function watchRun(
     ({ row, body }) => row.id === slot && body.run >= RUN.started,
   );
   if (claim && run.result === undefined) {
+    if (isAtStop(service)) {
+      state.dirty.slots.add(slot);
+      return patchRun(state, service, run, { result: 'failed', why: 'was ended by `shoal stop`' });
+    }
     if (now < run.startedAt + timeoutMs) return;
     patchRun(state, service, run, { result: 'timed-out', why: `was stopped after ${timeoutMs / 1_000} s` });
     giveUp(state, claim);

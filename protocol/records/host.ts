@@ -93,6 +93,8 @@ const parse = object({
   proxyFault: optional(text(300)),
   /** the domains whose latest requests at this host have mostly failed */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
+  /** volumes of stopped services that this host should have, and lacks */
+  missingVolumes: optional(list(text(300), 20)),
   /** true if this host has an IPv6 address that clients can reach */
   ipv6: optional(flag),
 });

@@ -6,7 +6,7 @@
 import { MAX_RUN_TASKS } from '../records/run.ts';
 import { changedAt } from '../services/auto-release.ts';
 import { previousVersion } from '../services/history.ts';
-import { concurrencyOf, GROUPS, isGlobal, type Service } from '../services/read.ts';
+import { concurrencyOf, GROUPS, isAtStop, isGlobal, type Service, stopChangedAt } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
 import { type Slot, slotIndex } from '../slot.ts';
@@ -27,7 +27,7 @@ export interface DueTask extends Pick<Run, 'at' | 'isManual' | 'tasks'> {
 /** `slots`: those that the specification asks for. Each host of a global job keeps the schedule by itself. */
 export function dueTasks(state: State, service: Service, slots: readonly Slot[]): DueTask[] {
   const { schedule } = service;
-  if (!schedule) return [];
+  if (!schedule || isAtStop(service)) return [];
   const now = jobTime(state);
   const job = { service, schedule, now, since: scheduledSince(state, service, schedule) };
   const runs = runsOf(state, service, now);
@@ -90,7 +90,7 @@ function requestedAt({ table, config }: State, { service, now, since }: Job): Mi
 /** A tick survives an update that keeps the schedule for this long, since its task may still pull its image. */
 const HANDOVER_MS = 60_000;
 
-/** Returns the time from which ticks count: that of the deploy, or of the scaling that may have ended a pause (rule J2). */
+/** Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have ended a pause (rule J2). */
 function scheduledSince({ table }: State, service: Service, { expression, zone }: Schedule): Millis {
   const deployedAt = service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation));
   const former = previousVersion(table, service.id);
@@ -98,5 +98,5 @@ function scheduledSince({ table }: State, service: Service, { expression, zone }
   const isKept = before?.expression === expression && before.zone === zone;
   const scaledAt = hlcWall(groupRow(table, service.id, GROUPS.mode)?.row.hlc ?? 0);
   const since = isKept ? Math.max(service.createdAt, deployedAt - HANDOVER_MS) : deployedAt;
-  return Math.max(since, scaledAt - HANDOVER_MS);
+  return Math.max(since, scaledAt - HANDOVER_MS, stopChangedAt(table, service.id));
 }

@@ -25,6 +25,7 @@ import {
   SHARED_FOLDERS_LABEL,
   SOCKET_LABEL,
   STANDBY_LABEL,
+  STOPPED_LABEL,
   UPDATE_LABEL,
 } from '../shared/labels.ts';
 import { IMAGE_LABEL } from '../shared/spec.ts';
@@ -162,12 +163,14 @@ const LABELS: Record<string, string> = {
   [METRICS_LABEL]: 'access to metrics',
 };
 
+const stopWord = (label: unknown): string => (typeof label === 'string' ? 'stopped' : 'started');
+
 /** Leaves out the label with the image name if the image has changed: that change is listed already. */
 function labelChanges(before: ServiceSpec, after: ServiceSpec): string[] {
   const isSame = before.TaskTemplate.ContainerSpec.Image === after.TaskTemplate.ContainerSpec.Image;
   return differing(before.Labels, after.Labels)
     .filter((key) => isSame || key !== IMAGE_LABEL)
-    .map((key) => LABELS[key] ?? `label ${key}`);
+    .map((key) => (key === STOPPED_LABEL ? stopWord(after.Labels?.[key]) : (LABELS[key] ?? `label ${key}`)));
 }
 
 function portChanges(before: PortConfig[], after: PortConfig[]): string[] {

@@ -46,6 +46,16 @@ export function findService(state: State, name: string): Service | Failure {
   );
 }
 
+/** Finds one service, or all of a stack. A stack wins over the short name of a service, which may be of another stack. */
+export function findServices(state: State, name: string): Service[] | Failure {
+  if (name.startsWith('stack:')) return findStack(state, name.slice('stack:'.length));
+  const [service, stack] = [findService(state, name), findStack(state, name)];
+  if (!isFailure(service)) return service.name === name || isFailure(stack) ? [service] : stack;
+  if (!isFailure(stack) || service.code !== 'NOT_FOUND') return isFailure(stack) ? service : stack;
+  const all = [...state.services.values()];
+  return notFound('service or stack', name, new Set(all.flatMap((one) => [one.name, one.stack ?? one.name])));
+}
+
 /**
  * Finds a host by its name, its id or the beginning of the id. If two hosts have one name, the caller must give an id (rule T4).
  * A host that has left does not count while another one has its name.

@@ -127,6 +127,12 @@ const versionOf = (table: Table, id: string, generation: Generation): Made | und
 export const keptGenerations = (table: Table, id: string): Generation[] =>
   formerVersions(table, id).flatMap(({ generations }) => generations);
 
+/** Returns the generation before which no version is kept; empty while the history has room. */
+export function keptFrom(table: Table, id: string): Generation {
+  const former = formerVersions(table, id);
+  return former.length < KEPT ? '' : (former.flatMap(({ generations }) => generations).sort()[0] ?? '');
+}
+
 function wantedForms(table: Table, id: string): Made[] {
   const back = goneBack(table, id);
   return back ? [back.version] : writtenForms(table, id);

@@ -14,19 +14,19 @@ import {
   TASK_GROUP,
 } from '../records/generation.ts';
 import type { Entry } from '../records/kind.ts';
-import { isLabelGroup, labelKey } from '../records/label.ts';
+import { isLabelGroup, labelGroup, labelKey } from '../records/label.ts';
 import { timesReturned } from '../records/rollout.ts';
 import { REMOVED, type ServiceBody } from '../records/service.ts';
 import { entriesOf, hasEntry, idsOf, latest, type Table } from '../records/table.ts';
 import { readDependsOn } from '../shared/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
+import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../shared/labels.ts';
 import { STACK_LABEL } from '../shared/spec.ts';
 import { type Slot, slotOf } from '../slot.ts';
 import { hlcWall, type Millis, stampedAt, stampText } from '../time.ts';
 import { canHaveAddresses, storedBlock } from './addresses.ts';
 import { type AutoRelease, autoReleaseOf } from './auto-release.ts';
 import { isReadable } from './check.ts';
-import { alikeGenerations, type GoneBack, goneBack, withMade } from './history.ts';
+import { alikeGenerations, type GoneBack, goneBack, keptFrom, withMade } from './history.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
 import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
@@ -84,12 +84,16 @@ export interface Service {
   back: GoneBack | undefined;
   /** older generations whose containers are made the same, for example after a rollback; they count as up to date */
   alike: readonly Generation[];
+  /** the versions of earlier generations have left the history */
+  keptFrom: Generation;
   /** slots of a replicated service; for a global service `placement/slots.ts` derives them from the hosts */
   slots: readonly Slot[];
   /** services that must run, be healthy or have finished before this one starts for the first time */
   dependsOn: readonly Dependency[];
   /** set for a scheduled job, whose slots are wanted only during a run (rule J1) */
   schedule: Schedule | undefined;
+  /** set while an operator has stopped it (rule C50) */
+  stoppedAt: Millis | undefined;
   /** the release that waits for its dependencies (rule C27) */
   next: NextRelease | undefined;
   /** the last automatic update (rule I2) */
@@ -141,11 +145,13 @@ export function readService(table: Table, id: string): Service | undefined {
     generation: back ? returnedGeneration(generation) : generation,
     back,
     alike: alikeGenerations(table, id),
+    keptFrom: keptFrom(table, id),
     slots: isGlobal(spec)
       ? []
       : Array.from({ length: replicasOf(spec) }, (_, index) => slotOf(id, index + 1)),
     dependsOn: readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [],
     schedule: scheduleOf(spec.TaskTemplate),
+    stoppedAt: spec.Labels?.[STOPPED_LABEL] === undefined ? undefined : stopChangedAt(table, id),
     next: nextReleaseOf(table, id),
     auto,
     monitorMs: auto?.stamp === stampedAt(generation) ? undefined : askedMonitor(table, id, generation),
@@ -157,6 +163,14 @@ export function readService(table: Table, id: string): Service | undefined {
     readAt: table.servicesChangedAt,
   };
 }
+
+export const STOPPED_GROUP = labelGroup(STOPPED_LABEL);
+
+/** Returns when the service was last stopped or started; 0: never. */
+export const stopChangedAt = (table: Table, id: string): Millis =>
+  hlcWall(latest(table, 'service', id, STOPPED_GROUP)?.row.hlc ?? 0);
+
+export const isAtStop = ({ stoppedAt }: Pick<Service, 'stoppedAt'>): boolean => stoppedAt !== undefined;
 
 function askedMonitor(table: Table, id: string, generation: Generation): Millis | undefined {
   const entry = latest(table, 'service', id, GROUPS.monitor);

@@ -1,8 +1,9 @@
-/** Says what a command that ends well has not proven: a port that a host cannot open or at which no task listens, a global service without any task, and a job that has not ended. */
+/** Says what a command that ends well has not proven: a stopped service, a port that a host cannot open or at which no task listens, a global service without any task, and a job that has not ended. */
 
 import type { Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { Standing } from './standing.ts';
+import { stoppedText } from './stopped.ts';
 
 /** Servers have `restart: "no"` too, so only a service without ports and health check is taken for a job. */
 const isLikeJob = ({ Mode, TaskTemplate, EndpointSpec }: ServiceSpec, { arrived }: Standing): boolean =>
@@ -16,6 +17,7 @@ export function endNotes(wanted: readonly Wanted[], standings: readonly Standing
   return standings.flatMap((standing) => {
     const { id, name, desired, arrived } = standing;
     const spec = wanted.find(({ result }) => result.id === id)?.spec;
+    if (standing.isStopped) return stoppedText(name);
     if (!spec || standing.isScheduled) return [];
     if (standing.shutPorts)
       return standing.shutPorts.map((line) => `${name}: ${line}; end that program, or choose another port`);

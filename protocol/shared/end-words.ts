@@ -4,6 +4,7 @@ import { taskText } from './wait-rows.ts';
 
 /** `all 3 tasks run` */
 export function doneText(standings: readonly Standing[]): string {
+  if (standings.length > 0 && standings.every(({ isStopped }) => isStopped)) return 'no task runs';
   const tasks = allText(sum(standings, 'running'), sum(standings, 'finished'));
   const jobs = standings.filter(({ isScheduled }) => isScheduled).length;
   if (jobs === 0) return tasks;
@@ -17,14 +18,14 @@ interface Shortfall {
   advice: string | undefined;
 }
 
-/** Explains a wait that has ended before all services were done. */
-export function shortfallOf(standings: readonly Standing[]): Shortfall {
+/** Explains a wait that has ended before all services were done. `stack`: the one whose deploy can be taken back. */
+export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
   const late = standings.filter((standing) => !standing.isDone);
   const lost = late.filter(({ isLost }) => isLost);
   // Services that were merely on their way say nothing about the cause.
   const causes = lost.length > 0 ? lost : late;
   const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';
-  return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes) };
+  return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes, stack) };
 }
 
 const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
@@ -50,7 +51,7 @@ const causeLine = (standing: Standing): string => {
   return `${standingLine(standing)} (${told.name}: ${why})`;
 };
 
-const adviceFor = (causes: readonly Standing[]): string | undefined => {
+const adviceFor = (causes: readonly Standing[], stack?: string): string | undefined => {
   const troubled = causes.flatMap((standing) => standing.troubled);
   const over = troubled.find(
     ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
@@ -60,7 +61,7 @@ const adviceFor = (causes: readonly Standing[]): string | undefined => {
   if (over)
     return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
   if (paused.some(({ progress }) => progress !== null))
-    return 'repeat this to let the update go on, or go back with `shoal rollback`';
+    return `repeat this to let the update go on, or go back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
   if (paused.length > 0) return 'the update has stopped, and the old version runs: deploy another one';
   if (causes.some(({ wentBack }) => wentBack))
     return 'the version before runs: repeat this to try the new one again';

@@ -69,6 +69,8 @@ export const ATTACHABLE_LABEL = 'shoal.attachable';
 export const ENCRYPTED_LABEL = 'shoal.encrypted';
 /** the routes of `shoal expose`; a deploy keeps them */
 export const EXPOSED_LABEL = 'shoal.exposed';
+/** written by `shoal stop`: the service runs no task. A deploy removes it. */
+export const STOPPED_LABEL = 'shoal.stopped'; // rule C50
 /** marks the one-off service of `shoal run`, and names the original service */
 export const ONE_OFF_LABEL = 'shoal.run';
 

@@ -66,9 +66,13 @@ const isOpposite = (typed: string, known: string): boolean => {
   return NEGATIVE.test(word) !== NEGATIVE.test(name) && distance(word, name) > 1;
 };
 
-/** Like `hint`, for flags and commands: it never proposes the opposite of what was typed. */
+/** Words with which people ask to read, and the commands that only read. */
+const READING =
+  /^(get|cat|show|view|read|print|dump|export|list|ls|ps|inspect|describe|stat|stats|status|top|logs?|events|history|why|version|hosts|stacks|services|updates)$/;
+
+/** Like `hint`, for flags and commands: it never proposes the opposite of what was typed, nor a change to one who wants to read. */
 export const wordHint = (word: string, known: readonly string[]): string =>
   hint(
     word,
-    known.filter((name) => !isOpposite(word, name)),
+    known.filter((name) => !isOpposite(word, name) && (!READING.test(word) || READING.test(name))),
   );

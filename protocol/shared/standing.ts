@@ -36,6 +36,7 @@ export interface Standing {
   /** the published ports that other programs have */
   shutPorts?: string[] | undefined;
   notListening?: string | undefined;
+  isStopped?: boolean;
 }
 
 /** Changes of these field groups make a new version of a service. */
@@ -87,6 +88,7 @@ export const judge = (
     name: service?.name ?? result.service,
     ...(service?.shutPorts && { shutPorts: service.shutPorts }),
     ...(service?.notListening && { notListening: service.notListening }),
+    ...(service?.stopped && { isStopped: true }),
     ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced, isScheduled },
     finished: arrived.filter(({ state }) => state === 'finished').length,
     isDone: service !== undefined && isComplete && !isLost,

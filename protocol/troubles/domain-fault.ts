@@ -2,7 +2,7 @@
 import type { Domain } from '../domains/routes.ts';
 import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
 import { serviceReport } from '../queries/services.ts';
-import type { Service } from '../services/read.ts';
+import { isAtStop, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { type Check, shoal } from './finding.ts';
 import { isLate, missingTasks } from './late.ts';
@@ -10,7 +10,7 @@ import { isLate, missingTasks } from './late.ts';
 export const domainFault: Check<Domain> = (state, domain) => {
   const dark = domain.routes.flatMap((route) => {
     const faults = routeFaults(state, route);
-    return faults.length === 0 || isStarting(state, route.service) ? [] : faults;
+    return faults.length === 0 || isAtStop(route.service) || isStarting(state, route.service) ? [] : faults;
   });
   const faults = new Set([...dark, ...lostRouteFaults(domain)]);
   if (faults.size === 0) return null;

@@ -11,6 +11,7 @@ import { list } from '../objects/store.ts';
 import { target } from '../objects/types/target.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { isAtStop } from '../services/read.ts';
 import { isDrillStack } from '../shared/clones.ts';
 import { byKey } from '../shared/state.ts';
 import type { State } from '../state.ts';
@@ -40,6 +41,7 @@ import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
 import { outOfMemory, slowCrashes } from './slow-deaths.ts';
 import { standbyLate } from './standby-late.ts';
+import { stoppedData } from './stopped-data.ts';
 import { takenOver } from './taken-over.ts';
 import { targetFails } from './targets.ts';
 import { tasksMissing } from './tasks-missing.ts';
@@ -78,6 +80,12 @@ const OF_SERVICES = {
   images: [imageCheck],
   encryption: [serviceUnencrypted],
 };
+const OF_STOPPED = {
+  tasks: [stoppedData],
+  standby: [standbyLate],
+  emptied: [beganEmpty],
+  unsaved: [unsavedData],
+};
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault, requestsFail] };
 const OF_BACKUPS = { backup: [backupTrouble] };
 const OF_TAKEOVERS = { takeover: [takenOver] };
@@ -107,7 +115,12 @@ export function listTroubles(
     // `shoal run` tells its caller how the command has ended, and a drill has a result of its own.
     ...reports
       .filter(({ service }) => !isOneOff(service) && !isDrillStack(service.stack))
-      .flatMap((one) => find(ofServices, one, one.info.id, { type: 'service', name: one.info.name })),
+      .flatMap((one) =>
+        find(isAtStop(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
+          type: 'service',
+          name: one.info.name,
+        }),
+      ),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),

@@ -1,13 +1,15 @@
 /** A proxy has seen the latest requests for a domain mostly fail (rule E11). */
+
 import type { Domain } from '../domains/routes.ts';
 import { hostBody, liveHosts, sortedNames } from '../membership/view.ts';
+import { isAtStop } from '../services/read.ts';
 import { fewOf } from '../shared/few-of.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const requestsFail: Check<Domain> = (state, { name, routes }) => {
   const hosts = liveHosts(state).filter((host) => hostBody(state, host)?.failingDomains?.includes(name));
   const service = routes.findLast(({ redirect }) => redirect === null)?.service;
-  if (hosts.length === 0 || !service) return null;
+  if (hosts.length === 0 || !service || routes.some((route) => isAtStop(route.service))) return null;
   return {
     kind: 'requests-fail',
     severity: 'critical',

@@ -212,7 +212,8 @@ function timeFault(certificate: Certificate, at: Millis): string | undefined {
 
 /** A duration for people, in the largest unit that fits. */
 export function spanText(span: Millis): string {
-  const minutes = Math.max(1, Math.round(span / 60_000));
+  if (span < 59_500) return span < 1_500 ? '1 second' : `${Math.round(span / 1_000)} seconds`;
+  const minutes = Math.round(span / 60_000);
   if (minutes < 120) return minutes === 1 ? '1 minute' : `${minutes} minutes`;
   const hours = Math.round(minutes / 60);
   return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;

@@ -8,7 +8,7 @@ import { hostState, isDrained, knownHosts } from '../membership/view.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
-import { isGlobal, isJob, portsOf, type Service } from '../services/read.ts';
+import { isAtStop, isGlobal, isJob, portsOf, type Service } from '../services/read.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { type Fate, isRunning } from './tasks.ts';
@@ -21,7 +21,8 @@ const isServing = (trial: State, claim: ClaimEntry): boolean =>
 
 /** Returns null if the service answers all the time, or is not meant to answer. */
 function outageOf(trial: State, service: Service, fates: readonly Fate[]): Pick<Dark, 'isBrief'> | null {
-  if (isJob(service.spec) || (!isGlobal(service.spec) && service.slots.length === 0)) return null;
+  if (isJob(service.spec) || isAtStop(service) || (!isGlobal(service.spec) && service.slots.length === 0))
+    return null;
   const claims = desiredSlots(trial, service).flatMap((slot) => entriesOf(trial.table, 'claim', slot));
   if (claims.some((claim) => isServing(trial, claim))) return null;
   if (!fates.some(({ serves }) => serves)) return { isBrief: false };
@@ -52,7 +53,9 @@ export function darkIn(trial: State, domains: readonly Domain[], fates: readonly
     .flatMap(({ name, path, service, redirect }): Dark[] => {
       const outage = isProxied ? redirect === null && outages.get(service) : { isBrief: false };
 
-      return outage ? [{ type: 'domain', name: `${name}${path}`, service: service.name, ...outage }] : [];
+      return outage && !isAtStop(service)
+        ? [{ type: 'domain', name: `${name}${path}`, service: service.name, ...outage }]
+        : [];
     });
   return [...ofDomains, ...ofServices.sort((a, b) => (a.type + a.name < b.type + b.name ? -1 : 1))];
 }

@@ -6,7 +6,7 @@ import type { Check } from './check.ts';
 import { isHeardOf } from './truth.ts';
 
 /**
- * A host keeps the last ended container of each slot, so that its output can be read, until the service is removed. It
+ * A host keeps the last five ended containers of each slot, so that their output can be read, until the service is removed. It
  * removes all other ended containers.
  */
 export const noLeftovers: Check = {
@@ -23,7 +23,7 @@ export const noLeftovers: Check = {
         .filter((seen) => seen.state !== 'running' && !finished.has(seen.name))
         .filter((seen) => isHeardOf(state, slotService(seen.claim)));
       const isLast = (seen: ObservedContainer): boolean =>
-        seen.state === 'exited' && !ended.some((other) => endedAfter(other, seen));
+        seen.state === 'exited' && ended.filter((other) => endedAfter(other, seen)).length < 5;
       return ended
         .filter((seen) => !state.services.has(slotService(seen.claim)) || !isLast(seen))
         .map((seen) => `${host.name}: ${seen.name} is ${seen.state}`);

@@ -63,7 +63,7 @@ describe('lists', () => {
     agent.freshness = freshness({ silent: [], hosts: [], warnings: ['the engine does not answer'] });
     const { out, err } = await ask('hosts');
     expect(err).toBe('warning: the engine does not answer\n');
-    expect(out).toMatch(/\nanswered by alpha\n$/);
+    expect(out).not.toContain('answered by');
   });
 
   it('replace control characters of foreign texts', async () => {

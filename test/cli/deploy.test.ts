@@ -30,7 +30,10 @@ const result = (over: Partial<DeployResult> = {}): DeployResult => ({
   ...over,
 });
 
-const STACK = { 'POST /deploy': () => [result()] } satisfies Answers;
+const STACK = {
+  'POST /deploy': () => [result()],
+  'POST /stacks/:stack/config': () => ({ notes: [] }),
+} satisfies Answers;
 
 /** Answers of the agent, one for each poll; the last one is repeated. */
 const looks = (...states: TaskState[][]): Answers => {
@@ -159,7 +162,7 @@ describe('the wait after a deploy', () => {
     const { code, out } = await deploy('--detach');
     expect(code).toBe(0);
     expect(out).not.toContain('tasks run');
-    expect(agent.asked.map(({ path }) => path)).toEqual(['/deploy']);
+    expect(agent.asked.map(({ path }) => path)).toEqual(['/deploy', '/stacks/shop/config']);
   });
 
   it('shows its progress on a terminal, in a table that is redrawn', async () => {

@@ -1,4 +1,5 @@
 /** Wrong command lines, help texts, and agents that are missing, slow or another program. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createClient } from '../../cli/client/client.ts';
+import type { CommandEntry } from '../../cli/commands/command.ts';
 import { COMMANDS } from '../../cli/commands/index.ts';
 import { type FakeAgent, SILENCE, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -15,11 +17,13 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['depoy'], 'no such command: depoy; did you mean deploy?'],
     [['help', 'depoy'], 'no such command: depoy; did you mean deploy?'],
     [['frobnicate'], 'no such command: frobnicate; `shoal --help` lists them'],
-    [['stop', 'web'], 'no such command: stop; here it is `shoal scale SERVICE=0`'],
+    [['kill', 'web'], 'no such command: kill; here it is `shoal stop`'],
+    [['export', 'shop'], 'no such command: export; here it is `shoal stack config STACK`'],
+    [['stat'], 'no such command: stat; `shoal --help` lists them'],
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
     [
       ['host', 'eat', 'a'],
-      'host has no command eat; it has add, upgrade, volumes, inspect, drain, pause, activate, label, remove',
+      'host has no command eat; it has ls, ps, add, upgrade, volumes, inspect, drain, pause, activate, label, remove',
     ],
     [['ps', '--jsno'], 'ps has no flag --jsno; did you mean --json?'],
     [['update', 'a', '--env-set=A=secret'], 'update has no flag --env-set; did you mean --env-add?'],
@@ -32,13 +36,17 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['deploy', '--no-prune'], 'deploy has no flag --no-prune; `shoal deploy --help` lists them'],
     [['logs', 'a', '--prefix'], 'logs has no flag --prefix; `shoal logs --help` lists them'],
     [['install'], 'no such command: install; `shoal --help` lists them'],
-    [['secret', 'unset', 'a'], 'secret has no command unset; it has set, ls, rm'],
+    [['secret', 'unset', 'a'], 'secret has no command unset; it has set, ls, inspect, rm'],
+    [['secret', 'get', 'a'], 'secret has no command get; it has set, ls, inspect, rm'],
+    [
+      ['logs', 'a', '--grep', '('],
+      '--grep (: expected a regular expression; write \\ before a sign such as ( or [',
+    ],
     [['--jsno', 'ps'], 'shoal has no flag --jsno; did you mean --json?'],
     [['host', 'drain', '-x', 'a'], 'host drain has no flag -x; `shoal host drain --help` lists them'],
     [['scale', 'web'], "'web': write SERVICE=NUMBER, such as web=3"],
     [['scale', 'web=-1'], "'web=-1': write SERVICE=NUMBER, such as web=3"],
     [['scale'], '<targets> is missing: write shoal scale [options] <targets...>'],
-    [['stack', 'ls'], 'no such command: stack ls; here it is `shoal stacks`'],
     [
       ['stack', 'restore', 'shop', '--from', 'backups'],
       '--from: expected an address such as s3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that begins with /',
@@ -62,7 +70,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['completion', 'basch'], '<shell> basch: expected bash, zsh, fish; did you mean bash?'],
     [['host', 'label', 'a'], 'there is no label to change: write KEY=VALUE or --rm KEY'],
     [['host', 'label', 'a', 'b'], "'b' is no label: write KEY=VALUE, or --rm KEY to remove a label"],
-    [['rollback', 'a', 'b'], 'too many arguments (a, b): write shoal rollback [options] <service>'],
+    [['rollback', 'a', 'b'], 'too many arguments (a, b): write shoal rollback [options] <service|stack>'],
     [['logs'], 'name a service, a task, a stack or a host to read'],
     [['update', 'a', 'b', '--image', 'c'], 'several services need --force, without any other change'],
     [
@@ -96,11 +104,12 @@ describe('help', () => {
     for (const line of lines) expect(line).toMatch(new RegExp(`^  .*\\bshoal ${name}\\b.* {2}\\S`));
   });
 
-  it('lists every command on standard output', async () => {
+  it('names each command that is no other spelling, in at most 40 lines of 80 characters', async () => {
     const { code, out } = await shoal(['--help']);
-    expect(code).toBe(0);
-    for (const [name, { summary }] of Object.entries(COMMANDS).filter(([name]) => !name.startsWith('__')))
-      expect(out).toMatch(new RegExp(`^  ${name} .*${summary}`, 'm'));
+    const lines = out.trimEnd().split('\n');
+    expect([code, lines.length <= 40, lines.filter(({ length }) => length > 80)]).toEqual([0, true, []]);
+    for (const [name, { shown, isHidden }] of Object.entries<CommandEntry>(COMMANDS))
+      if (!isHidden && shown !== 'not') expect(out).toMatch(new RegExp(`^  (.* )?${name}( |$)`, 'm'));
   });
 
   it.each(Object.keys(COMMANDS).filter((name) => name !== 'agent'))(

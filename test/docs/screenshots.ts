@@ -62,8 +62,16 @@ const SCREENS = [
   ['logs', '#/logs?of=shop', 'h1'],
   ['shell', '#/shell/shop_api.1', '.xterm'],
   ['volumes', '#/volumes', 'table'],
-  ['names', '#/names', 'table'],
+  ['secrets', '#/secrets', 'table'],
   ['whatif', '#/?whatif=h1', 'dialog li'],
+] as const;
+
+/** Screens of which the manual has no picture. */
+const REVIEWED = [
+  ['hosts', '#/hosts', 'table'],
+  ['deploys', '#/stacks/shop/deploys', 'table'],
+  ['file', '#/stacks/shop/file', 'text=Show the file'],
+  ['settings', '#/services/shop_api/settings', 'dl'],
 ] as const;
 
 async function shoot(page: Page, name: string): Promise<void> {
@@ -96,8 +104,9 @@ async function shootAll(bed: Bed, page: Page): Promise<void> {
     await page.reload();
     await page.locator(selector).first().waitFor();
   };
-  for (const [name, address, selector] of SCREENS) {
+  for (const [name, address, selector] of [...SCREENS, ...(review ? REVIEWED : [])]) {
     await open(address, selector);
+    if (name === 'file') await page.locator(selector).click();
     if (name === 'shell') {
       await page.getByText('connected', { exact: true }).waitFor();
       await page.keyboard.type('ls /run/secrets\nwget -qO- http://web\n', { delay: 50 });
@@ -106,7 +115,7 @@ async function shootAll(bed: Bed, page: Page): Promise<void> {
   }
   await open('#/', 'text=Everything is served');
   await bed.kill(2);
-  await page.getByText('h2 lost, everything served again').waitFor();
+  await page.getByText('h2 failed, everything served again').waitFor();
   await shoot(page, 'map');
   await open('#/timeline', 'table');
   await shoot(page, 'timeline');

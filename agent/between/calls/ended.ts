@@ -1,13 +1,13 @@
 /** The call `ended`: which ended containers of a service another host still has. */
 import { type EndedContainer, endedContainers } from '../../../protocol/queries/ended.ts';
-import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
 import { until } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { begin, type Peer, receive, reply } from './opening.ts';
 
 const request = object({ service: text(200) });
-/** Most containers in one answer, as a message has a size limit. A host keeps one ended container for each slot. */
+/** Most containers in one answer, as a message has a size limit. */
 const MOST = 2_000;
 const answer = object({
   containers: list(
@@ -17,6 +17,7 @@ const answer = object({
       containerId: text(100),
       endedMs: integer(),
       generation: optional(text(80)),
+      isStopping: optional(flag),
     }),
     MOST,
   ),

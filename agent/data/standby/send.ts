@@ -22,11 +22,11 @@ const RUN_PER_PAUSE = 4;
 export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
   const wanted = new Map<string, Omit<Sending, 'stop' | 'error'>>(
-    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line }) =>
+    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line, isStill }) =>
       hosts.map(
         (to) =>
           [
-            `${volumes} ${to} ${everyMs} ${maxPauseMs} ${line}`,
+            `${volumes} ${to} ${everyMs} ${maxPauseMs} ${line} ${isStill}`,
             { volumes, to, everyMs, maxPauseMs, line },
           ] as const,
       ),

@@ -8,8 +8,9 @@ import { taskName } from '../../../protocol/placement/task-name.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
 import { findService, isFailure } from '../../../protocol/services/find.ts';
-import type { Service } from '../../../protocol/services/read.ts';
+import { isAtStop, type Service } from '../../../protocol/services/read.ts';
 import { failure } from '../../../protocol/shared/errors.ts';
+import { stoppedText } from '../../../protocol/shared/stopped.ts';
 import { slotOf } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
 import { taskIdOf } from '../../../protocol/task-id.ts';
@@ -71,7 +72,7 @@ export function findTarget(state: State, target: string): Target | Failure {
   if (isFailure(service)) return service.code === 'BAD_REQUEST' ? service : whole;
   const slot = target.slice(at + 1);
   // A scheduled job has no tasks between its runs, and yet their output can be read.
-  const resting = service.schedule ? specifiedSlots(state, service) : [];
+  const resting = service.schedule || isAtStop(service) ? specifiedSlots(state, service) : [];
   const tasks =
     resting.length > 0 ? resting.map((one) => ({ name: taskName(state, one) })) : tasksOf(state, service);
   const isThere = tasks.some(({ name }) => name === `${service.name}.${slot}`);
@@ -96,6 +97,7 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
   const why = service.schedule
     ? `it runs on a schedule; \`shoal run ${service.name} -- COMMAND\` has its settings`
     : 'it is scaled to 0';
+  if (meant.length === 0 && isAtStop(service)) return failure('NOT_RUNNING', stoppedText(service.name));
   if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);
   const running = containersOf(state, service).filter((one) => isMeant(one.task) && RUNS.has(one.state));
   const rank = (one: TaskContainer): number =>

@@ -101,11 +101,11 @@ const isLatest = (service: Service | undefined, generation: string | undefined):
 const sourceOf = (
   state: State,
   hostId: HostId,
-  { slot, container, containerId, endedMs, generation }: EndedContainer,
+  { slot, container, containerId, endedMs, generation, isStopping }: EndedContainer,
 ): TaskContainer => ({
   task: taskName(state, slot),
   taskId: taskIdOf(slot, container),
-  state: 'finished',
+  state: isStopping ? 'stopping' : 'finished',
   host: hostName(state, hostId),
   hostId,
   container,

@@ -4,9 +4,12 @@
  */
 
 import type { LogLine } from '../../../protocol/contract/api.ts';
+import type { HostId } from '../../../protocol/identity.ts';
 import { isOver } from '../../../protocol/queries/ended.ts';
 import { jobInfo } from '../../../protocol/queries/jobs.ts';
+import { KEPT_CONTAINERS } from '../../../protocol/reconcile/kept.ts';
 import { isRunOver, runFrom } from '../../../protocol/shared/job-words.ts';
+import { isoText } from '../../../protocol/time.ts';
 import { delay } from '../../base/waiting.ts';
 import { containersOf, type TaskContainer } from './containers.ts';
 import { type EndedSearch, searchEnded } from './ended.ts';
@@ -33,6 +36,7 @@ export async function* logOf(
 ): AsyncGenerator<LogLine> {
   const following = begin(member, serviceId, query, signal);
   yield* await troubles(following);
+  yield* await beginning(following);
   yield* inOrder(logsOfTasks(following, sourcesOf(following) ?? []));
 }
 
@@ -50,6 +54,7 @@ export async function followLogs(
     for await (const line of lines) await write(line);
   };
   await writeAll(await troubles(following));
+  await writeAll(await beginning(following));
   await writeAll(inOrder(await logsOfEnded(following, sourcesOf(following) ?? [])));
   while (!signal.aborted) {
     if (query.untilEnd && !reader.isReading() && isAllOver(following)) {
@@ -108,8 +113,42 @@ function sourcesOf({ member, serviceId, query, ended }: Following): TaskContaine
       .filter(({ task }) => query.slot === null || task === `${service.name}.${query.slot}`)
       .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
       .filter(({ taskId }) => query.taskId === undefined || taskId === query.taskId)
-      .filter((source) => !query.previous || hasEnded(source));
+      .filter((source, _, others) => !query.previous || isLastEnded(source, others));
   });
+}
+
+const isLastEnded = (source: TaskContainer, all: readonly TaskContainer[]): boolean =>
+  hasEnded(source) &&
+  !all.some(
+    (one) =>
+      one.task === source.task &&
+      one.hostId === source.hostId &&
+      hasEnded(one) &&
+      one.sinceMs > source.sinceMs,
+  );
+
+/** A service that wrote its first kept line this soon after its creation has lost none, unless containers were dropped. */
+const FIRST_LINE_MS = 60_000;
+
+/** Says from when on there are lines, if the query asks for earlier ones that may be gone. */
+async function beginning(following: Following): Promise<LogLine[]> {
+  const { member, serviceId, query, signal } = following;
+  const service = member.loop.read(({ services }) => services.get(serviceId));
+  if (query.sinceMs === undefined || query.withIds || query.previous || !service) return [];
+  const sources = sourcesOf(following) ?? [];
+  const ended = sources.filter(hasEnded);
+  const [oldest] = (ended.length > 0 ? ended : sources).toSorted((a, b) => a.sinceMs - b.sinceMs);
+  if (!oldest) return [];
+  const whole = { ...query, follow: false, sinceMs: undefined, tail: undefined, silent: new Set<HostId>() };
+  const over = new AbortController();
+  const lines = logReader(member, whole, AbortSignal.any([signal, over.signal])).read(oldest);
+  const first = Date.parse((await lines.next()).value?.at ?? '');
+  over.abort();
+  await lines.return(undefined);
+  const isWhole = first < service.createdAt + FIRST_LINE_MS && ended.length < KEPT_CONTAINERS;
+  if (isWhole || !(first > query.sinceMs)) return [];
+  const line = `there are lines only from ${isoText(first)} on`;
+  return [{ task: service.name, host: oldest.host, stream: 'shoal', line, at: null }];
 }
 
 const byTask = (sources: TaskContainer[]): TaskContainer[][] => [

@@ -2,6 +2,7 @@
 
 import { CHECK_FORMS, readCheck } from '../../../protocol/shared/check.ts';
 import {
+  BUILT_ID_LABEL,
   CHECK_LABEL,
   ENGINE_SOCKET_LABEL,
   MESH_SOCKET_LABEL,
@@ -10,7 +11,7 @@ import {
 import { nearest } from '../../../protocol/shared/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, readFlag, readText, type Scope, within } from '../read/values.ts';
+import { expected, readFlag, readParsed, readText, type Scope, within } from '../read/values.ts';
 import { note, problem } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
 import { addOption, honoured, type Key } from './key.ts';
@@ -63,6 +64,17 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       const check = readCheck(checkText(value, scope));
       if (!check) return expected(value, scope, CHECK_FORMS);
       addOption(draft, `ContainerSpec.Labels.${CHECK_LABEL}`, `${check.port ?? ''}${check.path}`);
+    },
+  },
+  built: {
+    about:
+      'The id of an image that a deploy has built, and that the hosts have. `shoal stack config` writes it in place of `build`.',
+    read: (value, draft, scope) => {
+      const parse = (text: string) => /^sha256:[0-9a-f]{64}$/.exec(text)?.[0];
+      const id = readParsed(value, scope, 'the id of an image, sha256:...', parse);
+      if (id === undefined) return;
+      draft.builtId = id;
+      addOption(draft, `ContainerSpec.Labels.${BUILT_ID_LABEL}`, id);
     },
   },
   watch_requests: flag(

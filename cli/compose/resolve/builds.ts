@@ -25,6 +25,17 @@ const isUrl = (text: string): boolean => /^(\w+:\/\/|git@|github\.com\/)/.test(t
 /** The image of a service without `image`. */
 export const builtImage = (stack: string, service: string): string => `${stack}-${service}`.toLowerCase();
 
+const LETTERS = 12;
+
+/** Returns a tag that contains the image's id. The plain tag would name another image after the next build. */
+export const exactName = (image: string, id: string): string => {
+  const letters = id.replace(/^sha256:/, '').slice(0, LETTERS);
+  const at = image.lastIndexOf(':');
+  const [name, tag] =
+    at > image.lastIndexOf('/') ? [image.slice(0, at), image.slice(at + 1)] : [image, 'latest'];
+  return tag === 'latest' ? `${name}:${letters}` : `${name}:${tag}-${letters}`;
+};
+
 /** The platform of the service, unless its `build` names one. */
 const platformFlags = ({ options, build }: ServiceDraft): string[] => {
   const platform = options?.get(inCreate('platform'));

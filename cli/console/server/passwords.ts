@@ -37,3 +37,19 @@ function variable(text: string): string {
   const [name = '', ...value] = text.split('=');
   return value.length > 0 && looksSecret(name, value.join('=')) ? `${name}=${HIDDEN}` : text;
 }
+
+/** The keys of a compose file that only name things. */
+const NAMES_IN_FILE = ['image', 'secrets', 'configs', 'depends_on', 'networks'];
+
+/** Hides the passwords in a compose file. Names of services and volumes do not count, or all of `keycloak` would be hidden. */
+export async function fileWithoutPasswords(text: string): Promise<string> {
+  const { parse, stringify } = await import('yaml');
+  const file = parse(text, { schema: 'failsafe' });
+  const hide = (keys: unknown): unknown =>
+    isObject(keys)
+      ? mapped(keys, (key, inner) => (NAMES_IN_FILE.includes(key) ? inner : setting(key, inner)))
+      : keys;
+  for (const part of ['services', 'volumes', 'networks', 'x-shoal'])
+    if (isObject(file[part])) file[part] = mapped(file[part], (_, keys) => hide(keys));
+  return stringify(file, { schema: 'failsafe', lineWidth: 0 });
+}

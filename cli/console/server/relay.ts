@@ -6,7 +6,7 @@ import { CommandError, isUnknownRoute } from '../../failure.ts';
 import { IN_DOUBT, type Request } from '../messages.ts';
 import { messageOf } from './agents.ts';
 import type { Serving } from './follow.ts';
-import { withoutPasswords } from './passwords.ts';
+import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
 import { type Channel, relayShell } from './shell.ts';
 import type { Settings, Uplink } from './uplink.ts';
 
@@ -58,6 +58,10 @@ async function pass(request: ToAgent, channel: Channel, client: Client, over: Ab
   if (request.type === 'shell') return relayShell(await client.exec(request.request), channel, over);
   // The agent checks the input.
   const input = { ...request.input, abandon: over, deadlineMs: DEADLINE_MS } as never;
+  if (request.type === 'call' && request.route === 'GET /stacks/:stack/config') {
+    const { data, ...rest } = await client.call(request.route, input);
+    return { ...rest, data: { ...data, text: data.text && (await fileWithoutPasswords(data.text)) } };
+  }
   if (request.type === 'call') return withoutPasswords(await client.call(request.route, input));
   let hasResult = false;
   for await (const line of client.operation(request.route, input)) {

@@ -1,10 +1,12 @@
 /** Finds the stacks that have settings for drills, and their last results. */
+
 import { type DrillInfo, type DrillSettings, SAVED_SOURCES } from '../../contract/clones.ts';
 import { list as listObjects, read } from '../../objects/store.ts';
 import { drillResult } from '../../objects/types/drill-result.ts';
+import { isOneOff } from '../../placement/one-off.ts';
 import { hash32 } from '../../random.ts';
 import { jobTime, ticksAround } from '../../schedules/ticks.ts';
-import type { Service } from '../../services/read.ts';
+import { isAtStop, type Service } from '../../services/read.ts';
 import { DRILL_LABEL } from '../../shared/labels.ts';
 import { tryOr } from '../../shared/try-or.ts';
 import type { State } from '../../state.ts';
@@ -50,8 +52,12 @@ export function drillPlans({ services }: State): DrillPlan[] {
   return [...new Map(all.map((plan) => [plan.name, plan])).values()];
 }
 
+const isResting = ({ services }: State, { name }: DrillPlan): boolean =>
+  [...services.values()].every((one) => one.stack !== name || isAtStop(one) || isOneOff(one));
+
+/** The drills of a stopped stack rest. */
 export const scheduledDrills = (state: State): DrillPlan[] =>
-  drillPlans(state).filter(({ settings }) => settings.schedule !== undefined);
+  drillPlans(state).filter((plan) => plan.settings.schedule !== undefined && !isResting(state, plan));
 
 export const drillTicks = (state: State, { settings }: DrillPlan): ReturnType<typeof ticksAround> =>
   ticksAround(
@@ -77,7 +83,8 @@ export function listDrills(state: State): DrillInfo[] {
   return [...stacks].sort().flatMap((stack) => {
     const plan = plans.find(({ name }) => name === stack);
     const { schedule = null, timezone = 'UTC' } = plan?.settings ?? {};
-    const next = plan && schedule !== null ? drillTicks(state, plan).next : Number.NaN;
+    const next =
+      plan && schedule !== null && !isResting(state, plan) ? drillTicks(state, plan).next : Number.NaN;
     const last = lastDrill(state, stack);
     return plan || last
       ? { stack, schedule, timezone, next: Number.isFinite(next) ? isoText(next) : null, last }

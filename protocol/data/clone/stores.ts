@@ -1,6 +1,6 @@
 /** Lists the places in which the services of a stack keep data, each with its new volume in a clone (rule Q1). */
 
-import { desiredSlots } from '../../placement/slots.ts';
+import { lastingSlots } from '../../placement/slots.ts';
 import { hash32 } from '../../random.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../../services/read.ts';
 import { sharedFoldersOf } from '../../services/shared-folders.ts';
@@ -80,7 +80,7 @@ function namedStore(state: State, source: string, as: string, users: Service[]):
 }
 
 function unnamedStores(state: State, service: Service, nameOf: (source: string) => string): Store[] {
-  const all = desiredSlots(state, service)
+  const all = lastingSlots(state, service)
     .flatMap((slot) => unnamedFor(state, slot))
     .filter(({ path }) => !isScratchPath(path));
   return [...Map.groupBy(all, ({ path }) => path)].map(([path, found]) => {

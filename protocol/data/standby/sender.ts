@@ -5,7 +5,9 @@ import { happened } from '../../events.ts';
 import type { HostId } from '../../identity.ts';
 import type { Command } from '../../input.ts';
 import { liveHosts } from '../../membership/view.ts';
+import { isStopping } from '../../placement/stopping.ts';
 import { MAX_WHY, type StandbyPlan } from '../../records/standby.ts';
+import { isAtStop } from '../../services/read.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
 import { sameValue } from '../../wire/same.ts';
@@ -40,6 +42,9 @@ export function planSends(state: State): StandbySend[] {
       everyMs: set.settings.everyMs,
       ...(set.settings.maxPauseMs && { maxPauseMs: set.settings.maxPauseMs }),
       line: lineOf(state, volumes),
+      ...(set.users.every(({ service }) => isAtStop(service) && !isStopping(state, service)) && {
+        isStill: true as const,
+      }),
     };
   });
   for (const volume of volumesWithRows(state)) {

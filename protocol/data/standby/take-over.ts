@@ -4,9 +4,10 @@ import type { Failure } from '../../contract/errors.ts';
 import { happened } from '../../events.ts';
 import type { HostId } from '../../identity.ts';
 import type { Command } from '../../input.ts';
-import { hostName, hostState, hostWord, liveHosts } from '../../membership/view.ts';
+import { hostBody, hostName, hostState, hostWord, liveHosts } from '../../membership/view.ts';
 import { whyNoRoom } from '../../placement/volume-users.ts';
 import { findHost, isFailure } from '../../services/find.ts';
+import { isAtStop } from '../../services/read.ts';
 import { failure } from '../../shared/errors.ts';
 import { failoverOf } from '../../shared/standby.ts';
 import type { State } from '../../state.ts';
@@ -122,7 +123,13 @@ function refuseTakeover(state: State, set: VolumeSet, volume: string, host: Host
     );
   const owner = sourceOf(state, volume)?.host;
   const tasks = set.users.filter(({ service }) => !service.schedule);
-  if (owner && liveHosts(state).includes(owner) && tasks.every(({ slot }) => isWellOn(state, slot, owner)))
+  const isWell = (host: HostId): boolean =>
+    tasks.every(({ service, slot }) =>
+      isAtStop(service)
+        ? !hostBody(state, host)?.missingVolumes?.some((one) => set.volumes.includes(one))
+        : isWellOn(state, slot, host),
+    );
+  if (owner && liveHosts(state).includes(owner) && isWell(owner))
     return failure(
       'BUSY',
       `${hostName(state, owner)} is alive and has ${volume}, so a takeover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,

@@ -1,4 +1,5 @@
 /** Asks the registry for the digest of a tag, for all services that follow it, and begins their updates (rule I1). */
+
 import {
   CHECKS,
   type LastCheck,
@@ -14,6 +15,7 @@ import type { TagQuery } from '../../commands/tags.ts';
 import { hostBody, hostName } from '../../membership/view.ts';
 import { standingOf } from '../../queries/auto-updates.ts';
 import { MOST_PLATFORMS } from '../../services/platforms.ts';
+import { isAtStop } from '../../services/read.ts';
 import { digestOf } from '../../shared/image-name.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
@@ -46,7 +48,12 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
   timeoutMs: 60_000,
   longestPauseMs: 600_000,
   subjects: (state) =>
-    [...Map.groupBy(updateSets(state), ({ tag }) => tag)].map(([tag, sets]) => ({
+    [
+      ...Map.groupBy(
+        updateSets(state).filter(({ members }) => !members.some(isAtStop)),
+        ({ tag }) => tag,
+      ),
+    ].map(([tag, sets]) => ({
       ...subjectOf(tag),
       tag,
       sets,

@@ -40,6 +40,7 @@ function screens(bed: () => Bed): void {
 
   test('settings hide passwords, and markup stays text', async () => {
     const page = await bed().open('#/services/store_web/settings');
+    await page.getByRole('button', { name: 'Show values' }).click();
     await page.getByRole('region', { name: 'Environment' }).getByText('(hidden)').waitFor();
     const text = await page.locator('main').textContent();
     for (const markup of [MARKUP, '<b>MOTTO</b>', '<i>note</i>', '<b>x</b>']) expect(text).toContain(markup);

@@ -1,7 +1,7 @@
 /** The page of commands, from the same definitions as `shoal --help`. */
 import { Command, Help } from 'commander';
-import { OTHER_WORDS } from '../../../cli/arguments/other-words.ts';
-import type { CommandEntry, CommandModule } from '../../../cli/commands/command.ts';
+import { GUESSES, OTHER_WORDS, SYNONYMS } from '../../../cli/arguments/other-words.ts';
+import { type CommandEntry, type CommandModule, SAME_AS } from '../../../cli/commands/command.ts';
 import { COMMANDS } from '../../../cli/commands/index.ts';
 import { addGlobals } from '../../../cli/main.ts';
 import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';
@@ -13,6 +13,8 @@ const optionRows = ({ options }: Command): string[][] =>
     code(option.flags),
     plain(`${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
   ]);
+
+const isSpelling = (command: Command): boolean => command.description().startsWith(SAME_AS);
 
 /** Describes a command, and then its subcommands one level deeper. */
 function section(command: Command, words: string, examples: CommandModule['examples']): Blocks {
@@ -29,7 +31,15 @@ function section(command: Command, words: string, examples: CommandModule['examp
     code(`${words} ${usage.trim()}`.trim()),
     table(['argument or option', 'meaning'], rows),
     lines.length > 0 ? fenced('sh', ...lines) : '',
-    ...command.commands.flatMap((sub) => section(sub, `${words} ${sub.name()}`, [])),
+    table(
+      ['spelling', 'meaning'],
+      command.commands
+        .filter(isSpelling)
+        .map((sub) => [code(`${words} ${sub.name()}`), sub.description().replace(/:.*/, '')]),
+    ),
+    ...command.commands
+      .filter((sub) => !isSpelling(sub))
+      .flatMap((sub) => section(sub, `${words} ${sub.name()}`, [])),
   ];
 }
 
@@ -48,10 +58,12 @@ async function commandBlocks(
   ];
 }
 
-function otherWords(): string {
-  const byCommand = Map.groupBy(Object.keys(OTHER_WORDS), (word) => OTHER_WORDS[word]!);
-  const rows = [...byCommand].map(([command, words]) => [words.map(code).join(', '), code(command)]);
-  return table(['if you look for', 'use'], rows);
+function wordTable(head: string[], meanings: Readonly<Record<string, string>>, start = ''): string {
+  const byCommand = Map.groupBy(Object.keys(meanings), (word) => start + meanings[word]);
+  return table(
+    head,
+    [...byCommand].map(([command, words]) => [words.map(code).join(', '), code(command)]),
+  );
 }
 
 export async function cli(): Promise<Blocks> {
@@ -70,6 +82,9 @@ export async function cli(): Promise<Blocks> {
     table(['option', 'meaning'], optionRows(program)),
     ...(await Promise.all(entries.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
     '## Commands of other tools',
-    otherWords(),
+    `These subcommands mean the same: ${SYNONYMS.map((words) => words.map(code).join(', ')).join('; ')}. These words run too:`,
+    wordTable(['word', 'runs'], GUESSES, 'shoal '),
+    'For these, shoal only names its command:',
+    wordTable(['if you look for', 'use'], OTHER_WORDS),
   ];
 }

@@ -150,6 +150,12 @@ export const APPS = {
       ExposedPorts: { '9090/tcp': {} },
     },
   },
+  'syslog-ng': {
+    tags: ['balabit/syslog-ng:3.38.1'],
+    packages: ['syslog-ng-core'],
+    whole: /^syslog-ng-core$/,
+    config: { Cmd: ['syslog-ng', '-F'] },
+  },
 } satisfies Record<string, Image>;
 
 export type App = keyof typeof APPS;

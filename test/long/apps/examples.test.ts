@@ -1,4 +1,5 @@
 // The other projects of examples/ start on three hosts, and survive the loss of a host that has none of their data.
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { copyExample } from '../../hosts/apps/examples.ts';
@@ -75,7 +76,7 @@ async function untilAllAreScraped(): Promise<void> {
 describe.skipIf(!ready.ok)('the example', () => {
   beforeAll(async () => {
     bed = await mesh('long-examples', 3, {
-      apps: [...SHOP_APPS, 'wordpress', 'mariadb', 'etcd', 'prometheus'],
+      apps: [...SHOP_APPS, 'wordpress', 'mariadb', 'etcd', 'prometheus', 'syslog-ng'],
     });
   });
   beforeEach(() => restore(bed));
@@ -114,7 +115,7 @@ describe.skipIf(!ready.ok)('the example', () => {
     await untilBlogShows('Fish');
   });
 
-  it("monitoring finds all agents and the shop's replicas, also those that replace lost ones", async () => {
+  it("monitoring finds all agents and the shop's replicas, also those that replace lost ones, and collects their logs", async () => {
     const shop = copyExample(bed, 'shop');
     // PostgreSQL and Redis share a host, so that one host is left without data wherever Prometheus runs.
     for (const image of ['postgres:15', 'redis:7'])
@@ -124,9 +125,36 @@ describe.skipIf(!ready.ok)('the example', () => {
         '$&\n    deploy: {placement: {constraints: [node.hostname == h1]}}',
       );
     await shop.deploy();
-    await copyExample(bed, 'monitoring').deploy();
+    const monitoring = copyExample(bed, 'monitoring');
+    monitoring.edit(
+      'compose.yml',
+      'image: balabit/syslog-ng:3.38.1',
+      '$&\n    deploy: {placement: {constraints: [node.hostname == h1]}}',
+    );
+    await monitoring.deploy();
     await untilAllAreScraped();
-    await loseHostWithout('shop_db', 'monitoring_prometheus');
+    await loseHostWithout('shop_db', 'monitoring_prometheus', 'monitoring_logs');
     await untilAllAreScraped();
+    await shop.deploy(
+      '-f',
+      'compose.yml',
+      '-f',
+      join(import.meta.dirname, '../../../examples/monitoring/shop-logs.yml'),
+    );
+    const senders = async () => {
+      for (const { address } of live(bed)) await visit(address, 'http://shop.test:8080/collected');
+      const { out } = await cli(
+        live(bed)[0]!,
+        'exec',
+        'monitoring_logs',
+        'sh',
+        '-c',
+        'cat /var/log/services/shop_web.*',
+      );
+      return [...new Set(out.match(/(?<= )h\d(?= .*GET \/collected)/g))].sort();
+    };
+    const webs = (await running(bed, 'shop_web')).map(({ host }) => `h${host}`);
+    await expect.poll(senders, TIMEOUTS).toEqual([...new Set(webs)].sort());
+    expect(await tell(live(bed)[0]!, 'logs', '--grep', 'collected', 'shop_web')).toContain('GET /collected');
   });
 });

@@ -119,7 +119,7 @@ test.skipIf(why).each([
     await appears(`[data-box="${lost}"] .is-gone`);
   });
   expect(await page.locator('.headline').textContent()).toMatch(
-    `${lost} lost, everything served again after`,
+    `${lost} failed, everything served again after`,
   );
   expect(await page.evaluate('flights')).toBe(flights);
 });

@@ -57,7 +57,7 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
     await page.getByText('Everything is served').waitFor();
     const beforeMs = Date.now();
     await bed.kill(1);
-    await page.getByText('h1 lost, everything served again after').waitFor();
+    await page.getByText('h1 failed, everything served again after').waitFor();
     console.log(`${await headline()} By the test's clock: ${Date.now() - beforeMs} ms`);
     expect((await hostsOf('shop_web')).filter((host) => host !== 1)).toHaveLength(6);
   });
@@ -66,7 +66,7 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
     await bed.kill(2);
     await expect.poll(() => hostsOf('shop_web')).toEqual([3, 3, 3, 3, 3, 3]);
     await expect.poll(() => page.locator('[data-box] .tile.tone-ok').count()).toBe(6);
-    await expect.poll(headline).toContain('h2 lost, store_db.1 waits for its data');
+    await expect.poll(headline).toContain('h2 failed, store_db.1 waits for its data');
     expect(await page.locator('main').textContent()).not.toMatch(/everything served/i);
   });
 });

@@ -12,7 +12,7 @@ import { die } from '../../../sim/engine/engine.ts';
 import { killAgent } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { DECISIONS, HOLDINGS } from './decisions.ts';
-import { claimOf, containerOf, dropRow, endTwice, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
+import { claimOf, containerOf, dropRow, endTooOften, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { type Proof, prove } from './proof.ts';
 import { SCHEDULES } from './schedules.ts';
 import { STANDBYS } from './standbys.ts';
@@ -296,7 +296,7 @@ const AT_REST: Record<string, Proof> = {
   'an unfilled slot shows a reason': {
     doctor: (mesh) => void dropRow(hostOf(mesh, 2), claimOf(mesh, 2).row),
   },
-  'no ended container is left behind': { doctor: (mesh) => endTwice(mesh, 2), says: /earlier is exited/ },
+  'no ended container is left behind': { doctor: (mesh) => endTooOften(mesh, 2), says: /earlier is exited/ },
   'every slot that some host can run is held': {
     doctor: (mesh) => {
       const { row } = claimOf(mesh, 2);

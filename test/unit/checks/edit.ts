@@ -39,13 +39,14 @@ export const taskOn = (mesh: Mesh, asked: number, on: number): ZoneTask =>
     .flatMap((service) => service.tasks)
     .find((task) => task.host === hostOf(mesh, on).id)!;
 
-/** Gives a host two ended containers of one slot. Only the later one may stay. */
-export function endTwice(mesh: Mesh, number: number): void {
+/** Gives a host six ended containers of one slot. The earliest must not stay. */
+export function endTooOften(mesh: Mesh, number: number): void {
   const { engine } = hostOf(mesh, number);
   const { name } = containerOf(mesh, number);
   die(engine, name, 1);
   const last = engine.containers.get(name)!;
-  engine.containers.set('earlier', { ...last, seen: { ...last.seen, name: 'earlier', endedAt: 0 } });
+  for (const [endedAt, other] of ['earlier', 'b', 'c', 'd', 'e'].entries())
+    engine.containers.set(other, { ...last, seen: { ...last.seen, name: other, endedAt } });
 }
 
 export const dropRow = (host: Host, row: Row): Row => removeRow(stateOf(host).table, row);

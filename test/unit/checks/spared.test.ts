@@ -17,7 +17,7 @@ import { cure, die, restart, sicken } from '../../../sim/engine/engine.ts';
 import { freeze } from '../../../sim/machine/host.ts';
 import { command, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { healCore } from '../../../sim/run/heal.ts';
-import { claimOf, containerOf, dropRow, endTwice, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
+import { claimOf, containerOf, dropRow, endTooOften, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
 const release = ({ body }: Entry<ClaimBody>, reason: Reason): void =>
@@ -186,7 +186,7 @@ describe('a check does not report', () => {
   it.each([true, false])('ended containers of a service that the store has lost (lost: %s)', (isLost) => {
     const mesh = smallMesh();
     const state = stateOf(hostOf(mesh, 2));
-    endTwice(mesh, 2);
+    endTooOften(mesh, 2);
     state.gossip.synced = false;
     if (isLost) state.services.clear();
     const found = checkNamed('no ended container is left behind').look(mesh, createMemory());

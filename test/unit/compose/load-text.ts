@@ -12,11 +12,13 @@ export interface Options {
   env?: Record<string, string>;
   /** Other files in the folder, such as `.env`. */
   beside?: Record<string, string | Uint8Array>;
+  /** `shoal stack config` could not show it. */
+  isUnprintable?: boolean;
   /** Flags of the command line. They replace the names of `texts`. */
   flags?: Pick<LoadOptions, 'files' | 'envFiles' | 'profiles'>;
 }
 
-/** Names the files a.yaml, b.yaml ... in their order, and expects that an agent accepts the services. */
+/** Names the files a.yaml, b.yaml ... in their order, and expects that an agent accepts the services, and that the merged file gives them too. */
 export const load = (texts: string | string[], options: Options = {}): Loaded => {
   const cwd = mkdtempSync(join(tmpdir(), 'shoal-compose-'));
   try {
@@ -32,6 +34,7 @@ export const load = (texts: string | string[], options: Options = {}): Loaded =>
     const { stack = 'st', env = {}, flags } = options;
     const loaded = loadCompose({ files, stack, cwd, env, ...flags });
     for (const service of loaded.services) expect(checkSpec(service)).toEqual({ spec: service });
+    if (!options.isUnprintable) expect(loaded.merged(loaded.services), 'the merged file').not.toBeNull();
     return loaded;
   } finally {
     rmSync(cwd, { recursive: true });

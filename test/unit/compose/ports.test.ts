@@ -5,7 +5,7 @@ import { load, withKeys } from './load-text.ts';
 const fileOf = (ports: string, ...more: string[]): string => withKeys(`ports: [${ports}]`, ...more);
 
 function published(texts: string | string[]) {
-  const [spec] = load(texts).services;
+  const [spec] = load(texts, { isUnprintable: [texts].flat().length > 1 }).services;
   return {
     modes: spec?.EndpointSpec?.Ports?.map(({ PublishMode }) => PublishMode),
     at: spec?.TaskTemplate.ContainerSpec.Labels?.['shoal.port-addresses'],

@@ -64,7 +64,8 @@ describe('variables in a compose file', () => {
   it.each(['platform', 'restart', 'container_name', 'network_mode', 'pid', 'ipc'])(
     'that leave %s empty leave it out',
     (key) => {
-      expect(load(withKeys(`${key}: "\${NONE:-}"`))).toEqual(load(withKeys()));
+      const { services, notes } = load(withKeys(`${key}: "\${NONE:-}"`));
+      expect([services, notes]).toEqual([load(withKeys()).services, []]);
     },
   );
 

@@ -99,7 +99,7 @@ it("the member's clock ends an invite, also below a made-up host, and a second c
   const fresh = signed('fresh', 'made up', hostBy(brief, 'made up'), { kind: 'invite' });
   expect(refusal(one, hostBy(fresh, 'x'))).toBeNull();
   runFor(mesh, 10_000);
-  expect(refusal(one, hostBy(brief, 'x'))).toMatch(/^its invite expired 1 minute ago, by the clock of h1/);
+  expect(refusal(one, hostBy(brief, 'x'))).toMatch(/^its invite expired \d+ seconds ago, by the clock of h1/);
   expect(refusal(one, hostBy(fresh, 'x'))).toMatch(/that host's invite expired/);
   expect(refusal(one, hostBy(brief, 'x').slice(0, 1))).toMatch(/does not go back to the first host/);
 });

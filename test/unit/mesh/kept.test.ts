@@ -1,4 +1,4 @@
-/** The last ended container of each slot stays on its host, so that its output can be read. */
+/** The last ended containers of each slot stay on their host, so that their output can be read. */
 import { describe, expect, it } from 'vitest';
 import { ownEnded } from '../../../agent/between/calls/ended.ts';
 import type { ObservedContainer } from '../../../protocol/engine.ts';
@@ -40,15 +40,18 @@ function crash(mesh: Mesh, { engine }: Host): string {
   return name;
 }
 
-it('only the last ended container of a slot stays', () => {
+it('only the last five ended containers of a slot stay', () => {
   const { mesh, host, first } = meshAfterCrash();
   expect(namesOf(ended(host))).toEqual([first]);
-  const second = crash(mesh, host);
-  expect(namesOf(ended(host))).toEqual([second]);
+  const later = Array.from({ length: 5 }, () => {
+    runFor(mesh, 120_000);
+    return crash(mesh, host);
+  });
+  expect(namesOf(ended(host))).toEqual(later);
   const [service = ''] = stateOf(host).services.keys();
-  expect(endedContainers(stateOf(host), service)).toMatchObject([
-    { container: second, slot: `${service}.1` },
-  ]);
+  expect(endedContainers(stateOf(host), service)).toMatchObject(
+    later.map((container) => ({ container, slot: `${service}.1` })),
+  );
 });
 
 it('a container that an update has stopped stays too', () => {
@@ -57,7 +60,7 @@ it('a container that an update has stopped stays too', () => {
   deploy(mesh, host, serviceSpec('web', 1, { TaskTemplate: { ContainerSpec: { Image: 'web:2' } } }));
   runUntilTrue(mesh, 30_000, () => running(host.engine).every((seen) => seen.name !== name));
   atRest(mesh, 30_000);
-  expect(ended(host)).toMatchObject([{ name, exitCode: 143 }]);
+  expect(ended(host)).toMatchObject([{ exitCode: 1 }, { name, exitCode: 143 }]);
 });
 
 it('an ended container survives restarts of the agent and of the engine', () => {
@@ -71,7 +74,7 @@ it('an ended container survives restarts of the agent and of the engine', () => 
   restart(host.engine, 'another-engine');
   atRest(mesh, 60_000);
   expect(running(host.engine)).toHaveLength(1);
-  expect(namesOf(ended(host))).toEqual([name]);
+  expect(namesOf(ended(host))).toEqual([first, name]);
 });
 
 it('an agent that is asked before its engine has listed the containers still names the ended one', async () => {

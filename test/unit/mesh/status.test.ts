@@ -31,7 +31,7 @@ it('a service that crashes every 75 s is a trouble, which can be muted and ends 
   const mesh = running(service('app:fail-75'));
   runFor(mesh, 180_000);
   expect(status(mesh).isWell).toBe(true);
-  runFor(mesh, 60_000);
+  runUntilTrue(mesh, 120_000, () => tasks(mesh)[0]?.restarts === 3 && tasks(mesh)[0]?.state === 'running');
   expect(status(mesh).troubles).toMatchObject([
     { kind: 'slow-crashes', cause: expect.stringContaining('says why') },
   ]);

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/contract/errors.ts';
 import type { MeshEvent } from '../../../../protocol/events.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
-import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
+import { findHost, findService, findStack, isFailure } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
 import { gatherEvents, type Recording } from '../../../features/gather/events.ts';
@@ -40,7 +40,19 @@ function serviceTest(request: Request, member: Recording): Test {
   if (name === null) return () => true;
   const found = read(request, (state) => findService(state, name));
   if (!isFailure(found)) return ({ serviceId }) => serviceId === found.id;
-  return pastOr(member, found, ({ service, serviceId }) => service === name || serviceId === name);
+  const stack = name.replace(/^stack:/, '');
+  // An event names no stack, so the name tells it for a service that is gone.
+  const isOfStack: Test = ({ service, serviceId }) =>
+    read(request, ({ services }) => {
+      const held = services.get(serviceId ?? '');
+      return held ? held.stack === stack : service?.startsWith(`${stack}_`) === true;
+    });
+  if (!isFailure(read(request, (state) => findStack(state, stack)))) return isOfStack;
+  return pastOr(
+    member,
+    found,
+    (event) => [event.service, event.serviceId].includes(name) || isOfStack(event),
+  );
 }
 
 function hostTest(request: Request, member: Recording): Test {

@@ -1,16 +1,19 @@
-/** Endpoints for configs, secrets and logins. No answer contains their content. */
+/** Endpoints for configs, secrets and logins. No answer contains the content of a secret or a login. */
 
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../../protocol/contract/files.ts';
+import { newestOf } from '../../../../protocol/objects/files/versions.ts';
 import { exposureLines } from '../../../../protocol/queries/exposed.ts';
 import { listFiles } from '../../../../protocol/queries/files.ts';
+import { notFound } from '../../../../protocol/services/find.ts';
 import { swarmFiles } from '../../../../protocol/swarm/files.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';
 import type { Engine } from '../../../drivers/engine/engine.ts';
 import { labelsField, readBody } from '../../../features/inputs/body.ts';
-import { contentOf, fileBody } from '../../../features/inputs/file-input.ts';
+import { backupFileOf, contentOf, fileBody } from '../../../features/inputs/file-input.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
@@ -48,6 +51,23 @@ export const files = {
       warnings: kind === 'secret' ? exposureLines(state) : [],
     }));
   },
+  'GET /configs/:name': async (request) => ({
+    data: read(request, (state) => {
+      const name = request.params['name'] ?? '';
+      const newest = newestOf(state.table, 'config', name);
+      const content = newest && backupFileOf(state, newest, false).content;
+      return (
+        content ??
+        orFail<never>(
+          notFound(
+            'config',
+            name,
+            listFiles(state, 'config').map((one) => one.name),
+          ),
+        )
+      );
+    }),
+  }),
   'POST /files': (request) => {
     const { stack = null, ...file } = readBody(setBody, request.body);
     return command(request, {

@@ -37,6 +37,7 @@ import { network } from './network.ts';
 import { notify } from './notify.ts';
 import { operations, streamOperation } from './operations.ts';
 import { services } from './services.ts';
+import { stacks } from './stacks.ts';
 import { streamState } from './state.ts';
 import { status } from './status.ts';
 import { tasks } from './tasks.ts';
@@ -68,6 +69,7 @@ export const HANDLERS = {
   ...entry,
   ...whatif,
   ...notify,
+  ...stacks,
   ...status,
   ...operations,
 } satisfies Handlers<never>;

@@ -109,8 +109,6 @@ export const services = {
   }),
   'DELETE /services/:service': (request) =>
     command(request, { command: 'removeServices', services: [request.params['service'] ?? ''] }),
-  'DELETE /stacks/:stack': (request) =>
-    command(request, { command: 'removeStack', stack: request.params['stack'] ?? '' }),
 } satisfies Partial<Handlers<Parts>>;
 
 type Informed = Extract<Command, { command: 'deploy' | 'scale' | 'update' }>;

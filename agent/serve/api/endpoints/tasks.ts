@@ -4,9 +4,17 @@ import type { Routes } from '../../../../protocol/contract/api.ts';
 import { hostName, knownHosts } from '../../../../protocol/membership/view.ts';
 import { hostInfo } from '../../../../protocol/queries/hosts.ts';
 import { serviceDetail } from '../../../../protocol/queries/services.ts';
+import { stackDetail } from '../../../../protocol/queries/stacks.ts';
 import { tasksOf } from '../../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../../protocol/queries/why.ts';
-import { findHost, findService, isFailure, notFound } from '../../../../protocol/services/find.ts';
+import {
+  findHost,
+  findService,
+  findServices,
+  findStack,
+  isFailure,
+  notFound,
+} from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
@@ -59,6 +67,10 @@ function targets(state: State, names: string): Routes['GET /targets/:names']['ou
 }
 
 function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'] {
+  const [, kind, rest = ''] = /^(stack|host):(.*)$/.exec(name) ?? [];
+  if (kind === 'host') return { type: kind, object: hostInfo(state, orFail(findHost(state, rest))) };
+  if (kind === 'stack' && orFail(findStack(state, rest)))
+    return { type: kind, object: stackDetail(state, rest) };
   const service = findService(state, name);
   if (!isFailure(service)) return { type: 'service', object: serviceDetail(state, service) };
   const host = findHost(state, name);
@@ -69,12 +81,17 @@ function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'
       t.name === name || t.containerId === name || (name.length >= 12 && t.containerId?.startsWith(name)),
   );
   if (task) return { type: 'task', object: task };
+  if (!isFailure(findStack(state, name))) return { type: 'stack', object: stackDetail(state, name) };
   const hosts = knownHosts(state).map((id) => hostName(state, id));
+  const stacks = [...state.services.values()].flatMap(({ stack }) => stack ?? []);
   const names = [...state.services.values(), ...all].map((one) => one.name);
-  return orFail<never>(notFound('service, host or task', name, [...names, ...hosts]));
+  return orFail<never>(notFound('service, host or task', name, [...names, ...hosts, ...stacks]));
 }
 
 function why(state: State, target: string): Routes['GET /why/:target']['out'] {
-  const { service, slot } = orFail(findTarget(state, target));
+  const [found, services] = [findTarget(state, target), findServices(state, target)];
+  if (isFailure(found) && !isFailure(services))
+    return services.flatMap((one) => whyService(state, one, null));
+  const { service, slot } = orFail(found);
   return whyService(state, service, slot);
 }

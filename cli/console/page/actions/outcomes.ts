@@ -1,4 +1,5 @@
 /** Follows each change to its end, by the rules of the command line. Following goes on while another screen is open. */
+
 import { signal } from '@preact/signals';
 import type { DeployResult, Envelope, ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
 import type { Wanted } from '../../../../protocol/contract/results.ts';
@@ -7,6 +8,7 @@ import { doneText, shortfallOf } from '../../../../protocol/shared/end-words.ts'
 import { hasRestarted, notRestartedText } from '../../../../protocol/shared/restarting.ts';
 import { savedLine } from '../../../../protocol/shared/saved-line.ts';
 import type { Standing } from '../../../../protocol/shared/standing.ts';
+import { endedText } from '../../../../protocol/shared/stopped.ts';
 import { rowsOf } from '../../../../protocol/shared/wait-rows.ts';
 import {
   createWait,
@@ -14,7 +16,7 @@ import {
   type Look,
   type WaitLimits,
 } from '../../../../protocol/shared/waiting.ts';
-import { call } from '../connection/index.ts';
+import { call, mesh } from '../connection/index.ts';
 import { count, messageOf } from '../parts/index.ts';
 
 export interface Outcome {
@@ -28,7 +30,7 @@ export interface Outcome {
   at: number;
 }
 
-/** The latest change of each service in this tab, by the service's id. */
+/** The latest change of each service and stack in this tab, by the service's id or by `stack:NAME`. */
 export const outcomes = signal<ReadonlyMap<string, Outcome>>(new Map());
 
 const POLL_MS = 250;
@@ -64,24 +66,67 @@ export function followRelease(title: string, answer: Envelope<DeployResult>): vo
     ...(result === 'unchanged' ? ['the service was like that already'] : []),
     ...notesOf(answer),
   ];
-  void follow(answer.data, begin(id, title, notes), {}, 0);
+  void follow([answer.data], begin(id, title, notes), {}, 0);
 }
 
 export function followScale(title: string, answer: Envelope<ServiceInfo & { notes?: string[] }>): void {
   const { id, name, version } = answer.data;
   const result: DeployResult = { id, service: name, result: 'updated', changed: ['Mode'] };
-  void follow(result, begin(id, title, notesOf(answer)), { monitorMs: 0 }, version);
+  void follow([result], begin(id, title, notesOf(answer)), { monitorMs: 0 }, version);
+}
+
+/** Follows a stop, a start or a rollback of several services as one change. */
+export function followAll(
+  id: string,
+  title: string,
+  answer: Envelope<unknown>,
+  wanted: readonly Wanted[],
+): void {
+  const results = wanted.map(({ result }) => result);
+  const show = begin(
+    id,
+    title,
+    notesOf({ ...answer, data: { notes: results.flatMap(({ notes = [] }) => notes) } }),
+  );
+  void (results.some(({ changes }) => changes?.includes('stopped'))
+    ? followStop(results, show)
+    : follow(results, show, {}, 0));
+}
+
+async function followStop(results: readonly DeployResult[], show: Show): Promise<void> {
+  for (; ; await pause()) {
+    const meant = mesh.value?.services.filter(({ id }) => results.some((one) => one.id === id)) ?? [];
+    const left = meant.filter(({ stopped }) => stopped !== 'stopped');
+    if (left.length === 0)
+      return void show('done', [endedText([...new Set(meant.flatMap(({ mayRunOn = [] }) => mayRunOn))])]);
+    if (
+      !show(
+        'waiting',
+        left.map(({ name }) => `${name} still runs`),
+      )
+    )
+      return;
+  }
 }
 
 type Show = ReturnType<typeof begin>;
 
-async function follow(result: DeployResult, show: Show, limits: WaitLimits, leastVersion: number) {
-  const wanted = await wantedOf(result);
-  if (typeof wanted === 'string')
-    return void show('late', [`The change was made, but its end is not known: ${wanted}`]);
+async function follow(results: DeployResult[], show: Show, limits: WaitLimits, leastVersion: number) {
+  const found = await Promise.all(results.map(wantedOf));
+  const fault = found.find((one) => typeof one === 'string');
+  if (fault !== undefined)
+    return void show('late', [`The change was made, but its end is not known: ${fault}`]);
+  const wanted = found.filter((one) => typeof one !== 'string');
   const judge = createWait(wanted, limits);
   for (; ; await pause()) {
-    const seen = await look(result.id, leastVersion);
+    const looks = await Promise.all(results.map(({ id }) => look(id, leastVersion)));
+    const seen = looks.every((one) => one !== null)
+      ? {
+          services: looks.flatMap(({ services }) => services),
+          tasks: looks.flatMap(({ tasks }) => tasks),
+          ageOf,
+        }
+      : null;
     const { standings, isOver } = judge(performance.now(), seen);
     if (isOver) return showEnd(show, wanted, standings);
     if (!show('waiting', standings.flatMap(waitLines))) return;
@@ -89,11 +134,11 @@ async function follow(result: DeployResult, show: Show, limits: WaitLimits, leas
 }
 
 /** Asks again for a while, since the console may be changing to another host. Returns the last error if none answers. */
-async function wantedOf(result: DeployResult): Promise<Wanted[] | string> {
+async function wantedOf(result: DeployResult): Promise<Wanted | string> {
   for (const end = performance.now() + DEFAULT_TIMEOUT_MS; ; await pause()) {
     try {
       const { data } = await call('GET /services/:service', { params: { service: result.id } });
-      return [{ result, spec: data.spec }];
+      return { result, spec: data.spec };
     } catch (error) {
       if (performance.now() >= end) return messageOf(error);
     }

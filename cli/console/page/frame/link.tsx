@@ -1,7 +1,23 @@
-/** Says how old the view is, which hosts are silent, and what happens while no host answers. */
-import { freshness, link } from '../connection/index.ts';
-import { Age, duration, Empty, Loading, listed, Notice, now, Sentence, State } from '../parts/index.ts';
+/** Says how old the view is, which hosts do not answer, and what happens while no host answers. */
+import { freshness, link, mesh } from '../connection/index.ts';
+import {
+  Age,
+  duration,
+  Empty,
+  hostTone,
+  Loading,
+  listed,
+  Notice,
+  now,
+  Sentence,
+  State,
+} from '../parts/index.ts';
 import { downSinceMs, hasView, isChangingHost } from './view.ts';
+
+function withState(name: string): string {
+  const host = mesh.value?.hosts.find((one) => one.name === name && one.state !== 'left');
+  return `${name} ${host && host.state !== 'alive' ? hostTone(host)[1] : 'does not answer'}`;
+}
 
 export function ViewAge() {
   const { status, host, isReadOnly } = link.value;
@@ -23,7 +39,9 @@ export function ViewAge() {
       {isReadOnly && <span class="muted">Read-only</span>}
       {silent.length > 0 && (
         <span title={listed(silent, 20)}>
-          <State tone="warn">{silent.length > 2 ? `${silent.length} hosts` : listed(silent)} silent</State>
+          <State tone="warn">
+            {silent.length > 2 ? `${silent.length} hosts do not answer` : silent.map(withState).join(', ')}
+          </State>
         </span>
       )}
       <span class="live" title={`The view comes from ${host}, and is at most 2 s old`}>

@@ -24,8 +24,8 @@ const everything = ({ hosts, services, tasks, volumes, domains, files }: MeshSta
   ...named('service', namesOf(services), links.service),
   ...named('host', namesOf(hosts), links.host),
   ...named('volume', namesOf(volumes), (name) => links.volumes({ name })),
-  ...named('domain', namesOf(domains), (name) => links.names({ name })),
-  ...files.map(({ kind, name }) => ({ kind, name, href: links.names({ name }) })),
+  ...named('domain', namesOf(domains), (name) => links.domains({ name })),
+  ...files.map(({ kind, name }) => ({ kind, name, href: links.secrets({ name }) })),
   ...[...new Map(tasks.map(({ name, service }) => [name, service]))].map(([name, service]) => ({
     kind: 'task',
     name,

@@ -19,7 +19,7 @@ export interface ScreenRow {
 
 export const SCREENS = {
   map: { path: '', menu: 'Map', load: () => import('../screens/map/index.tsx') },
-  host: { path: 'hosts', menu: 'Map', isNamed: true, load: () => import('../screens/host/index.tsx') },
+  host: { path: 'hosts', menu: 'Hosts', isNamed: true, load: () => import('../screens/host/index.tsx') },
   stack: {
     path: 'stacks',
     menu: 'Services',
@@ -37,6 +37,8 @@ export const SCREENS = {
   timeline: { path: 'timeline', menu: 'Timeline', load: () => import('../screens/timeline/index.tsx') },
   logs: { path: 'logs', menu: 'Logs', load: () => import('../screens/logs/index.tsx') },
   volumes: { path: 'volumes', menu: 'Volumes', load: () => import('../screens/volumes/index.tsx') },
-  names: { path: 'names', menu: 'Names', load: () => import('../screens/names/index.tsx') },
+  domains: { path: 'domains', menu: 'Domains', load: () => import('../screens/names/index.tsx') },
+  secrets: { path: 'secrets', menu: 'Secrets', load: () => import('../screens/names/index.tsx') },
+  names: { path: 'names', menu: 'Domains', load: () => import('../screens/names/index.tsx') },
   invites: { path: 'invites', menu: 'Invites', load: () => import('../screens/invites/index.tsx') },
 } satisfies Record<string, ScreenRow>;

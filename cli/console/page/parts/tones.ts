@@ -66,6 +66,7 @@ export function serviceTone(
   tasks: readonly TaskInfo[],
   silent: ReadonlySet<string | null>,
 ): [Tone, string] {
+  if (service.stopped) return [service.stopped === 'stopping' ? 'busy' : 'idle', service.stopped];
   if (service.schedule !== undefined) return scheduleTone(service, tasks);
   const { running, desired, update, wentBack, mode } = service;
   const counts = `${running}/${desired}`;
@@ -74,6 +75,7 @@ export function serviceTone(
   const hasFinished = tasks.length > 0 && tasks.every(({ state }) => state === 'finished');
   if (mode.endsWith('-job') || hasFinished) return jobTone(desired, tasks);
   if (running === 0) return ['bad', `${counts} running`];
+  if (service.notListening) return ['warn', `${counts}, not listening`];
   if (update === 'updating') return ['busy', `${counts}, updating`];
   if (wentBack) return ['warn', `${counts}, rolled back`];
   const unsure = tasks.filter(({ state, host }) => state === 'running' && silent.has(host)).length;

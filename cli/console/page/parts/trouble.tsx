@@ -1,28 +1,49 @@
-/** One trouble with its cause, what shoal has done, and the command that tells more. */
+/** One trouble with its cause, what shoal has done, and the way to the logs or the screen that tell more. */
 import './trouble.css';
 import type { Trouble } from '../../../../protocol/contract/troubles.ts';
+import { links } from '../frame/links.ts';
 import { Command, Sentence } from './command.tsx';
 import { Notice } from './state.tsx';
 
-export const TroubleNotice = ({
-  trouble: { severity, text, cause, done, command, mutedUntil },
-}: {
-  trouble: Trouble;
-}) => (
-  <Notice tone={severity === 'critical' ? 'bad' : 'warn'}>
-    <div class="trouble-notice">
-      <div>
-        <strong>{text}</strong>
-        {[cause, done, mutedUntil && `muted until ${new Date(mutedUntil).toLocaleString()}`].map(
-          (line) =>
-            line && (
-              <p key={line}>
-                <Sentence text={line} />
-              </p>
-            ),
-        )}
+const LINKS: Record<Trouble['subject']['type'], (name: string) => string> = {
+  host: links.host,
+  service: links.service,
+  domain: (name) => links.domains({ name }),
+  target: () => links.alerts(),
+  backup: () => links.volumes(),
+  drill: links.stack,
+  volume: () => links.volumes(),
+};
+
+/** Returns the address that shows what the trouble's command would. */
+export function screenOf({ subject: { type, name }, command }: Trouble): string | undefined {
+  const [, verb, ...words] = command.split(' ');
+  if (verb === 'logs') return links.logs({ of: words.at(-1) });
+  if (verb === 'volume') return links.volumes();
+  const tab = type === 'service' && { why: 'placement', top: 'usage', history: 'versions' }[verb ?? ''];
+  return tab ? links.service(name, tab) : LINKS[type]?.(name);
+}
+
+export function TroubleNotice({ trouble }: { trouble: Trouble }) {
+  const { severity, text, cause, done, command, mutedUntil } = trouble;
+  return (
+    <Notice tone={severity === 'critical' ? 'bad' : 'warn'}>
+      <div class="trouble-notice">
+        <div>
+          <strong>
+            <a href={screenOf(trouble)}>{text}</a>
+          </strong>
+          {[cause, done, mutedUntil && `muted until ${new Date(mutedUntil).toLocaleString()}`].map(
+            (line) =>
+              line && (
+                <p key={line}>
+                  <Sentence text={line} />
+                </p>
+              ),
+          )}
+        </div>
+        <Command words={command} />
       </div>
-      <Command words={command} />
-    </div>
-  </Notice>
-);
+    </Notice>
+  );
+}

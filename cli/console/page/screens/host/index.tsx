@@ -1,7 +1,8 @@
 /** One host: its facts, load, tasks and observers. */
+import { Hosts } from './list.tsx';
 import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
-import type { Keyed } from '../../../../../protocol/contract/state.ts';
+import type { Keyed, MeshState } from '../../../../../protocol/contract/state.ts';
 import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
@@ -20,21 +21,23 @@ import {
   Sentence,
   Table,
   TaskStatus,
+  TroubleNotice,
 } from '../../parts/index.ts';
 import { HostActions } from './actions.tsx';
 import { DrainProgress } from './drain.tsx';
 import { cores, LastHeard, LoadBars } from './load.tsx';
 
-const CRUMBS = [{ label: 'Map', href: links.map() }];
+const CRUMBS = [{ label: 'Hosts', href: links.host('') }];
 
 export function Screen({ name }: ScreenProps) {
-  const { hosts, tasks, troubles } = mesh.value!;
+  const { hosts, troubles } = mesh.value!;
+  if (name === '') return <Hosts hosts={hosts} />;
   // A host that has left may have had the same name.
   const named = hosts.filter((one) => one.name === name || one.id === name);
   const host = named.find(({ state }) => state !== 'left') ?? named[0];
   if (!host)
     return (
-      <Page title={name || 'Hosts'} kind="Host" crumbs={CRUMBS}>
+      <Page title={name} kind="Host" crumbs={CRUMBS}>
         <Empty title="The mesh has no such host" command={['shoal', 'hosts']}>
           The map shows all hosts.
         </Empty>
@@ -56,11 +59,8 @@ export function Screen({ name }: ScreenProps) {
     <Page title={host.name} kind="Host" crumbs={CRUMBS} status={<HostStatus host={host} />} actions={actions}>
       {troubles
         .filter(({ subject }) => subject.type === 'host' && subject.name === host.name)
-        .map(({ key, severity, text, cause, done }) => (
-          <Notice key={key} tone={severity === 'critical' ? 'bad' : 'warn'}>
-            <strong>{text}</strong>{' '}
-            <Sentence text={['', cause, done].filter((part) => part !== null).join(' · ')} />
-          </Notice>
+        .map((trouble) => (
+          <TroubleNotice key={trouble.key} trouble={trouble} />
         ))}
       {host.demotion && (
         <Notice tone="warn">
@@ -68,7 +68,10 @@ export function Screen({ name }: ScreenProps) {
         </Notice>
       )}
       <DrainProgress host={host.name} />
-      <Section title="Load" note={isSilent ? 'as last reported' : 'a mark shows what tasks have reserved'}>
+      <Section
+        title="Load"
+        note={host.load && (isSilent ? 'as last reported' : 'a mark shows what tasks have reserved')}
+      >
         <div class="loads">
           <LoadBars host={host} />
         </div>
@@ -76,7 +79,7 @@ export function Screen({ name }: ScreenProps) {
       <Section title="Tasks">
         <Table
           label="Tasks"
-          rows={tasks.filter(({ hostId }) => hostId === host.id).sort(byName)}
+          rows={tasksOf(host, mesh.value!)}
           keyOf={({ key }) => key}
           columns={TASK_COLUMNS}
           empty={<Empty title={`No task runs on ${host.name}`}>{whyEmpty(host)}</Empty>}
@@ -93,6 +96,14 @@ export function Screen({ name }: ScreenProps) {
       </div>
     </Page>
   );
+}
+
+/** Also lists the tasks that wait for data of this host. */
+function tasksOf({ id }: HostInfo, { tasks, volumes }: MeshState) {
+  const bound = volumes.flatMap(({ hostId, usedBy }) => (hostId === id ? usedBy : []));
+  return tasks
+    .filter(({ hostId, service }) => hostId === id || (hostId === null && bound.includes(service)))
+    .sort(byName);
 }
 
 function whyEmpty({ state, availability }: HostInfo): string {

@@ -10,7 +10,12 @@ const percent = (mille: number): string => `${Math.round(mille / 10)} %`;
 
 export function LoadBars({ host, isBrief }: { host: HostInfo; isBrief?: boolean }) {
   const { load, nanoCpus, memoryBytes, reserved = { nanoCpus: 0, memoryBytes: 0 } } = host;
-  if (!load) return <span class="muted">No load reported yet</span>;
+  if (!load)
+    return (
+      <span class="muted">
+        {host.state === 'alive' ? 'No load reported yet' : 'Not known while the host does not answer'}
+      </span>
+    );
   const text = (mille: number, whole: string, taken: string) =>
     isBrief ? percent(mille) : `${percent(mille)} of ${whole} used · ${taken} reserved`;
   return (

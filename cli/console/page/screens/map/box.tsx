@@ -28,7 +28,7 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
         <h2>
           <a href={links.host(host.name)}>{host.name}</a>
         </h2>
-        {isLost ? <State tone="bad">lost</State> : <HostStatus host={host} />}
+        <HostStatus host={host} />
       </header>
       <div class="box-load">{isSilent ? <LastHeard host={host} /> : <LoadBars host={host} isBrief />}</div>
       {tiles.length > 0 ? content : <p class="tiles-none">No tasks</p>}

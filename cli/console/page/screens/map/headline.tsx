@@ -1,4 +1,5 @@
 /** The top of the map: one sentence about the whole mesh, and below it the troubles. */
+
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/contract/api.ts';
@@ -12,19 +13,21 @@ import {
   commandLine,
   count,
   duration,
+  hostTone,
   Icon,
   isLive,
-  links,
   listed,
   now,
   Sentence,
   TASK_TONES,
   type Tone,
 } from '../../parts/index.ts';
+import { screenOf } from '../../parts/trouble.tsx';
 import { isAllServed, type Story } from './losses.ts';
 import { story } from './watch.ts';
 
-const MOST_TROUBLES = 3;
+/** On a phone the hosts must still be in the first screen. */
+const mostTroubles = (): number => (matchMedia('(max-width: 700px)').matches ? 0 : 3);
 
 interface Said {
   tone: Tone;
@@ -45,7 +48,11 @@ const obstacleOf = ({ state, message }: TaskInfo): string =>
         .join('; ');
 
 function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshState): Said {
-  const [lost, its] = [`${listed(hosts)} lost`, hosts.length === 1 ? 'its' : 'their'];
+  const away = mesh.hosts.find(({ name, state }) => name === hosts[0] && state !== 'alive');
+  const [lost, its] = [
+    `${listed(hosts)} ${away ? hostTone(away)[1] : 'failed'}`,
+    hosts.length === 1 ? 'its' : 'their',
+  ];
   if (tasks === 0)
     return { tone: 'warn', title: `${lost}, no task ran there`, detail: 'The services are not affected.' };
   if (took)
@@ -82,21 +89,11 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   };
 }
 
-const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string>> = {
-  host: links.host,
-  service: links.service,
-  domain: (name: string) => links.names({ name }),
-  target: () => links.alerts(),
-  backup: () => links.volumes(),
-  drill: links.stack,
-  volume: () => links.volumes(),
-};
-
-const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({
-  tone: severity === 'critical' ? 'bad' : 'warn',
-  title: <a href={LINKS[subject.type]?.(subject.name)}>{text}</a>,
-  detail: <Sentence text={[cause, done].filter(Boolean).join(' · ')} />,
-  command,
+const ofTrouble = (trouble: Trouble): Said => ({
+  tone: trouble.severity === 'critical' ? 'bad' : 'warn',
+  title: <a href={screenOf(trouble)}>{trouble.text}</a>,
+  detail: <Sentence text={[trouble.cause, trouble.done].filter(Boolean).join(' · ')} />,
+  command: trouble.command,
 });
 
 function ofCalm({ hosts, services, tasks }: MeshState): Said {
@@ -116,9 +113,11 @@ function ofCalm({ hosts, services, tasks }: MeshState): Said {
     };
   const detail = `${count(running, 'task')} of ${count(services.length, 'service')}${stacks > 0 ? ` in ${count(stacks, 'stack')}` : ''}, on ${alive}`;
   if (open.length > 0) return { tone: 'busy', title: `Waiting for ${count(open.length, 'task')}`, detail };
-  return running === 0
-    ? { tone: 'idle', title: 'No task runs now', detail }
-    : { tone: 'ok', title: 'Everything is served', detail };
+  const stopped = services.filter((one) => one.stopped).length;
+  if (running === 0) return { tone: 'idle', title: 'No task runs now', detail };
+  const title =
+    stopped > 0 ? `Nothing is wrong; ${count(stopped, 'service')} stopped` : 'Everything is served';
+  return { tone: 'ok', title, detail };
 }
 
 const ofOldView = ({ title }: Said): Said => ({
@@ -150,6 +149,7 @@ const Line = ({ tone, title, detail, command, isHead }: Said & { isHead?: boolea
 export function Headline({ mesh }: { mesh: MeshState }) {
   const [showsAll, setShowsAll] = useState(false);
   const told = story.value;
+  const most = mostTroubles();
   const troubles = mesh.troubles
     .filter((trouble) => !told || !isTold(trouble, told))
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
@@ -160,12 +160,12 @@ export function Headline({ mesh }: { mesh: MeshState }) {
   return (
     <section class="troubles" aria-label="State of the mesh">
       <Line {...(isLive.value ? head : ofOldView(head))} isHead />
-      {(showsAll ? rest : rest.slice(0, MOST_TROUBLES)).map((line, at) => (
+      {(showsAll ? rest : rest.slice(0, most)).map((line, at) => (
         <Line key={at} {...line} />
       ))}
-      {rest.length > MOST_TROUBLES && (
+      {rest.length > most && (
         <Button kind="quiet" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
-          {showsAll ? 'Show fewer' : `Show ${rest.length - MOST_TROUBLES} more`}
+          {showsAll ? 'Show fewer' : `Show ${rest.length - most} more`}
         </Button>
       )}
     </section>

@@ -3,6 +3,7 @@
 import type { StoredFile } from '../../../../../protocol/contract/files.ts';
 import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { mesh } from '../../connection/index.ts';
+import { address } from '../../frame/links.ts';
 import {
   Age,
   type Column,
@@ -74,19 +75,23 @@ function Files({ kind, files }: { kind: keyof typeof KINDS; files: StoredFile[] 
   );
 }
 
+const TITLES: Record<string, string> = { domains: 'Domains', secrets: 'Secrets and configs' };
+
 export function Screen({ query }: ScreenProps) {
   const name = query.get('name');
+  const { screen } = address.value;
+  const [hasDomains, hasFiles] = [screen !== 'secrets', screen !== 'domains'];
   const isShown = (one: { name: string }): boolean => name === null || one.name === name;
-  const domains = mesh.value?.domains.filter(isShown) ?? [];
-  const files = mesh.value?.files.filter(isShown) ?? [];
+  const domains = (hasDomains && mesh.value?.domains.filter(isShown)) || [];
+  const files = (hasFiles && mesh.value?.files.filter(isShown)) || [];
   return (
-    <Page title="Domains, secrets and configs">
-      <OnlyNamed name={name} all={links.names()} />
+    <Page title={TITLES[screen] ?? 'Domains, secrets and configs'}>
+      <OnlyNamed name={name} all={`#/${screen}`} />
       {name !== null && domains.length + files.length === 0 && <Empty title="Nothing has this name" />}
-      {(name === null || domains.length > 0) && <Domains domains={domains} />}
+      {hasDomains && (name === null || domains.length > 0) && <Domains domains={domains} />}
       {(['secret', 'config'] as const).map((kind) => {
         const own = files.filter((file) => file.kind === kind);
-        return (name === null || own.length > 0) && <Files key={kind} kind={kind} files={own} />;
+        return hasFiles && (name === null || own.length > 0) && <Files key={kind} kind={kind} files={own} />;
       })}
     </Page>
   );

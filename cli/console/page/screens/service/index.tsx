@@ -9,6 +9,7 @@ import { OutcomeOf } from '../../actions/outcome.tsx';
 import { Restart, RunAgain } from '../../actions/restart.tsx';
 import { Rollback } from '../../actions/rollback.tsx';
 import { Scale } from '../../actions/scale.tsx';
+import { StopButtons } from '../../actions/stop.tsx';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import { Button, Empty, links, Page, type ScreenProps, Section, ServiceStatus } from '../../parts/index.ts';
@@ -101,6 +102,7 @@ function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Act
         (isJob(service) ? button('again', 'Run again') : button('restart', 'Restart'))}
       {button('rollback', 'Roll back')}
       {button('image', 'Change image')}
+      <StopButtons id={service.id} name={service.name} services={[service]} />
     </>
   );
 }

@@ -61,7 +61,7 @@ export function Overview({
                 'Domains',
                 linked(
                   served.map((one) => one.name),
-                  (one) => links.names({ name: one }),
+                  (one) => links.domains({ name: one }),
                 ),
               ],
               ['Networks', networks.join(', ')],

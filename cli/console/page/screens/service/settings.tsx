@@ -1,12 +1,13 @@
 /** The specification of a service. The console's server has hidden the values that look like passwords. */
+
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/contract/spec.ts';
 import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { HIDDEN } from '../../../../../protocol/shared/passwords.ts';
 import { useVersions } from '../../actions/change.tsx';
 import { isJob, ON_FAILURE, orderText } from '../../actions/effects.ts';
-import { link } from '../../connection/index.ts';
 import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';
+import { Environment } from './environment.tsx';
 
 type Pair = [name: string, value: string];
 
@@ -21,10 +22,6 @@ export function Settings({ service }: { service: ServiceInfo }) {
   if (!data) return <Loading />;
   const { spec } = data;
   const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
-  const variables = (container.Env ?? []).map((variable): Pair => {
-    const [name = '', ...value] = variable.split('=');
-    return [name, value.join('=')];
-  });
   return (
     <>
       <div class="columns">
@@ -59,15 +56,7 @@ export function Settings({ service }: { service: ServiceInfo }) {
           />
         </Section>
       </div>
-      <Pairs
-        title="Environment"
-        note={
-          link.value.isReadOnly
-            ? 'A read-only console shows no values'
-            : 'Values that look like passwords are hidden'
-        }
-        pairs={variables}
-      />
+      <Environment service={service} variables={container.Env ?? []} />
       <Pairs title="Mounts" pairs={mountsOf(spec)} />
       <Pairs title="Labels" pairs={Object.entries(spec.Labels ?? {})} />
       <Pairs title="Container labels" pairs={Object.entries(container.Labels ?? {})} />
@@ -113,10 +102,10 @@ function mountsOf({ TaskTemplate: { ContainerSpec } }: ServiceSpec): Pair[] {
   return [...mounts, ...files];
 }
 
-function Pairs({ title, note, pairs }: { title: string; note?: string; pairs: Pair[] }) {
+function Pairs({ title, pairs }: { title: string; pairs: Pair[] }) {
   if (pairs.length === 0) return null;
   return (
-    <Section title={title} note={note}>
+    <Section title={title}>
       <dl class="pairs">
         {pairs.map(([name, value]) => (
           <div key={name}>

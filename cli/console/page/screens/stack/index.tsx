@@ -1,10 +1,14 @@
 /** The list of all stacks and services, and the screen of one stack. */
 
+import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
 import { imageText } from '../../../../../protocol/shared/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
+import { StackRollback } from '../../actions/stack-rollback.tsx';
+import { StopButtons } from '../../actions/stop.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
+  Button,
   byName,
   count,
   Empty,
@@ -21,16 +25,23 @@ import { tasksByService } from '../../parts/state.tsx';
 import { AutoUpdatesOf } from '../service/auto-updates.tsx';
 import { VolumesOf } from '../service/overview.tsx';
 import { Drills } from '../volumes/drills.tsx';
+import { ComposeFile, Deploys } from './past.tsx';
 import '../service/service.css';
 import { Tasks } from '../service/tasks.tsx';
 import { TroublesOf, Update } from '../service/troubles.tsx';
 import './stack.css';
 import { Backups } from '../volumes/backups.tsx';
 
-export function Screen({ name }: ScreenProps) {
+const TABS = { '': 'Overview', deploys: 'Deploys', file: 'Compose file' };
+
+export function Screen({ name, tab }: ScreenProps) {
   const all = mesh.value?.services.toSorted(byName) ?? [];
   return name ? (
-    <Stack name={name} services={all.filter(({ stack }) => stack === name)} />
+    <Stack
+      name={name}
+      tab={Object.hasOwn(TABS, tab) ? tab : ''}
+      services={all.filter(({ stack }) => stack === name)}
+    />
   ) : (
     <Stacks services={all} />
   );
@@ -70,12 +81,13 @@ function Stacks({ services }: { services: ServiceInfo[] }) {
   );
 }
 
-function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
+function Stack({ name, tab, services }: { name: string; tab: string; services: ServiceInfo[] }) {
+  const [isRollback, setRollback] = useState(false);
   const head = { title: name, kind: 'Stack', crumbs: [{ label: 'Services', href: links.stack('') }] };
   if (services.length === 0)
     return (
       <Page {...head}>
-        <Empty title="There is no such stack" command={['shoal', 'stacks']}>
+        <Empty title="There is no such stack" command={['shoal', 'stack', 'ls']}>
           A stack exists for as long as it has a service.
         </Empty>
       </Page>
@@ -85,11 +97,34 @@ function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
       {...head}
       status={services[0]?.cloneOf && <span class="muted">isolated clone of {services[0].cloneOf}</span>}
       actions={
-        <a class="button" href={links.logs({ of: `stack:${name}` })}>
-          Logs
-        </a>
+        <>
+          <a class="button" href={links.logs({ of: `stack:${name}` })}>
+            Logs
+          </a>
+          <Button changes onClick={() => setRollback(true)}>
+            Roll back
+          </Button>
+          <StopButtons id={`stack:${name}`} name={name} services={services} />
+        </>
       }
+      tabs={Object.entries(TABS).map(([key, label]) => ({
+        label,
+        href: links.stack(name, key),
+        isCurrent: key === tab,
+      }))}
     >
+      <OutcomeOf id={`stack:${name}`} />
+      {isRollback && <StackRollback stack={name} onClose={() => setRollback(false)} />}
+      {tab === '' && <Overview name={name} services={services} />}
+      {tab === 'deploys' && <Deploys stack={name} services={services} />}
+      {tab === 'file' && <ComposeFile stack={name} services={services} />}
+    </Page>
+  );
+}
+
+function Overview({ name, services }: { name: string; services: ServiceInfo[] }) {
+  return (
+    <>
       {services.map(({ id }) => (
         <OutcomeOf key={id} id={id} />
       ))}
@@ -105,7 +140,7 @@ function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
       <VolumesOf services={services} />
       <Backups isShown={({ stack }) => stack === name} />
       <Drills stack={name} />
-    </Page>
+    </>
   );
 }
 

@@ -1,5 +1,5 @@
 /** Lists events, newest first, with who asked for them. */
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { EventInfo } from '../../../../../protocol/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
 import { Button, links, Table } from '../../parts/index.ts';
@@ -26,7 +26,22 @@ const When = ({ event: { at } }: { event: EventInfo }) => (
   </time>
 );
 
-function What({ event }: { event: EventInfo }) {
+/** `since`: the time of the first of `times` equal events */
+type Folded = EventInfo & { times?: number; since?: string };
+
+const FOLDED_FROM = 3;
+
+/** Keeps only the newest of events that the mesh repeats, as in a crash loop. */
+function folded(events: readonly EventInfo[]): Folded[] {
+  const alike = Map.groupBy(events, ({ id, by, text }) => (by === null ? text : id));
+  return events.flatMap((event) => {
+    const all = alike.get(event.text) ?? [];
+    if (event.by !== null || all.length < FOLDED_FROM) return event;
+    return event === all.at(-1) ? { ...event, times: all.length, since: all[0]?.at } : [];
+  });
+}
+
+function What({ event }: { event: Folded }) {
   const { what, who } = partsOf(event);
   return (
     <span class="event-text">
@@ -34,6 +49,12 @@ function What({ event }: { event: EventInfo }) {
       <span>
         {what}
         {who && <span class="muted"> · asked by {who}</span>}
+        {event.since && (
+          <span class="muted">
+            {' '}
+            · {event.times} times since <When event={{ ...event, at: event.since }} />
+          </span>
+        )}
       </span>
     </span>
   );
@@ -41,7 +62,10 @@ function What({ event }: { event: EventInfo }) {
 
 export function EventList({ events }: { events: readonly EventInfo[] }) {
   const [pages, setPages] = useState(1);
-  const rows = events.slice(-PAGE * pages).reverse();
+  const [isWhole, setWhole] = useState(false);
+  const brief = useMemo(() => folded(events), [events]);
+  const shown = isWhole ? events : brief;
+  const rows = shown.slice(-PAGE * pages).reverse();
   const services = new Set(mesh.value?.services.map(({ name }) => name));
   const serviceOf = ({ service }: EventInfo) =>
     service !== null && services.has(service) ? <a href={links.service(service)}>{service}</a> : service;
@@ -58,9 +82,12 @@ export function EventList({ events }: { events: readonly EventInfo[] }) {
           { title: 'Kind', cell: ({ kind }) => <span class="mono muted">{kind}</span>, isMinor: true },
         ]}
       />
-      {events.length > rows.length && (
-        <Button onClick={() => setPages(pages + 1)}>Show earlier events</Button>
+      {brief.length < events.length && (
+        <Button onClick={() => setWhole(!isWhole)}>
+          {isWhole ? 'Fold repeated events' : 'Show each repeat'}
+        </Button>
       )}
+      {shown.length > rows.length && <Button onClick={() => setPages(pages + 1)}>Show earlier events</Button>}
     </>
   );
 }

@@ -1,0 +1,71 @@
+/** Endpoints for stacks: stop, start, deploys, rollback, the compose file, and removal. */
+import { z } from 'zod';
+import { planRollback } from '../../../../protocol/commands/stack-rollback.ts';
+import { allObey } from '../../../../protocol/membership/level.ts';
+import { isStopping, stopAllowanceMs } from '../../../../protocol/placement/stopping.ts';
+import { membersOf, stackConfig, stackHistory } from '../../../../protocol/queries/stacks.ts';
+import { findStack } from '../../../../protocol/services/find.ts';
+import { isAtStop } from '../../../../protocol/services/read.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { until } from '../../../base/waiting.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
+import { monitorIn } from '../../requests/query.ts';
+
+const namesBody = z.strictObject({ names: z.array(z.string().min(1)).min(1) });
+const rollbackBody = z.strictObject({ deploy: z.number().int().optional(), force: z.boolean().optional() });
+const configBody = z.strictObject({ text: z.string().nullable() });
+
+const stackIn = ({ params }: Request): string => params['stack'] ?? '';
+
+const ofStack = async <T>(request: Request, query: (state: State, stack: string) => T) => ({
+  data: read(request, (state) => {
+    orFail(findStack(state, stackIn(request)));
+    return query(state, stackIn(request));
+  }),
+});
+
+export const stacks = {
+  'POST /stop': (request) => command(request, { command: 'stop', ...readBody(namesBody, request.body) }),
+  'POST /start': (request) => command(request, { command: 'start', ...readBody(namesBody, request.body) }),
+  'GET /stacks/:stack/history': (request) => ofStack(request, stackHistory),
+  'GET /stacks/:stack/rollback': (request) =>
+    ofStack(request, (state, stack) => orFail(planRollback(state, stack))),
+  'POST /stacks/:stack/rollback': (request) =>
+    command(request, {
+      command: 'rollbackStack',
+      stack: stackIn(request),
+      ...readBody(rollbackBody, request.body ?? {}),
+      ...monitorIn(request.query),
+    }),
+  'GET /stacks/:stack/config': (request) =>
+    ofStack(request, (state, stack) => {
+      if (state.identity.role === 'operator') return stackConfig(state, stack);
+      throw new ApiError('NOT_ALLOWED', 'a worker cannot read the file: ask a host that joined as operator');
+    }),
+  'POST /stacks/:stack/config': (request) =>
+    command(request, {
+      command: 'storeStackFile',
+      stack: stackIn(request),
+      ...readBody(configBody, request.body),
+    }),
+  'DELETE /stacks/:stack': async (request) => {
+    await endDependants(request, stackIn(request));
+    return command(request, { command: 'removeStack', stack: stackIn(request) });
+  },
+} satisfies Partial<Handlers>;
+
+/** The claims of a removed service are void, so no host would learn when its containers have ended. So the stack is stopped first. */
+async function endDependants(request: Request, stack: string): Promise<void> {
+  const members = () => read(request, (state) => membersOf(state, stack));
+  const dependants = () => members().filter(({ dependsOn }) => dependsOn.length > 0);
+  if (dependants().length === 0 || !read(request, (state) => allObey(state, 'stops'))) return;
+  await command(request, { command: 'stop', names: [`stack:${stack}`] });
+  const forMs = read(request, (state) => stopAllowanceMs(state, dependants()));
+  const hasEnded = () => !dependants().some((one) => read(request, (state) => isStopping(state, one)));
+  await until(hasEnded, { everyMs: 100, forMs, ref: false });
+  if (!members().every(isAtStop))
+    throw new ApiError('CANCELLED', `${stack} was deployed or started meanwhile, and stays`);
+}

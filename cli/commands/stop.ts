@@ -1,0 +1,48 @@
+/** `shoal stop NAME...`: ends the tasks of stacks or services, and keeps everything else. */
+import type { ServiceInfo } from '../../protocol/contract/api.ts';
+import { endedText } from '../../protocol/shared/stopped.ts';
+import { type Context, sayJson, show } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { detachable } from '../wait/detachable.ts';
+import { lookUntil } from '../wait/look.ts';
+import { parseTimeout, type ReleaseOptions } from '../wait/settle.ts';
+import { type CommandModule, STACKS } from './command.ts';
+import { resultTable, tellResults } from './deploy.ts';
+
+/** Longer than the grace periods of most stacks together. */
+const WAIT_MS = 600_000;
+
+async function stop(context: Context, names: string[], { timeout, detach }: ReleaseOptions): Promise<number> {
+  const answer = await context.call('POST /stop', { body: { names } });
+  const envelope = { ...answer, data: answer.data.map(({ result }) => result) };
+  if (!context.json || detach) show(context, envelope, (results) => resultTable(context, results));
+  if (!context.json) tellResults(context, envelope.data);
+  if (detach) return EXIT.done;
+  const isMeant = ({ id }: ServiceInfo): boolean => envelope.data.some((one) => one.id === id);
+  const look = async () => (await context.call('GET /services', {})).data.filter(isMeant);
+  const isOver = (all: ServiceInfo[]): boolean => all.every(({ stopped }) => stopped !== 'stopping');
+  const last = await detachable(context, () =>
+    lookUntil(look, isOver, { timeoutMs: timeout ?? WAIT_MS, everyMs: 250 }),
+  );
+  const late = last.filter(({ stopped }) => stopped !== 'stopped').map(({ name }) => name);
+  const mayRunOn = [...new Set(last.flatMap((one) => one.mayRunOn ?? []))];
+  if (context.json) sayJson(context, { ...envelope, converged: late.length === 0, mayRunOn });
+  else if (late.length === 0) context.say(endedText(mayRunOn));
+  if (late.length === 0) return EXIT.done;
+  const why = isOver(last) ? 'another command has started them' : 'shoal keeps trying';
+  context.tell(`shoal: tasks of ${late.join(', ')} have not ended: ${why}`);
+  return EXIT.failed;
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal stop shop', 'stop a stack: a service ends after those that depend on it'],
+  ['shoal stop shop_worker', 'stop one service; its replicas, domains and volumes stay'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command
+    .argument('<names...>', STACKS)
+    .option('--timeout <duration>', 'longest time to wait (default: 10m)', parseTimeout)
+    .option('-d, --detach', 'do not wait')
+    .action((names: string[], options: ReleaseOptions) => act((context) => stop(context, names, options)));
+};

@@ -1,0 +1,58 @@
+/** Takes back the last deploy of a stack. */
+import { call } from '../connection/index.ts';
+import { Age, Confirm, Facts, Failed, Loading, listed, Notice, useCall } from '../parts/index.ts';
+import { followAll } from './outcomes.ts';
+
+export function StackRollback({ stack, onClose }: { stack: string; onClose: () => void }) {
+  const params = { stack };
+  const { data: plan, error, reload } = useCall('GET /stacks/:stack/rollback', { params });
+  const isRisky = Boolean(plan?.asks.length);
+  const run = async () => {
+    const answer = await call('POST /stacks/:stack/rollback', {
+      params,
+      body: { deploy: plan?.deploy.number, force: isRisky },
+    });
+    followAll(`stack:${stack}`, `Roll back ${stack}`, answer, answer.data.services);
+  };
+  return (
+    <Confirm
+      title={`Roll back ${stack}`}
+      verb="Roll back"
+      command={['shoal', 'stack', 'rollback', stack]}
+      run={run}
+      onClose={onClose}
+      isReady={Boolean(plan?.returns.length)}
+      isDanger={isRisky}
+    >
+      {error ? <Failed error={error} retry={reload} /> : !plan && <Loading />}
+      {plan && (
+        <>
+          <p>
+            Deploy {plan.deploy.number} was made <Age at={plan.deploy.at} />.{' '}
+            {plan.returns.length === 0 && 'It has no containers left to take back.'}
+          </p>
+          <Facts
+            facts={[
+              ...plan.returns.map(({ service, changes }): [string, string] => [
+                service,
+                `goes back: ${changes.join('; ')}`,
+              ]),
+              ...[...Map.groupBy(plan.stays, ({ service }) => service)].map(
+                ([service, all]): [string, string] => [
+                  `${service} stays`,
+                  all.map(({ why }) => why).join('; '),
+                ],
+              ),
+            ]}
+          />
+          {isRisky && (
+            <Notice tone="warn">
+              {listed(plan.asks)} would get another image or other mounts, while the data stays as the new
+              release has left it.
+            </Notice>
+          )}
+        </>
+      )}
+    </Confirm>
+  );
+}

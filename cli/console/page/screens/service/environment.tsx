@@ -1,0 +1,56 @@
+/** The variables of a service. Any of them may be a password, so none is shown until the user asks. */
+import { useState } from 'preact/hooks';
+import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import { HIDDEN } from '../../../../../protocol/shared/passwords.ts';
+import { ChangeVariable } from '../../actions/variable.tsx';
+import { link } from '../../connection/index.ts';
+import { Button, Section } from '../../parts/index.ts';
+
+export function Environment({ service, variables }: { service: ServiceInfo; variables: readonly string[] }) {
+  const [isShown, setShown] = useState(false);
+  const [chosen, choose] = useState<string | null>(null);
+  const { isReadOnly } = link.value;
+  const values = new Map(
+    variables.map((variable) => {
+      const [name = '', ...value] = variable.split('=');
+      return [name, isShown ? value.join('=') : HIDDEN];
+    }),
+  );
+  const actions = (
+    <>
+      {!isReadOnly && values.size > 0 && (
+        <Button onClick={() => setShown(!isShown)}>{isShown ? 'Hide values' : 'Show values'}</Button>
+      )}
+      <Button changes onClick={() => choose('')}>
+        Add
+      </Button>
+    </>
+  );
+  const note = isReadOnly
+    ? 'A read-only console shows no values'
+    : isShown && 'Values that look like passwords stay hidden';
+  return (
+    <Section title="Environment" note={note} actions={actions}>
+      {values.size === 0 ? (
+        <span class="muted">No variables besides those of the image</span>
+      ) : (
+        <dl class="pairs">
+          {[...values].map(([name, value]) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd class="variable">
+                <span>{value}</span>
+                <Button changes kind="quiet" aria-label={`Change ${name}`} onClick={() => choose(name)}>
+                  Change
+                </Button>
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      {chosen !== null && (
+        <ChangeVariable service={service} variable={chosen} values={values} onClose={() => choose(null)} />
+      )}
+    </Section>
+  );
+}

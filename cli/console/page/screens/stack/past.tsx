@@ -1,0 +1,100 @@
+/** The deploys of a stack, and its compose file. */
+import { useState } from 'preact/hooks';
+import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import type { StackDeploy } from '../../../../../protocol/contract/stacks.ts';
+import {
+  Age,
+  Button,
+  type Column,
+  Command,
+  Empty,
+  Failed,
+  Loading,
+  listed,
+  Notice,
+  Section,
+  Table,
+  useCall,
+} from '../../parts/index.ts';
+
+interface Props {
+  stack: string;
+  services: ServiceInfo[];
+}
+
+const versionsOf = (services: ServiceInfo[]): string => services.map(({ version }) => version).join();
+
+const COLUMNS: Column<StackDeploy>[] = [
+  { title: 'Deploy', cell: ({ number }) => number },
+  { title: 'When', cell: ({ at }) => <Age at={at} /> },
+  { title: 'By', cell: ({ by, caller }) => (caller ? `${caller} on ${by}` : by), isMinor: true },
+  {
+    title: 'Changed',
+    cell: ({ services }) =>
+      services.map(({ service, result, changes }) => (
+        <div key={service} class="service-text">
+          <strong>{service}</strong> {changes.join('; ') || result}
+        </div>
+      )),
+  },
+];
+
+export function Deploys({ stack, services }: Props) {
+  const { data, error, reload } = useCall('GET /stacks/:stack/history', { params: { stack } }, [
+    versionsOf(services),
+  ]);
+  if (error) return <Failed error={error} retry={reload} />;
+  if (!data) return <Loading />;
+  const empty = <Empty title="No deploy is recorded">Each service has its own versions.</Empty>;
+  return (
+    <Section title="Deploys" note="those that have changed something">
+      <Table
+        label="Deploys"
+        rows={data}
+        keyOf={({ number }) => String(number)}
+        columns={COLUMNS}
+        empty={empty}
+      />
+    </Section>
+  );
+}
+
+export function ComposeFile({ stack, services }: Props) {
+  const [isAsked, setAsked] = useState(false);
+  const { data, error, reload } = useCall(
+    'GET /stacks/:stack/config',
+    isAsked ? { params: { stack } } : null,
+    [versionsOf(services)],
+  );
+  if (error) return <Failed error={error} retry={reload} />;
+  if (!isAsked)
+    return (
+      <Section title="Compose file">
+        <Empty title="The file has the values of variables">
+          <Button changes onClick={() => setAsked(true)}>
+            Show the file
+          </Button>
+        </Empty>
+      </Section>
+    );
+  if (!data) return <Loading />;
+  if (data.text === null)
+    return (
+      <Empty title="The stack has no current file" command={['shoal', 'deploy']}>
+        A deploy stores one.
+      </Empty>
+    );
+  return (
+    <Section
+      title="Compose file"
+      note="Values that look like passwords stay hidden"
+      actions={<Command words={['shoal', 'stack', 'config', stack]} />}
+      bare
+    >
+      {data.changed.length > 0 && (
+        <Notice tone="warn">Changed since this file was deployed: {listed(data.changed, 10)}</Notice>
+      )}
+      <pre>{data.text}</pre>
+    </Section>
+  );
+}

@@ -1,0 +1,43 @@
+/** Removes services, or all of a stack. The data of their volumes stays. */
+import type { Failure } from '../contract/errors.ts';
+import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
+import { findService, findStack, isFailure } from '../services/find.ts';
+import type { Service } from '../services/read.ts';
+import { removeService } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import type { State } from '../state.ts';
+import { forgetStacks } from './stack-records.ts';
+
+export function removeServices(state: State, names: string[]): { removed: string[] } | Failure {
+  const services: Service[] = [];
+  for (const name of names) {
+    const service = findService(state, name);
+    if (isFailure(service)) return isFailure(findStack(state, name)) ? service : stackRefusal(name);
+    services.push(service);
+  }
+  return remove(state, services);
+}
+
+/** Asks for `--stack` instead of removing a whole stack by mistake, since a removal cannot be undone. */
+const stackRefusal = (name: string): Failure =>
+  failure('NOT_FOUND', `${name} is a stack: \`shoal rm --stack ${name}\` removes all of it`);
+
+export function removeStack(state: State, stack: string): { removed: string[] } | Failure {
+  const services = findStack(state, stack);
+  return isFailure(services) ? services : remove(state, services);
+}
+
+function remove(
+  state: State,
+  services: Service[],
+): { removed: string[]; volumes: string[]; outside?: string[] } {
+  const volumes = volumesLeftBy(state, services);
+  const outside = volumesOutside(state, volumes);
+  forgetStacks(state, services);
+  for (const service of services) removeService(state, service.id);
+  return {
+    removed: services.map((service) => service.name),
+    volumes,
+    ...(outside.length > 0 && { outside }),
+  };
+}

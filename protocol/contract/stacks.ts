@@ -1,0 +1,66 @@
+/** Routes that take a whole stack: stop and start, its deploys, their rollback, and its compose file. */
+import type { DeployResult, Monitor, Wanted } from './results.ts';
+import type { ServiceInfo } from './services.ts';
+
+export interface StackDetail {
+  name: string;
+  services: ServiceInfo[];
+  /** names of its volumes with data, and of its domains */
+  volumes: string[];
+  domains: string[];
+  /** null: none is recorded */
+  lastDeploy: StackDeploy | null;
+}
+
+/** A deploy that has changed something. */
+export interface StackDeploy {
+  number: number;
+  /** ISO time in UTC */
+  at: string;
+  /** the host that took it */
+  by: string;
+  /** the user who gave the command; null: not known */
+  caller: string | null;
+  services: { service: string; result: DeployResult['result']; changes: string[] }[];
+}
+
+/** What a rollback of the last deploy does. */
+export interface StackRollback {
+  deploy: StackDeploy;
+  /** dependants first. `to`: the number of its version; null: a release that still waits is dropped. `changes`: in words. */
+  returns: { service: string; to: number | null; changes: string[] }[];
+  /** what the deploy has changed and a rollback leaves, each with the reason */
+  stays: { service: string; why: string }[];
+  /** the services of `returns` that write a volume, and would get another image or other mounts */
+  asks: string[];
+}
+
+export interface StackConfig {
+  /** the compose file; null: the stack has no current one */
+  text: string | null;
+  /** ISO time in UTC */
+  at: string | null;
+  /** services that were changed, added or removed since */
+  changed: string[];
+}
+
+export interface StackRoutes {
+  /** Stops services, and answers before their tasks have ended. `names`: services or stacks. */
+  'POST /stop': { body: { names: string[] }; out: Wanted[] };
+  /** Starts stopped services, and the stopped services that they depend on. */
+  'POST /start': { body: { names: string[] }; out: Wanted[] };
+  /** Lists the last deploys of a stack that have changed something, newest first. */
+  'GET /stacks/:stack/history': { out: StackDeploy[] };
+  /** Answers what a rollback of the stack would do. */
+  'GET /stacks/:stack/rollback': { out: StackRollback };
+  /** Takes back the containers of the stack's last deploy. `deploy`: the number of the deploy that the client has read. Without `force` it is refused if `asks` names a service. */
+  'POST /stacks/:stack/rollback': {
+    query: Monitor;
+    body: { deploy?: number; force?: boolean };
+    out: StackRollback & { services: Wanted[] };
+  };
+  /** Returns the compose file of the last deploy, with the values of its variables. */
+  'GET /stacks/:stack/config': { out: StackConfig };
+  /** Stores the compose file of the deploy that was just made. Null, or a file that does not fit, removes the former one. */
+  'POST /stacks/:stack/config': { body: { text: string | null }; out: { notes: string[] } };
+}

@@ -1,0 +1,8 @@
+/** Words for a service or stack that an operator has stopped. */
+
+export const stoppedText = (name: string): string => `${name} is stopped: \`shoal start ${name}\` starts it`;
+
+export const endedText = (mayRunOn: readonly string[]): string =>
+  mayRunOn.length === 0
+    ? 'all tasks have ended'
+    : `the tasks have ended where hosts answer; on ${mayRunOn.join(', ')} they may run on until the agent is back`;

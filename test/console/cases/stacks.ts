@@ -1,0 +1,50 @@
+/** The screen of a stack, a variable, and the list of hosts. */
+import { expect, it } from 'vitest';
+import { type Bed, seriousFindings } from '../harness.ts';
+
+const fileOf = (level: string): string => `
+services:
+  keycloak:
+    image: idle:1
+    pull_policy: never
+    command: [sleep, "1000"]
+    environment: { LEVEL: ${level}, DB_PASSWORD: hush-hush }
+`;
+
+export function cases(bed: () => Bed): void {
+  it('shows the deploys and the file of a stack, rolls it back, stops and starts it, and changes a variable', async () => {
+    for (const level of ['info', 'debug']) await bed().deploy('depot', fileOf(level));
+    const page = await bed().open('#/stacks/depot/deploys');
+    const press = async (name: string, done: string, shown?: RegExp) => {
+      await page.getByRole('button', { name, exact: true }).click();
+      if (shown) await page.getByRole('dialog').getByText(shown).waitFor();
+      await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+      await page.getByText(`${done}: done`).waitFor();
+    };
+    await page.getByRole('table', { name: 'Deploys' }).getByText(/LEVEL/).waitFor();
+    await press('Roll back', 'Roll back depot', /goes back: .*LEVEL/);
+    await page.getByRole('link', { name: 'Compose file' }).click();
+    await page.getByRole('button', { name: 'Show the file' }).click();
+    expect(await page.locator('main pre').textContent()).toMatch(/LEVEL: debug\n +DB_PASSWORD: \(hidden\)/);
+    await page.getByText('Changed since this file was deployed: depot_keycloak').waitFor();
+    await press('Stop', 'Stop depot');
+    await press('Start', 'Start depot');
+    expect(await seriousFindings(page)).toEqual([]);
+
+    await bed().open('#/services/depot_keycloak/settings');
+    const variables = page.getByRole('region', { name: 'Environment' });
+    await variables.getByText('LEVEL').waitFor();
+    expect(await variables.textContent()).not.toContain('info');
+    await page.getByRole('button', { name: 'Show values' }).click();
+    await page.getByRole('button', { name: 'Change LEVEL' }).click();
+    await page.getByRole('dialog').getByLabel('Value').fill('trace');
+    expect(await page.locator('dialog .differences dd').textContent()).toBe('infotrace');
+    await page.getByRole('dialog').getByRole('button', { name: 'Update' }).click();
+    await page.getByText('Set LEVEL: done').waitFor();
+    await variables.getByText('trace').waitFor();
+    await page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name: 'Hosts' }).click();
+    await page.getByRole('table', { name: 'Hosts' }).getByText('alive').first().waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await bed().shoal('stack', 'rm', 'depot');
+  });
+}

@@ -1,0 +1,181 @@
+// A stack on real hosts, with the words that a user of Docker would guess (rules C19, C50, C51).
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, ok } from '../../hosts/bed.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { cli, deploy, HEAL_MS, mesh, tasksAt } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+
+const WAIT = { timeout: HEAL_MS, interval: 500 };
+
+const busybox = (script: string, host: string | null, more: object = {}) => ({
+  image: 'shoal/busybox:test',
+  init: true,
+  command: ['sh', '-c', script],
+  deploy: { placement: { constraints: host ? [`node.hostname == ${host}`] : [] } },
+  ...more,
+});
+
+/** At its end the app needs four seconds, and then leaves a request in the log of the database. */
+const APP =
+  'trap "sleep 4; wget -qO- db/goodbye; exit 0" TERM; echo release $$V; [ $$V != bad ] || exit 3; while :; do sleep 0.2; done';
+const DB =
+  'cat /data/rows /cache/rows; echo row | tee -a /data/rows >>/cache/rows; touch /data/up /data/goodbye; exec httpd -f -vv -h /data';
+
+const shop = (V: string): string =>
+  JSON.stringify({
+    services: {
+      db: busybox(DB, null, { volumes: ['data:/data', '/cache'], 'x-shoal': { check: '/up' } }),
+      migrate: busybox('echo migrated', 'h1', { restart: 'no' }),
+      app: busybox(APP, 'h1', {
+        environment: { V },
+        stop_grace_period: '30s',
+        depends_on: {
+          db: { condition: 'service_healthy' },
+          migrate: { condition: 'service_completed_successfully' },
+        },
+      }),
+      worker: busybox('echo release $$V; exec sleep 1d', 'h1', { environment: { V }, configs: ['motd'] }),
+    },
+    volumes: { data: { 'x-shoal': { copies: 1, every: '1h' } } },
+    configs: { motd: { content: 'hello' } },
+  });
+
+describe.skipIf(!available().ok)('a stack', () => {
+  let bed: Bed;
+  const shoal = (...args: string[]) => tell(bed.host(1), ...args);
+  const lines = async (...args: string[]) =>
+    (await cli(bed.host(2), 'logs', '--no-prefix', ...args)).out.trim().split('\n');
+  const variable = async (service: string) => (await shoal('exec', service, 'sh', '-c', 'echo $V')).trim();
+
+  beforeAll(async () => {
+    bed = await mesh('long-stacks', 2);
+    // The database goes to h2, and may have its standby on h1.
+    await shoal('host', 'pause', 'h1');
+    await deploy(bed, 1, 'shop', shop('1'), '-d');
+    await expect.poll(() => shoal('ps', 'shop_db'), WAIT).toMatch(/h2 +running/);
+    await shoal('host', 'activate', 'h1');
+    await deploy(bed, 1, 'shop', shop('1'), '--monitor', '1s');
+    await expect.poll(() => shoal('volume', 'inspect', 'shop_data'), WAIT).toContain('stage: current');
+  });
+  afterAll(() => bed?.down());
+
+  it('stops with its dependants first, gives its standby a last pass, and starts with all its data', async () => {
+    ok(await bed.exec(1, ['shoal', 'exec', 'shop_db', 'touch', '/data/last-write']));
+    const stopped = await cli(bed.host(1), 'stop', 'shop');
+    expect(stopped).toMatchObject({ code: 0, err: expect.stringContaining('could now delete shop_data') });
+    expect(await cli(bed.host(1), 'logs', 'shop_db')).toMatchObject({
+      err: expect.stringContaining('/goodbye'),
+    });
+    for (const host of [1, 2]) expect((await bed.docker(host, 'ps', '-q')).stdout).toBe('');
+    expect(await shoal('status', 'shop')).toContain('nothing is wrong, and nothing runs');
+    const standby = async () =>
+      (await bed.exec(1, ['find', join(bed.host(1).dir, 'docker/volumes'), '-name', 'last-write'])).stdout;
+    await expect.poll(standby, WAIT).toContain('last-write');
+    await shoal('start', 'shop');
+    expect((await lines('--grep', '^row', 'shop_db')).length).toBe(2);
+    expect(await lines('shop_migrate')).toEqual(['migrated']);
+  });
+
+  it('names the way back after a failed deploy, which also takes the worker back', async () => {
+    const failure = await deploy(bed, 1, 'shop', shop('bad')).catch(String);
+    expect(failure).toContain('shop_app, shop_worker took the release: `shoal rollback shop` takes it back');
+    await expect.poll(() => variable('shop_worker'), WAIT).toBe('bad');
+    await shoal('rollback', '--monitor', '1s', 'shop');
+    expect([await variable('shop_app'), await variable('shop_worker')]).toEqual(['1', '1']);
+    expect(await lines('shop_migrate')).toEqual(['migrated']);
+  });
+
+  it('leaves no release out of its logs, and says from when on it has lines', async () => {
+    for (const V of [2, 3, 4, 5, 6, 7]) {
+      await shoal('update', 'shop_worker', '--env', `V=${V}`, '--monitor', '1s');
+      expect((await lines('shop_worker')).slice(-2)).toEqual([`release ${V - 1}`, `release ${V}`]);
+    }
+    await expect
+      .poll(() => lines('shop_worker'), WAIT)
+      .toEqual([2, 3, 4, 5, 6, 7].map((V) => `release ${V}`));
+    expect(await lines('--previous', 'shop_worker')).toEqual(['release 6']);
+    expect((await cli(bed.host(2), 'logs', '--since', '1h', 'shop_worker')).err).toContain(
+      'there are lines only from',
+    );
+    expect(await lines('--until', '1h', 'shop_worker')).toEqual(['']);
+  });
+
+  it('prints its file, which changes nothing from an empty folder', async () => {
+    expect((await cli(bed.host(2), 'stack', 'config', 'shop')).err).toContain(
+      'deployed: shop_app, shop_worker',
+    );
+    await deploy(bed, 1, 'shop', shop('8'), '--monitor', '1s');
+    const { out, err } = await cli(bed.host(2), 'stack', 'config', 'shop');
+    expect([out.includes('hello'), err]).toEqual([false, '']);
+    const file = join(bed.host(2).dir, 'empty/compose.yaml');
+    mkdirSync(join(file, '..'));
+    writeFileSync(file, out);
+    const { data } = JSON.parse((await cli(bed.host(2), 'deploy', '--json', '-d', '-f', file)).out);
+    expect(data.map(({ result }: { result: string }) => result)).toEqual(Array(4).fill('unchanged'));
+  });
+
+  it.each([
+    ['stack ls', /shop +4/],
+    ['service ls', /shop_db +shop/],
+    ['node ls', /h2 +alive/],
+    ['stack ps shop', /shop_app.1 +h1 +running/],
+    ['service logs shop_worker', /release 8/],
+    ['service scale shop_worker=2', /2 tasks run/],
+    ['stack deploy -c FILE shop', /replicas 2 -> 1/],
+    ['stop shop', /all tasks have ended/],
+    ['start shop', /3 tasks run/],
+    ['stack config shop', /^name: shop/],
+    ['inspect shop', /^type: stack/],
+    ['logs shop --grep MIGRATED|migrated', /migrated/],
+    ['domain ls', /domain/],
+    ['config get shop_motd', /^hello$/],
+    ['stats shop', /shop_db.1 +h2/],
+    ['service update --env-add A=1 shop_worker', /1 task runs/],
+    ['node inspect h1', /name: h1/],
+    ['volumes', /shop_data +h2/],
+    ['network inspect shop_default', /shop_app/],
+    ['history shop', /shop_worker +.*V/],
+    ['events shop', /shop_db was stopped/],
+    ['why shop', /shop_db.1 is running on h2/],
+  ])('`shoal %s` works at the first guess', async (line, shown) => {
+    const { code, out, err } = await cli(
+      bed.host(1),
+      ...line.replace('FILE', join(bed.host(1).dir, 'shop.yml')).split(' '),
+    );
+    expect([code, out], err).toEqual([0, expect.stringMatching(shown)]);
+  });
+
+  it('tells when Docker prunes the data of a stopped service', async () => {
+    await deploy(
+      bed,
+      1,
+      'notes',
+      JSON.stringify({
+        services: { db: busybox('sleep 1d', 'h1', { volumes: ['text:/data'] }) },
+        volumes: { text: {} },
+      }),
+      '--monitor',
+      '1s',
+    );
+    await shoal('stop', 'notes');
+    for (const words of [
+      ['container', 'prune', '-f', '--filter', 'label=shoal.service=notes_db'],
+      ['volume', 'rm', 'notes_text'],
+    ])
+      ok(await bed.docker(1, ...words));
+    await expect
+      .poll(async () => (await cli(bed.host(2), 'status', 'notes')).out, WAIT)
+      .toContain('notes_text is missing on h1');
+  });
+
+  it('is removed with its dependants first', async () => {
+    const [db] = (await tasksAt(bed.host(1))).filter(({ service }) => service === 'shop_db');
+    const output = bed.docker(2, 'logs', '--follow', '--tail', '0', db!.containerId!);
+    const [app] = (await tasksAt(bed.host(1))).filter(({ service }) => service === 'shop_app');
+    const said = bed.docker(1, 'logs', '--follow', '--tail', '0', app!.containerId!);
+    expect(await shoal('stack', 'rm', 'shop')).toContain('removed shop_');
+    expect([(await output).stderr, (await said).stderr]).toEqual([expect.stringContaining('/goodbye'), '']);
+  });
+});
