@@ -55,7 +55,10 @@ describe.skipIf(!ready.ok)('two hosts', () => {
       await scene.untilAllAlive(bed);
       expect((await scene.cli(bed.host(index), 'scale', '-d', 'duo_web=2')).code).toBe(0);
       await scene.untilSettled(bed, both);
-      expect(told()).toMatchObject([{ from: other!.name, title: expect.stringContaining('has failed') }]);
+      // On a slow machine the host is away for long enough to get its one follow-up.
+      const [first, ...later] = told();
+      expect(first).toMatchObject({ from: other!.name, title: expect.stringContaining('has failed') });
+      expect([[], [first?.id.replace(/-1$/, '-2')]]).toContainEqual(later.map(({ id }) => id));
     });
   }
 
