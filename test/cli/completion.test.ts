@@ -27,12 +27,12 @@ const cases: [string[], string[]][] = [
   [['deploy', '--de'], ['--detach']],
   [
     ['--json', 'sta'],
-    ['stack', 'stacks', 'status'],
+    ['stack', 'stacks', 'start', 'status'],
   ],
   [['host', 'dr'], ['drain']],
   [
     ['dns', 's'],
-    ['setup', 'shop_db', 'shop_web', 'shop_web.1'],
+    ['setup', 'shop', 'shop_db', 'shop_web', 'shop_web.1'],
   ],
   [['dns', 'setup', '--re'], ['--remove']],
   [

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, ok } from '../../hosts/bed.ts';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { cli, deploy, HEAL_MS, mesh, tasksAt } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -54,10 +54,11 @@ describe.skipIf(!available().ok)('a stack', () => {
     // The database goes to h2, and may have its standby on h1.
     await shoal('host', 'pause', 'h1');
     await deploy(bed, 1, 'shop', shop('1'), '-d');
-    await expect.poll(() => shoal('ps', 'shop_db'), WAIT).toMatch(/h2 +running/);
+    await until('db runs', HEAL_MS, async () => /h2 +running/.test(await shoal('ps', 'shop_db')));
     await shoal('host', 'activate', 'h1');
     await deploy(bed, 1, 'shop', shop('1'), '--monitor', '1s');
-    await expect.poll(() => shoal('volume', 'inspect', 'shop_data'), WAIT).toContain('stage: current');
+    const volume = () => shoal('volume', 'inspect', 'shop_data');
+    await until('a standby', HEAL_MS, async () => (await volume()).includes('stage: current'));
   });
   afterAll(() => bed?.down());
 
