@@ -70,7 +70,8 @@ describe.skipIf(!available().ok)('a stack', () => {
       err: expect.stringContaining('/goodbye'),
     });
     for (const host of [1, 2]) expect((await bed.docker(host, 'ps', '-q')).stdout).toBe('');
-    expect((await cli(bed.host(1), 'status', 'shop')).out).toContain('nothing is wrong, and nothing runs');
+    // The one trouble is that of the running stack: no standby has its volume without a name.
+    expect((await cli(bed.host(1), 'status', 'shop')).out).toMatch(/^1 thing .*stopped: shop_app.*\/cache/s);
     const standby = async () =>
       (await bed.exec(1, ['find', join(bed.host(1).dir, 'docker/volumes'), '-name', 'last-write'])).stdout;
     await expect.poll(standby, WAIT).toContain('last-write');

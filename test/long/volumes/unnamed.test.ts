@@ -258,7 +258,7 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     expect(await value(after)).toBe('pruned');
     const volume = await volumeOf(after);
     expect([...(await volumesOn(1)), ...(await volumesOn(2))]).toEqual([volume]);
-    expect((await shoal('volume', 'ls')).split('\n').slice(1, -1)).toEqual([
+    expect((await shoal('volume', 'ls')).split('\n').slice(1)).toEqual([
       expect.stringMatching(`^${volume} +h${db.host} +shop_db .*/data of shop_db.1`),
     ]);
     expect((await scene.cli(bed.host(1), 'volume', 'rm', volume)).err).toContain('shop_db uses');
