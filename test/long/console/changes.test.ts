@@ -119,7 +119,7 @@ function losses(): void {
   test('says which data a task waits for', async () => {
     await bed.kill('h3');
     const page = await bed.open('#/services/db_app');
-    await page.getByText('was running, its host is silent').first().waitFor();
+    await page.getByText('was running, its host does not answer').first().waitFor();
     await page
       .getByRole('table', { name: 'Volumes' })
       .getByText(/^host /)
