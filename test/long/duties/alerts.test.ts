@@ -28,6 +28,11 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
 
   const told = ({ name }: Host, state?: 'firing' | 'resolved') =>
     aboutLossOf(name, hook!.hooked('/hook'), state);
+  /** On a slow machine a host is away for long enough to get its one follow-up, the second message of its incident. */
+  const statesOf = (host: Host) =>
+    told(host)
+      .filter(({ id, state }) => state !== 'firing' || !id.endsWith('-2'))
+      .map(({ state }) => state);
   const untilTold = (host: Host, state: 'firing' | 'resolved') =>
     until(`${host.name} is told as ${state}`, WAIT_MS, async () => told(host, state)[0]);
 
@@ -70,13 +75,13 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
     await until('the watcher is called', WAIT_MS, async () => watcher!.got.some((call) => call.at > at));
     await bed.raise(teller!.index);
     await untilTold(teller!, 'resolved');
-    expect(told(teller!).map(({ state }) => state)).toEqual(['firing', 'resolved']);
+    expect(statesOf(teller!)).toEqual(['firing', 'resolved']);
     const subjects = () =>
       mail.got.flatMap(
         ({ head }) => new RegExp(`^Subject: \\[shoal\\] (\\w+): ${teller!.name} `, 'm').exec(head)?.[1] ?? [],
       );
-    await until('the second mail', WAIT_MS, async () => subjects().length > 1);
-    expect(subjects()).toEqual(['Critical', 'Resolved']);
+    await until('the last mail', WAIT_MS, async () => subjects().includes('Resolved'));
+    expect(subjects().join()).toMatch(/^Critical,(Critical,)?Resolved$/);
   });
 
   it('a receiver that is down gets the message later, and the other targets do not wait', async () => {
@@ -96,7 +101,7 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
     await scene.untilAllAlive(bed);
     await hook!.reopen();
     await untilTold(sender!, 'resolved');
-    expect(told(sender!).map(({ state }) => state)).toEqual(['firing', 'resolved']);
+    expect(statesOf(sender!)).toEqual(['firing', 'resolved']);
   });
 
   it('ten flaps make at most three messages', async () => {
