@@ -196,6 +196,19 @@ it.each<[string, ServiceSpec, TroubleKind, string]>([
   awaitNone(mesh);
 });
 
+it.each([
+  ['has paused', { ...service('app:fail-1', 2), UpdateConfig: { FailureAction: 'pause' } }],
+  ['finds no host', withTask(service('app:2', 2), NOWHERE)],
+] as const)('an update that %s names the command that ends the trouble', (_, spec) => {
+  const mesh = meshWith(service('app:1', 2));
+  atRest(mesh, 10_000);
+  deploy(mesh, hostOf(mesh, 1), spec);
+  runFor(mesh, 20_000);
+  expect(awaited(mesh, 'update-stopped').done).toContain('`shoal rollback app`');
+  commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
+  awaitNone(mesh);
+});
+
 it('an engine that is down, a nearly full disk and a store that refuses are troubles of their hosts', () => {
   const mesh = meshWith();
   const [own, other] = [hostOf(mesh, 1), hostOf(mesh, 2)];
