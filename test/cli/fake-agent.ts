@@ -145,7 +145,9 @@ const answer = async (
   };
   agent.asked.push(asked);
   const route = Object.entries(agent.answers).find(([key]) => matches(key, method, path));
-  const data = route ? route[1](asked, response) : refuse('NOT_FOUND', `${method} ${path}: there is no such endpoint`);
+  const data = route
+    ? route[1](asked, response)
+    : refuse('NOT_FOUND', `${method} ${path}: there is no such endpoint`);
   if (data === SILENCE || data === WRITTEN) return;
   if (isRefusal(data)) reply(response, httpStatus(data.error.code), data);
   else
