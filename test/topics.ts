@@ -23,6 +23,7 @@ const INSTALL = ['cli/bundle/', 'cli/install/', 'cli/provision/', 'cli/ssh/'];
 
 export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   apps: ['examples/', ...VOLUMES, ...DOMAINS, ...IMAGES, ...NETWORK],
+  chaos: [...VOLUMES, ...BACKUPS, ...STANDBYS, ...DOMAINS, ...IMAGES, ...NETWORK],
   console: [
     'cli/console/',
     'cli/demo/',

@@ -46,8 +46,12 @@ async function serve(
   };
 }
 
-/** `isTls`: the server has a certificate of its own, which the credentials name as their CA. */
-export async function startS3(bed: Bed, port = 9000, isTls = false): Promise<BackupServer> {
+/** `isTls`: the server has a certificate of its own, which the credentials name as their CA. It can open again after `close`. */
+export async function startS3(
+  bed: Bed,
+  port = 9000,
+  isTls = false,
+): Promise<BackupServer & { reopen(): Promise<void> }> {
   const fetched = await rclone.fetch();
   if (!fetched.ok) throw new Error(fetched.why);
   const [dir, host] = [folderFor(bed, 's3'), outsideOf(bed)];
@@ -59,11 +63,16 @@ export async function startS3(bed: Bed, port = 9000, isTls = false): Promise<Bac
     await must(['openssl', ...request.split(' '), '-keyout', key, '-out', certificate]);
     flags.push('--cert', certificate, '--key', key);
   }
+  const open = () => serve([rclone.path, 'serve', 's3', dir, ...flags], host, port);
+  let close = await open();
   return {
     to: `s3:${isTls ? 'https' : 'http'}://${host}:${port}/backups/repository`,
     credentials: `AWS_ACCESS_KEY_ID=tester\nAWS_SECRET_ACCESS_KEY=only-for-tests\n${isTls ? readFileSync(certificate, 'utf8') : ''}`,
     folder: join(dir, 'backups/repository'),
-    close: await serve([rclone.path, 'serve', 's3', dir, ...flags], host, port),
+    close: () => close(),
+    reopen: async () => {
+      close = await open();
+    },
   };
 }
 

@@ -18,6 +18,8 @@ const HTPASSWD = 'someone:$2b$05$abcdefghijklmnopqrstuuZFBUbfXoM8LFiPx8LYlO/sXZB
 export interface Registry {
   /** `127.0.0.1:PORT` */
   address: string;
+  /** the folder of its images */
+  store: string;
   /** starts the registry unless it runs already */
   start(): Promise<void>;
   /** refuses connections from now on, on every host */
@@ -46,6 +48,7 @@ export function registryOf(bed: Bed, port: number, { asksLogin = false } = {}): 
 
   return {
     address,
+    store: storage.filesystem.rootdirectory,
     async start() {
       await everywhere(
         `kill -0 $(cat ${pidFile}) 2>/dev/null || { docker-registry serve ${config} >>/run/registry.log 2>&1 </dev/null & echo $! >${pidFile}; }`,

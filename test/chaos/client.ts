@@ -1,0 +1,45 @@
+// A customer: `node client.ts NAME FILE ADDRESS...` orders from each stack, by port and by domain, until it is killed.
+// Each order takes a new connection and is never repeated. Its outcome becomes a line of FILE.
+import { randomUUID } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
+import { visit } from '../hosts/public/visitor.ts';
+import { messageOf } from '../hosts/run.ts';
+import { type Order, PORTS, STACKS } from './history.ts';
+
+const EVERY_MS = 500;
+const PATIENCE_MS = 10_000;
+const WAYS = STACKS.flatMap((stack) => (['port', 'domain'] as const).map((way) => ({ stack, way })));
+
+const [client = '', file = '', ...addresses] = process.argv.slice(2);
+
+async function outcomeOf(
+  address: string,
+  url: string,
+): Promise<Pick<Order, 'outcome' | 'signers'> & Partial<Order>> {
+  try {
+    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const { status, headers, text } = await visit(address, url, { body: '', signal });
+    const signers = [headers['x-web'], headers['x-app']].flatMap((name) => name ?? []);
+    if (status !== 201) return { outcome: 'unknown', signers, error: `status ${status}` };
+    const { db, copy } = JSON.parse(text);
+    return { outcome: 'acknowledged', signers: [...signers, db], copy };
+  } catch (cause) {
+    const error = messageOf(cause);
+    return { outcome: /^connect /.test(error) ? 'refused' : 'unknown', signers: [], error };
+  }
+}
+
+async function order(turn: number): Promise<void> {
+  const { stack, way } = WAYS[turn % WAYS.length]!;
+  const address = addresses[Math.floor(turn / WAYS.length) % addresses.length]!;
+  const [item, at] = [randomUUID().slice(0, 13), Date.now()];
+  const outcome = await outcomeOf(
+    address,
+    `http://${stack}.test:${way === 'port' ? PORTS[stack] : 80}/orders/${item}`,
+  );
+  const done: Order = { ...outcome, item, stack, client, way, at, end: Date.now() };
+  appendFileSync(file, `${JSON.stringify(done)}\n`);
+}
+
+let turns = 0;
+setInterval(() => order(turns++), EVERY_MS);

@@ -1,0 +1,122 @@
+// What a run notes, and what the promises are judged by. All times are Unix ms of the one clock that all hosts share.
+
+export const STACKS = ['production', 'staging'] as const;
+export const PORTS: Readonly<Record<string, number>> = { production: 8081, staging: 8082 };
+
+export interface Span {
+  at: number;
+  end: number;
+}
+
+export const overlap = (a: Span, b: Span): boolean => a.at <= b.end && b.at <= a.end;
+
+export interface Order extends Span {
+  item: string;
+  stack: string;
+  /** the name of a host, or `outside` */
+  client: string;
+  way: 'port' | 'domain';
+  /** `refused`: no container has seen it */
+  outcome: 'acknowledged' | 'refused' | 'unknown';
+  /** the services that have signed the answer, from the front to the back */
+  signers: string[];
+  /** the start of the database process that has committed it */
+  copy?: string;
+  error?: string;
+}
+
+export interface Played extends Span {
+  round: number;
+  /** as `--steps` takes it */
+  name: string;
+  /** `cut`: hosts lose sight of each other; `silence`: the agent or engine of `target` does no work */
+  effect?: 'cut' | 'silence' | undefined;
+  target: string;
+}
+
+export interface Command extends Span {
+  host: string;
+  line: string;
+  /** null: it was killed, or lost its host, before it could say anything */
+  code: number | null;
+  output: string;
+  /** The facts that hold after it, as `Look.facts` names them. null: it changes that fact to something unknown. */
+  claims: Record<string, string | null>;
+  /** The orders that the operator has asked to lose. Those after `kept` must be gone. */
+  restores?: { stack: string; since: number; kept: number };
+}
+
+/** The words with which a failed command says that it has changed something, or may have. */
+const ADMITS =
+  /\b(updated|created|stored|scaled|stopped|restored|took the release|goes on|go on|may (have|still))\b/;
+
+export const mayHaveActed = ({ code, output }: Command): boolean => !code || ADMITS.test(output);
+
+/** A trouble, from `shoal status` or from the webhook. */
+export interface Told {
+  key: string;
+  subject: string;
+  /** all its sentences and its command */
+  text: string;
+}
+
+export interface Alert extends Told {
+  at: number;
+}
+
+/** The exit code of `shoal status` on a host. */
+export interface Verdict extends Span {
+  host: string;
+  code: number;
+}
+
+/** The mesh once the faults have ended, as an operator and a customer see it. */
+export interface Look {
+  at: number;
+  /** since when each client has its orders acknowledged by each stack that is not stopped; null: not yet */
+  servesSince: number | null;
+  /** the items that have a row and a file, of each stack that answers */
+  items: Record<string, string[]>;
+  /** such as `release:production` and `label:h2` */
+  facts: Record<string, string>;
+  troubles: Told[];
+  containers: { host: string; task: string; state: string }[];
+  volumes: { host: string; name: string }[];
+  agents: { host: string; megabytes: number }[];
+}
+
+export interface History {
+  steps: Played[];
+  commands: Command[];
+  orders: Order[];
+  alerts: Alert[];
+  verdicts: Verdict[];
+  /** the newest one; null while faults last */
+  look: Look | null;
+}
+
+export const emptyHistory = (): History => ({
+  steps: [],
+  commands: [],
+  orders: [],
+  alerts: [],
+  verdicts: [],
+  look: null,
+});
+
+export const acknowledged = ({ orders }: History, stack: string): Order[] =>
+  orders.filter((order) => order.stack === stack && order.outcome === 'acknowledged');
+
+export const clockOf = (at: number): string => new Date(at).toISOString().slice(11, 21);
+
+export const orderText = ({ item, client, way, stack, at }: Order): string =>
+  `order ${item}, sent at ${clockOf(at)} from ${client} to the ${way} of ${stack}`;
+
+/** Returns the spans of writes that alerts have named as lost for a stack. */
+export function toldSpans({ alerts }: History, stack: string): Span[] {
+  const time = (text: string): number => Date.parse(text.replace(' ', 'T').replace(' UTC', 'Z'));
+  return alerts
+    .filter(({ subject }) => subject.startsWith(`${stack}_`))
+    .flatMap(({ text }) => [...text.matchAll(/the writes from (\d[^U]+UTC) to (\d[^U]+UTC)/g)])
+    .map(([, from = '', to = '']) => ({ at: time(from), end: time(to) }));
+}

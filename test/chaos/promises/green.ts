@@ -1,0 +1,44 @@
+// `shoal status` does not end with 0 while a domain fails, and a trouble that stays tells how it ends.
+import { clockOf, type History, type Order, type Span, STACKS } from '../history.ts';
+
+const FAILING_MS = 60_000;
+export const TROUBLES_END_MS = 120_000;
+
+/** Says whether the operator had the stack stopped at any time of the span. */
+function wasStopped({ commands }: History, stack: string, span: Span): boolean {
+  const switches = commands.filter(({ claims, at }) => `runs:${stack}` in claims && at < span.end);
+  const started = switches.findLastIndex(
+    ({ claims, code, end }) => claims[`runs:${stack}`] === 'yes' && code === 0 && end < span.at,
+  );
+  return switches.slice(started + 1).some(({ claims }) => claims[`runs:${stack}`] === 'no');
+}
+
+/** Each third of the span counts by itself, so that a short failure with many orders is not taken for a long one. */
+const failedThroughout = (orders: Order[], { at }: Span): boolean =>
+  [0, 1, 2].every((third) => {
+    const sent = orders.filter((order) => Math.floor((3 * (order.at - at)) / FAILING_MS) === third);
+    return 2 * sent.filter(({ outcome }) => outcome !== 'acknowledged').length > sent.length;
+  });
+
+export function trueGreen(history: History): string[] {
+  const byDomain = history.orders.filter(({ way }) => way === 'domain');
+  const ordersOf = Map.groupBy(byDomain, ({ client, stack }) => `${client} ${stack}`);
+  const greens = history.verdicts.filter(({ code }) => code === 0);
+  return STACKS.flatMap((stack) => {
+    const wrong = greens.find(({ host, at }) => {
+      const span = { at: at - FAILING_MS, end: at };
+      const orders = (ordersOf.get(`${host} ${stack}`) ?? []).filter((order) => order.end <= at);
+      return failedThroughout(orders, span) && !wasStopped(history, stack, span);
+    });
+    return wrong
+      ? [`status ended with 0 on ${wrong.host} at ${clockOf(wrong.at)}, after a minute without ${stack}.test`]
+      : [];
+  });
+}
+
+export function troublesEnd({ look }: History): string[] {
+  if (!look?.servesSince || look.at - look.servesSince < TROUBLES_END_MS) return [];
+  return look.troubles
+    .filter(({ text }) => !/`[^`]+`|\b(until|ends) .*\d/.test(text))
+    .map(({ text }) => `all works, and this names neither a command that ends it nor a time: ${text}`);
+}

@@ -1,0 +1,34 @@
+// The seven promises of docs/operate/failures.md. Each checker returns one sentence for each breach.
+import type { History } from '../history.ts';
+import { adviceWorks } from './advice.ts';
+import { rightAnswers } from './answers.ts';
+import { trueExitCodes } from './exit-codes.ts';
+import { troublesEnd, trueGreen } from './green.ts';
+import { noSilentLoss } from './losses.ts';
+import { oneWriter } from './one-writer.ts';
+import { nothingPilesUp } from './piles.ts';
+
+interface Checker {
+  promise: string;
+  /** A breach of it is final. The others may come true during the calm. */
+  isFinal?: true;
+  check(history: History): string[];
+}
+
+const CHECKERS: readonly Checker[] = [
+  { promise: '1. No acknowledged order is lost in silence', check: noSilentLoss },
+  { promise: '2. Every answer comes from the service that was asked', check: rightAnswers, isFinal: true },
+  { promise: '3. Two copies of a database never acknowledge at once', check: oneWriter, isFinal: true },
+  { promise: '4. Green is true', check: trueGreen, isFinal: true },
+  { promise: '4. Green is true', check: troublesEnd, isFinal: true },
+  { promise: '5. Exit codes are true', check: trueExitCodes },
+  { promise: '6. Advice works', check: adviceWorks },
+  { promise: '7. Nothing piles up', check: nothingPilesUp },
+];
+
+export interface Breach extends Omit<Checker, 'check'> {
+  text: string;
+}
+
+export const breachesOf = (history: History): Breach[] =>
+  CHECKERS.flatMap(({ check, ...checker }) => check(history).map((text) => ({ ...checker, text })));

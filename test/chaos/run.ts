@@ -1,0 +1,118 @@
+// A run: rounds of steps, the end of their faults, and a calm in which the promises are judged.
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { messageOf } from '../hosts/run.ts';
+import { type Calm, calm } from './calm.ts';
+import { type History, type Played, STACKS } from './history.ts';
+import { type Operator, operatorOf } from './operator.ts';
+import { chooseRound, chooserOf, type Planned, type Planner, planned, readRounds } from './plan.ts';
+import type { Breach } from './promises/index.ts';
+import { loadSteps, runs } from './step.ts';
+import { timelineOf } from './timeline.ts';
+import { startWatch } from './watch.ts';
+import { type World, withWorld } from './world.ts';
+
+export interface Run {
+  seed: number;
+  /** no round begins after this time */
+  minutes: number;
+  /** a list of rounds, which is played instead of chosen ones */
+  steps?: string | undefined;
+  /** the agents begin as those of release 0.3.0 */
+  isOlder: boolean;
+  /** where a failed run keeps its timeline, its history and the logs of the agents */
+  folder: string;
+  say(line: string): void;
+}
+
+export interface Outcome {
+  breaches: Breach[];
+  /** the rounds that were played, as `--steps` takes them */
+  rounds: string[];
+}
+
+/** Plays steps that overlap. The faults last long enough for a takeover, or end before anybody has noticed them. */
+async function playRound(world: World, round: number, all: Planned[], seed: number): Promise<void> {
+  const faultsEnd = Date.now() + chooserOf(seed, round, 'length')([10_000, 25_000, 50_000]);
+  world.history.look = null;
+  const playing = all.map(async ({ name, target, step, turn }) => {
+    await pause(turn.pick([0, 0, 1_000, 3_000, 8_000]));
+    const played: Played = { round, name, target, at: Date.now(), end: Infinity, effect: step.effect };
+    world.history.steps.push(played);
+    await step.play(turn);
+    if (step.by === 'world') {
+      await pause(Math.max(0, faultsEnd - Date.now()) + turn.pick([0, 0, 5_000]));
+      await step.end?.(turn);
+    }
+    played.end = Date.now();
+  });
+  for (const result of await Promise.allSettled(playing))
+    if (result.status === 'rejected') throw result.reason;
+  // The registry runs on the hosts, and ends with their power.
+  await world.registry.start();
+  for (const { step, turn } of all) if (step.by === 'operator') await step.end?.(turn);
+}
+
+/** Deploys both stacks, each with a first backup. */
+async function openShops(operator: Operator): Promise<void> {
+  const opened = STACKS.map(async (stack) => {
+    for (const act of [() => operator.deploy(stack, 'first'), () => operator.shoal(`backups run ${stack}`)]) {
+      const { code, line, output } = await act();
+      if (code !== 0) throw new Error(`\`${line}\` ended with ${code}: ${output}`);
+    }
+  });
+  await Promise.all(opened);
+}
+
+async function playRounds(run: Run, planner: Planner, calming: Calm, rounds: string[]): Promise<Breach[]> {
+  const { world, steps, seed } = planner;
+  const listed = run.steps === undefined ? undefined : readRounds(run.steps, steps);
+  let breaches = await calm(calming, Date.now());
+  const end = Date.now() + run.minutes * 60_000;
+  for (let round = 1; breaches.length === 0; round++) {
+    const isOver = listed ? round > listed.length : Date.now() > end;
+    // The orders of a stopped stack can only be read once it runs again.
+    const starts = STACKS.filter((stack) => !runs(world, stack)).map((stack) => `start:${stack}`);
+    const names = isOver ? starts : listed?.[round - 1];
+    if (names?.length === 0 || (isOver && rounds.at(-1) === starts.join('+'))) break;
+    const all = names?.map((name) => planned(planner, round, name)) ?? chooseRound(planner, round);
+    const at = Date.now();
+    rounds.push(all.map(({ name }) => name).join('+'));
+    await playRound(world, round, all, seed);
+    breaches = await calm(calming, at);
+    run.say(`round ${round}, ${Math.round((Date.now() - at) / 1_000)} s: ${rounds.at(-1)}`);
+  }
+  return breaches;
+}
+
+function keep(history: History, { bed, folder }: World, breaches: Breach[]): void {
+  writeFileSync(join(folder, 'history.json'), JSON.stringify(history));
+  writeFileSync(join(folder, 'timeline.html'), timelineOf(history, breaches));
+  for (const { name, logFile } of bed.hosts()) cpSync(logFile, join(folder, `${name}.log`));
+}
+
+export async function runChaos(run: Run): Promise<Outcome> {
+  const { seed, folder, isOlder } = run;
+  const steps = await loadSteps();
+  if (run.steps !== undefined) readRounds(run.steps, steps);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  return withWorld(folder, isOlder, async (world) => {
+    const pick = chooserOf(seed, 'calm');
+    const [operator, rounds] = [operatorOf(world, pick), [] as string[]];
+    await openShops(operator);
+    run.say('both shops are open');
+    const watch = startWatch(world);
+    const breaches = await playRounds(
+      run,
+      { world, steps, seed },
+      { world, watch, operator, pick },
+      rounds,
+    ).catch((error): Breach[] => [{ promise: 'The test could not go on', text: messageOf(error) }]);
+    watch.read();
+    watch.stop();
+    keep(world.history, world, breaches);
+    return { breaches, rounds };
+  });
+}

@@ -1,0 +1,11 @@
+// An operator turns the encryption between hosts on or off.
+import type { Step } from '../step.ts';
+
+export default {
+  by: 'operator',
+  on: 'mesh',
+  play({ shoal, facts }) {
+    const [word, traffic] = facts.traffic === 'encrypted' ? ['off', 'plain'] : ['on', 'encrypted'];
+    return shoal(`network encrypt ${word}`, { claims: { traffic } });
+  },
+} satisfies Step;

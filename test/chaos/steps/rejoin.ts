@@ -1,0 +1,30 @@
+// An operator drains a host and removes it. It joins again afterwards.
+import { HEAL_MS, until } from '../../hosts/run.ts';
+import { ANY_HOME, type Step } from '../step.ts';
+
+export default {
+  by: 'operator',
+  on: 'host',
+  takes: ['stacks', 'hosts'],
+  async play({ shoal, bed, host: { name, index }, pick }) {
+    const on = pick(bed.hosts().filter((other) => other.index !== index));
+    const claims = { ...ANY_HOME, [`label:${name}`]: null, [`availability:${name}`]: null };
+    if ((await shoal(`host drain --with-data ${name}`, { on, claims })).code === 0)
+      await shoal(`host remove --force ${name}`, { on });
+  },
+  async end({ shoal, bed, host, pick, history }) {
+    const on = pick(bed.hosts().filter((other) => other.index !== host.index));
+    const removal = history.commands.findLast(
+      ({ line }) => line.startsWith('shoal host ') && line.endsWith(host.name),
+    );
+    if (!removal?.line.includes('remove') || removal.code !== 0)
+      return shoal(`host activate ${host.name}`, { on });
+    const invite = /shoal1:\S+/.exec((await shoal('invite', { on })).output)?.[0];
+    // The host leaves by itself once it hears of its removal, and asks to try again until then.
+    return until(
+      `${host.name} joins again`,
+      HEAL_MS,
+      async () => (await shoal(`join ${invite}`, { on: host })).code === 0,
+    );
+  },
+} satisfies Step;

@@ -1,0 +1,8 @@
+// An operator stops a stack. It stays so until the step `start`.
+import type { Step } from '../step.ts';
+
+export default {
+  by: 'operator',
+  on: 'stack',
+  play: ({ shoal, stack }) => shoal(`stop ${stack}`, { claims: { [`runs:${stack}`]: 'no' } }),
+} satisfies Step;

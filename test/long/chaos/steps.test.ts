@@ -1,0 +1,26 @@
+// One fixed list of steps of the chaos test. `npm run chaos` plays chosen ones.
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { runChaos } from '../../chaos/run.ts';
+import { REPO } from '../../hosts/agent.ts';
+import { available } from '../../hosts/setup.ts';
+
+const STEPS = [
+  'power-loss:owner+deploy:staging',
+  'partition:owner+scale:staging',
+  'restore:production+bad-release:staging',
+].join(',');
+
+it.skipIf(!available().ok)('the seven promises hold through a bad day', async () => {
+  const folder = join(REPO, '.test-runs', 'chaos-steps');
+  const outcome = await runChaos({
+    seed: 1,
+    minutes: 0,
+    steps: STEPS,
+    isOlder: false,
+    folder,
+    say: console.log,
+  });
+  expect(outcome, `see ${folder}/timeline.html`).toEqual({ breaches: [], rounds: expect.any(Array) });
+  expect(outcome.rounds).toHaveLength(3);
+});
