@@ -11,9 +11,9 @@ import { available } from '../../hosts/setup.ts';
 
 const OWN = '127.0.0.1:5999/own:1';
 
-/** `big` reserves so much that no host has room for two of its tasks. */
+/** `big` reserves so much that no host has room for two of its tasks. With a command of its own, `web` gets a replica on each host (rule C46). */
 const stack = (bigBytes: number): string => `services:
-  web: { image: ${WEB_IMAGE}, depends_on: [db], deploy: { replicas: 3 } }
+  web: { image: ${WEB_IMAGE}, entrypoint: [sh, -c, exec /serve], command: [web], depends_on: [db], deploy: { replicas: 3 } }
   db:
     image: ${WEB_IMAGE}
     volumes: [data:/data]
