@@ -24,7 +24,7 @@ export interface StackDeploy {
   services: { service: string; result: DeployResult['result']; changes: string[] }[];
 }
 
-/** What a rollback of the last deploy does. */
+/** The plan for a rollback of the last deploy. */
 export interface StackRollback {
   deploy: StackDeploy;
   /** dependants first. `to`: the number of its version; null: a release that still waits is dropped. `changes`: in words. */

@@ -32,6 +32,6 @@ export function mayKeep({ services, membership, config }: State, { claim }: Obse
 export const isTight = (disk: Disk | undefined, { diskTightMille }: { diskTightMille: number }): boolean =>
   (disk?.usedMille ?? 0) >= diskTightMille;
 
-/** Of two that ended at the same moment, the names decide, so that the order is always the same. */
+/** Containers that ended at the same moment are sorted by name, so that the order is always the same. */
 const latestFirst = (a: ObservedContainer, b: ObservedContainer): number =>
   (b.endedAt ?? 0) - (a.endedAt ?? 0) || (a.name > b.name ? -1 : 1);

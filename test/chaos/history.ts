@@ -1,4 +1,4 @@
-// What a run notes, and what the promises are judged by. All times are Unix ms of the one clock that all hosts share.
+// The history of a run, by which the promises are judged. All times are Unix ms of the one clock that all hosts share.
 
 export const STACKS = ['production', 'staging'] as const;
 export const PORTS: Readonly<Record<string, number>> = { production: 8081, staging: 8082 };

@@ -1,4 +1,4 @@
-// What a step is. Each file of steps/ has one as its default export, and gives it its name.
+// The type of a step. Each file of steps/ has one as its default export, and gives it its name.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Host } from '../hosts/bed.ts';
@@ -19,7 +19,7 @@ export interface Turn extends World, Operator {
 export interface Step {
   by: 'operator' | 'world';
   on: 'stack' | 'host' | 'mesh';
-  /** What no other step of the round may use. Its own target is always among that, for steps of its side. */
+  /** The step reserves these besides its target: no other step with the same `by` uses them in its round. */
   takes?: readonly ('stacks' | 'hosts' | 'network')[];
   /** A fault of the cable leaves its host to another fault. */
   sharesHost?: true;
