@@ -60,7 +60,8 @@ export async function calm({ world, watch, operator, pick }: Calm, roundAt: numb
     const look = await lookAt(world, pick(bed.hosts()), calmAt);
     history.look = look;
     const breaches = breachesOf(history);
-    const isQuiet = look.troubles.length === 0 || look.at - (look.servesSince ?? look.at) > TROUBLES_END_MS;
+    const isQuiet =
+      look.troubles.length === 0 || look.isMixed || look.at - (look.servesSince ?? look.at) > TROUBLES_END_MS;
     if (breaches.length === 0 && isQuiet) Object.assign(world.facts, look.facts);
     if (breaches.length === 0 ? isQuiet : look.at - changedAt > LONGEST_MS) return breaches;
     if (breaches.some(({ isFinal }) => isFinal)) return breaches.filter(({ isFinal }) => isFinal);

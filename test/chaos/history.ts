@@ -80,6 +80,8 @@ export interface Look {
   /** such as `release:production` and `label:h2` */
   facts: Record<string, string>;
   troubles: Told[];
+  /** an agent of release 0.3.0 is left, which has its own words for troubles */
+  isMixed: boolean;
   containers: { host: string; task: string; state: string }[];
   volumes: { host: string; name: string }[];
   agents: { host: string; megabytes: number }[];

@@ -94,6 +94,7 @@ export async function lookAt(world: World, host: Host, calmAt: number): Promise<
     ...{ at, items, facts, containers },
     servesSince: isRead ? servedSince(world.history.orders, meant, calmAt, at) : null,
     troubles: ((await dataOf(host, 'alerts')) ?? []).map(toldOf),
+    isMixed: world.older.size > 0,
     volumes: engines.flatMap(({ volumes }) => volumes),
     agents: engines.map(({ agent }) => agent),
   };

@@ -64,6 +64,7 @@ export function operatorOf(world: World, pick: Choose): Operator {
       ...{ STACK: stack, RELEASE: release, PORT: `${PORTS[stack]}`, REPLICAS: replicas, TOKEN: token },
       ...{ BACKUPS: store.to, BACKUP_PASSWORD: 'only-for-tests', BACKUP_KEYS: store.credentials },
       REGISTRY: registry.address,
+      FAILURE_ACTION: stack === 'staging' ? 'rollback' : 'pause',
       FAILOVER: older.size > 0 ? 'manual' : 'fenced',
     };
     const claims = {

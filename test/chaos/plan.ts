@@ -79,8 +79,10 @@ export function chooseRound(planner: Planner, round: number): Planned[] {
       targets[on].map((target) => planned(planner, round, target ? `${kind}:${target}` : kind)),
     )
     .filter(({ step, turn }) => step.may?.(turn) ?? (step.on !== 'stack' || runs(turn, turn.stack)));
-  const timesOf = ({ name }: Planned): number =>
-    world.history.steps.filter((played) => played.name.split(':')[0] === name.split(':')[0]).length;
+  const timesOf = ({ name, step }: Planned): number =>
+    step.isUrgent
+      ? -1
+      : world.history.steps.filter((played) => played.name.split(':')[0] === name.split(':')[0]).length;
   const chosen: Planned[] = [];
   for (let left = pick([1, 2, 2, 3, 3, 3]); left > 0; left--) {
     const used = new Set(chosen.flatMap(usedBy));

@@ -37,7 +37,7 @@ export function trueGreen(history: History): string[] {
 }
 
 export function troublesEnd({ look }: History): string[] {
-  if (!look?.servesSince || look.at - look.servesSince < TROUBLES_END_MS) return [];
+  if (!look?.servesSince || look.isMixed || look.at - look.servesSince < TROUBLES_END_MS) return [];
   return look.troubles
     .filter(({ text }) => !/`[^`]+`|\b(until|ends) .*\d/.test(text))
     .map(({ text }) => `all works, and this names neither a command that ends it nor a time: ${text}`);

@@ -21,6 +21,8 @@ services:
     secrets: [token]
     volumes: ["./shop.py:/app/shop.py:ro", "uploads:/uploads"]
     depends_on: {db: {condition: service_healthy}}
+    deploy:
+      update_config: {failure_action: "${FAILURE_ACTION}"}
 
   db:
     image: ${REGISTRY}/postgres

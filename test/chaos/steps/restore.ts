@@ -10,7 +10,8 @@ const isBackupOf =
 export default {
   by: 'operator',
   on: 'stack',
-  may: ({ history, stack }) => history.commands.some(isBackupOf(stack)),
+  // Release 0.3.0 takes a backup that ends after the time.
+  may: ({ history, stack, older }) => older.size === 0 && history.commands.some(isBackupOf(stack)),
   async play({ shoal, stack, history }) {
     const since = history.commands.findLast(isBackupOf(stack))?.at ?? 0;
     const began = (await shoal(`backups run ${stack}`)).at;

@@ -5,6 +5,7 @@ export default {
   by: 'world',
   on: 'host',
   effect: 'silence',
+  isUrgent: true,
   may: ({ older, host }) => older.has(host.name),
   async play({ bed, older, host }) {
     await bed.stopAgent(host.index);

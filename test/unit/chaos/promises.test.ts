@@ -37,6 +37,7 @@ const look = (more: Partial<Look>): Look => ({
     items: {},
     facts: {},
     troubles: [],
+    isMixed: false,
     containers: [],
     volumes: [],
     agents: [],
