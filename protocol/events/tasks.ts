@@ -3,6 +3,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus, isLastResort, isLost } from '../claims/status.ts';
 import { claimText } from '../claims/texts.ts';
+import { hasVolumes } from '../data/volumes/of-slot.ts';
 import { type Happening, happened } from '../events.ts';
 import { hostName, hostState, isDrained } from '../membership/view.ts';
 import { offerIn } from '../placement/moves.ts';
@@ -137,8 +138,11 @@ function whyLost(state: State, held: ClaimEntry): string {
   const name = hostName(state, host);
   if (held.body.run === RUN.released) return `${name} gave it up: ${claimText(state, held.body)}`;
   if (offerIn(held)?.to === state.self) return `${hostName(state, state.self)} has less than its share`;
-  if (claimStatus(state, held).counts)
-    return isDrained(state, host) ? `${name} is drained` : `its data is no longer on ${name}`;
+  if (claimStatus(state, held).counts) {
+    if (isDrained(state, host)) return `${name} is drained`;
+    const service = state.services.get(slotService(held.row.id));
+    return service && hasVolumes(service) ? `its data is no longer on ${name}` : `${name} no longer suits it`;
+  }
   const lost = LOST[hostState(state, host)];
   if (lost) return `${name} ${lost}`;
   if (isLastResort(state, held)) return `no agent looks after the task on ${name}`;

@@ -4,6 +4,7 @@ import type { HostId } from '../../identity.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/view.ts';
 import { isRemovedHost } from '../../records/merge.ts';
 import { isFolder } from '../../shared/folder.ts';
+import { isSetAside } from '../../shared/standby.ts';
 import type { State } from '../../state.ts';
 import { isoText } from '../../time.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
@@ -91,7 +92,8 @@ export const volumesAt = (state: State, host: HostId): string[] =>
 
 /** Tells, one line for each volume, which data a removed host takes with it. */
 export const lostHomeNotes = (state: State, host: HostId): string[] =>
-  volumesAt(state, host).map(
-    (volume) =>
-      `the data of ${volume} is on ${hostName(state, host)}: ${lostHomeAdvice(state, volume, host)}`,
+  volumesAt(state, host).map((volume) =>
+    isSetAside(volume)
+      ? `the set-aside data ${volume} stays on ${hostName(state, host)}: no task needs it`
+      : `the data of ${volume} is on ${hostName(state, host)}: ${lostHomeAdvice(state, volume, host)}`,
   );

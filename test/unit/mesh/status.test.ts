@@ -89,6 +89,8 @@ it.each([
   atRest(mesh, 20_000);
   expect([Math.min(...counts), runningOn(hostOf(mesh, 3)).length]).toEqual([fewest, 3]);
   expect(Math.max(...counts)).toBeLessThanOrEqual(most);
+  const moves = hostOf(mesh, 3).agent?.process.events.filter(({ kind }) => kind === 'task.moved');
+  expect(moves?.map(({ text }) => text).join()).not.toContain('its data');
 });
 
 it('a new domain passes over the port of SSH', () => {

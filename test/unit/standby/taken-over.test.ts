@@ -55,6 +55,15 @@ it('the trouble ends when a person accepts or deletes the data', () => {
   expect(troublesAt(other, 'set-aside', 'taken-over')).toEqual([]);
 });
 
+it('the removal of the former owner advises no restore of its set-aside data', () => {
+  const { mesh, other, owner, aside } = partitioned(AUTO);
+  cutPower(owner);
+  runFor(mesh, 20_000);
+  const said = JSON.stringify(commandOk(mesh, other, { command: 'removeHost', host: owner.name }).result);
+  expect(said).toContain(`${aside} stays on ${owner.name}`);
+  expect(said).not.toContain('volume restore');
+});
+
 it('one command goes back to all volumes of the former owner, and sets the present data aside', () => {
   const { mesh, other, owner, keeper, aside } = partitioned(FENCED);
   const [former, present] = [writesIn(owner.engine, aside), writesIn(keeper.engine, 'data')];
