@@ -5,9 +5,9 @@
 import { expect, test } from 'vitest';
 import { runSim } from './run-sim.ts';
 
-const SEEDS = 60;
+const SEEDS = 20;
 /** A second process plays the first seeds again. */
-const REPEATED = 10;
+const REPEATED = 4;
 
 /** `SEED DIGEST` of each seed that was played. */
 const digestsIn = (text: string): string[] => text.split('\n').filter((line) => /^\d+ \d+$/.test(line));

@@ -31,7 +31,7 @@ it.each([
 
 it('picks no topic for docs, other tests and the runner', () => {
   const docs = ['docs/how-it-works.md', 'docs/images/new.png', 'agent/drivers/network/README.md'];
-  expect(picked(...docs, 'test/hosts/ended.test.ts', 'test/style/rule.ts', 'test/all.ts')).toEqual([]);
+  expect(picked(...docs, 'test/hosts/volumes.test.ts', 'test/style/rule.ts', 'test/all.ts')).toEqual([]);
 });
 
 it.each(['agent/new/part.ts', 'protocol/state.ts', 'vitest.config.ts'])(

@@ -3,14 +3,14 @@ import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { ok, until } from './bed.ts';
-import { running } from './containers.ts';
-import { tell } from './mesh.ts';
-import { outsideOf } from './public/dns.ts';
-import { APP_IMAGE } from './public/images.ts';
-import { open, openWebSocket, startVisitors, visit } from './public/visitor.ts';
-import { ready, untilDomain, untilReady, useWorld } from './public/world.ts';
-import { cli, HEAL_MS } from './scenario.ts';
+import { ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { outsideOf } from '../../hosts/public/dns.ts';
+import { APP_IMAGE } from '../../hosts/public/images.ts';
+import { open, openWebSocket, startVisitors, visit } from '../../hosts/public/visitor.ts';
+import { ready, untilDomain, untilReady, useWorld } from '../../hosts/public/world.ts';
+import { cli, HEAL_MS } from '../../hosts/scenario.ts';
 
 const SHOP = `
 services:

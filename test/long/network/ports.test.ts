@@ -3,15 +3,15 @@ import { createSocket } from 'node:dgram';
 import { get } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
-import { type Bed, type Host, ok, until } from './bed.ts';
-import { running } from './containers.ts';
-import { gatewayOf } from './network.ts';
-import { fetchFrom, fetchFromHost } from './reach.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
-import { load } from './state.ts';
+import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
+import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { gatewayOf } from '../../hosts/network.ts';
+import { fetchFrom, fetchFromHost } from '../../hosts/reach.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { load } from '../../hosts/state.ts';
 
 const ready = available();
 

@@ -15,10 +15,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { PROGRAMS } from '../../cli/bundle/bundle.ts';
-import { service, startFakeAgent } from './fake-agent.ts';
+import { PROGRAMS } from '../../../cli/bundle/bundle.ts';
+import { service, startFakeAgent } from '../../cli/fake-agent.ts';
 
-const ROOT = join(import.meta.dirname, '../..');
+const ROOT = join(import.meta.dirname, '../../..');
 const exec = promisify(execFile);
 
 const AGENT = `const flags: string[] = process.argv.slice(2);

@@ -1,11 +1,11 @@
 // Streams between hosts: commands in tasks, followed logs, and the events of a day.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { EventInfo, LogLine } from '../../protocol/contract/api.ts';
-import { type Bed, type Host, ok, until } from './bed.ts';
-import { running } from './containers.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
+import type { EventInfo, LogLine } from '../../../protocol/contract/api.ts';
+import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
 const ready = available();
 

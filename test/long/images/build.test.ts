@@ -2,11 +2,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Bed, ok, until } from './bed.ts';
-import { running } from './containers.ts';
-import { BUSYBOX_IMAGE, WEB_IMAGE } from './images.ts';
-import { HEAL_MS, mesh } from './scenario.ts';
-import { available } from './setup.ts';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
+import { HEAL_MS, mesh } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
 const ready = available();
 if (!ready.ok) console.warn(`left out: builds on real hosts, because ${ready.why}`);

@@ -1,11 +1,11 @@
 // Every host can read the output of ended tasks: after crashes, of short jobs, and of failing health checks.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { LogLine } from '../../protocol/contract/api.ts';
-import { type Bed, ok, until } from './bed.ts';
-import { containersOf, running } from './containers.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
+import type { LogLine } from '../../../protocol/contract/api.ts';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { containersOf, running } from '../../hosts/containers.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
 const ready = available();
 
