@@ -46,7 +46,8 @@ it.skipIf(!ready.ok)(
         '5m',
       );
       expect([code, stderr]).toEqual([1, expect.stringContaining(cause)]);
-      expect(await running(bed, 'shop_app')).toEqual(expect.arrayContaining(former));
+      const story = `${stderr}\n${await tell(bed.host(1), 'events', 'shop')}`;
+      expect(await running(bed, 'shop_app'), story).toEqual(expect.arrayContaining(former));
     };
     const inUpdate = await customers.during(async () => {
       breakMigration(shop);
