@@ -279,7 +279,8 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
     const from = seen.mark();
     engine.perform({ op: 'inventory' });
     const { containers } = await seen.until('inventory', isInventory, { from });
-    expect(containers.find(({ id }) => id === locked.id)).toEqual(locked);
+    // Docker's list has no hostnames.
+    expect(containers.find(({ id }) => id === locked.id)).toEqual({ ...locked, hostname: undefined });
     expect(containers.find(({ id }) => id === fine.id)).toMatchObject({ name: 'fine.1' });
     proxy.rule(() => 'pass');
     await stop('locked.1');
