@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { History } from './history.ts';
 import { lookAt } from './look.ts';
 import type { Choose, Operator } from './operator.ts';
-import { TROUBLES_END_MS } from './promises/green.ts';
+import { lastingOf } from './promises/green.ts';
 import { type Breach, breachesOf } from './promises/index.ts';
 import type { Watch } from './watch.ts';
 import { hostNamed, type World } from './world.ts';
@@ -60,10 +60,10 @@ export async function calm({ world, watch, operator, pick }: Calm, roundAt: numb
     const look = await lookAt(world, pick(bed.hosts()), calmAt);
     history.look = look;
     const breaches = breachesOf(history);
-    const isQuiet =
-      look.troubles.length === 0 || look.isMixed || look.at - (look.servesSince ?? look.at) > TROUBLES_END_MS;
+    const isLong = look.at - changedAt > LONGEST_MS;
+    const isQuiet = lastingOf(look).length === look.troubles.length || look.isMixed || isLong;
     if (breaches.length === 0 && isQuiet) Object.assign(world.facts, look.facts);
-    if (breaches.length === 0 ? isQuiet : look.at - changedAt > LONGEST_MS) return breaches;
+    if (breaches.length === 0 ? isQuiet : isLong) return breaches;
     if (breaches.some(({ isFinal }) => isFinal)) return breaches.filter(({ isFinal }) => isFinal);
     // A person waits a moment for things to settle, and does one thing at a time.
     if (look.at - changedAt < 15_000) continue;

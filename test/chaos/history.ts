@@ -1,6 +1,7 @@
 // The history of a run, by which the promises are judged. All times are Unix ms of the one clock that all hosts share.
 
 export const STACKS = ['production', 'staging'] as const;
+export const volumesOf = (stack: string): string[] => [`${stack}_db`, `${stack}_uploads`];
 export const PORTS: Readonly<Record<string, number>> = { production: 8081, staging: 8082 };
 
 export interface Span {
@@ -32,6 +33,8 @@ export interface Played extends Span {
   /** `cut`: hosts lose sight of each other; `silence`: the agent or engine of `target` does no work */
   effect?: 'cut' | 'silence' | undefined;
   target: string;
+  /** the stacks whose database was on `target` when the round began */
+  owns: string[];
 }
 
 export interface Command extends Span {
@@ -43,12 +46,12 @@ export interface Command extends Span {
   /** The facts that hold after it, as `Look.facts` names them. null: it changes that fact to something unknown. */
   claims: Record<string, string | null>;
   /** The orders that the operator has asked to lose. Those after `kept` must be gone. */
-  restores?: { stack: string; since: number; kept: number };
+  restores?: { volume: string; since: number; kept: number };
 }
 
 /** The words with which a failed command says that it has changed something, or may have. */
 const ADMITS =
-  /\b(updated|created|stored|scaled|stopped|restored|took the release|goes on|go on|may (have|still))\b/;
+  /\b(updated|created|stored|scaled|stopped|restored|saved on|keeps trying|has moved|took the release|goes on|go on|may (have|still))\b/;
 
 export const mayHaveActed = ({ code, output }: Command): boolean => !code || ADMITS.test(output);
 
@@ -58,6 +61,11 @@ export interface Told {
   subject: string;
   /** all its sentences and its command */
   text: string;
+}
+
+export interface Lasting extends Told {
+  /** the first look of this calm that had it */
+  since: number;
 }
 
 export interface Alert extends Told {
@@ -75,13 +83,15 @@ export interface Look {
   at: number;
   /** since when each client has its orders acknowledged by each stack that is not stopped; null: not yet */
   servesSince: number | null;
-  /** the items that have a row and a file, of each stack that answers */
+  /** the rows or files in each volume of a stack that answers */
   items: Record<string, string[]>;
-  /** such as `release:production` and `label:h2` */
+  /** such as `release:production` and `label:h2`. If hosts disagree, it has all their answers. */
   facts: Record<string, string>;
-  troubles: Told[];
+  /** those of all hosts */
+  troubles: Lasting[];
   /** an agent of release 0.3.0 is left, which has its own words for troubles */
   isMixed: boolean;
+  /** those that run or are paused. `task` is the container's name if it has no task. */
   containers: { host: string; task: string; state: string }[];
   volumes: { host: string; name: string }[];
   agents: { host: string; megabytes: number }[];
@@ -93,6 +103,8 @@ export interface History {
   orders: Order[];
   alerts: Alert[];
   verdicts: Verdict[];
+  /** the facts before the first round */
+  first: Look['facts'];
   /** the newest one; null while faults last */
   look: Look | null;
 }
@@ -103,6 +115,7 @@ export const emptyHistory = (): History => ({
   orders: [],
   alerts: [],
   verdicts: [],
+  first: {},
   look: null,
 });
 
@@ -114,11 +127,11 @@ export const clockOf = (at: number): string => new Date(at).toISOString().slice(
 export const orderText = ({ item, client, way, stack, at }: Order): string =>
   `order ${item}, sent at ${clockOf(at)} from ${client} to the ${way} of ${stack}`;
 
-/** Returns the spans of writes that alerts have named as lost for a stack. */
-export function toldSpans({ alerts }: History, stack: string): Span[] {
+/** Returns the spans of writes that alerts have named as lost for a volume. */
+export function toldSpans({ alerts }: History, volume: string): Span[] {
   const time = (text: string): number => Date.parse(text.replace(' ', 'T').replace(' UTC', 'Z'));
   return alerts
-    .filter(({ subject }) => subject.startsWith(`${stack}_`))
+    .filter(({ subject }) => subject.startsWith(volume))
     .flatMap(({ text }) => [...text.matchAll(/the writes from (\d[^U]+UTC) to (\d[^U]+UTC)/g)])
     .map(([, from = '', to = '']) => ({ at: time(from), end: time(to) }));
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Host, ok } from '../hosts/bed.ts';
 import { visit } from '../hosts/public/visitor.ts';
 import { cli } from '../hosts/scenario.ts';
-import { type Look, type Order, PORTS, STACKS } from './history.ts';
+import { type Lasting, type Look, PORTS, STACKS, type Told } from './history.ts';
 import { toldOf } from './watch.ts';
 import type { World } from './world.ts';
 
@@ -21,10 +21,10 @@ async function engineOf({ bed }: World, { index, name: host }: Host) {
     ok(await bed.docker(index, ...words))
       .split('\n')
       .filter(Boolean);
-  const format = '{{.State}} {{.Label "shoal.service"}} {{.Label "shoal.task"}}';
+  const format = '{{.State}} {{.Names}} {{.Label "shoal.service"}} {{.Label "shoal.task"}}';
   const containers = (await lines('ps', '--format', format)).map((line) => {
-    const [state = '', service = '', slot = ''] = line.split(' ');
-    return { host, state, task: slot && `${service}.${slot.split('.').at(-1)}` };
+    const [state = '', name = '', service = '', slot = ''] = line.split(' ');
+    return { host, state, task: slot ? `${service}.${slot.split('.').at(-1)}` : name };
   });
   const status = readFileSync(`/proc/${bed.agentPid(index)}/status`, 'utf8');
   return {
@@ -38,37 +38,66 @@ async function shopOf({ address }: Host, stack: string) {
   const asked = visit(address, `http://${stack}.test:${PORTS[stack]}/orders`, {
     signal: AbortSignal.timeout(5_000),
   });
-  const shop: { items: string[]; release: string; token: string } | null = await asked
+  const shop: { rows: string[]; files: string[]; release: string; token: string } | null = await asked
     .then(({ text }) => JSON.parse(text))
     .catch(() => null);
   return shop;
 }
 
-async function meshFacts(host: Host): Promise<Record<string, string>> {
-  const facts: Record<string, string> = {};
+/** Returns the facts that each host has for itself. */
+async function factsAt(host: Host, stacks: string[]): Promise<Look['facts']> {
+  const facts: Look['facts'] = {};
   for (const { name, state, labels, availability } of (await dataOf(host, 'hosts')) ?? [])
     if (state !== 'left')
       Object.assign(facts, {
         [`label:${name}`]: labels.rack ?? 'none',
         [`availability:${name}`]: availability,
       });
+  for (const stack of stacks) {
+    const second = await visit(host.address, `http://www.${stack}.test/none`).catch(() => null);
+    facts[`www:${stack}`] = second?.headers['x-web'] ? 'yes' : 'no';
+  }
   const [network] = (await dataOf(host, 'network', 'ls')) ?? [];
-  return network ? { ...facts, traffic: network.traffic } : facts;
+  return { ...facts, traffic: network?.traffic ?? 'unknown' };
 }
 
-/** Returns since when all orders to these stacks were acknowledged, if that is long enough. */
-function servedSince(orders: Order[], stacks: string[], calmAt: number, now: number): number | null {
-  const failed = orders.filter(({ stack, outcome }) => outcome !== 'acknowledged' && stacks.includes(stack));
+async function meshFacts(hosts: Host[], stacks: string[]): Promise<Look['facts']> {
+  const all = await Promise.all(hosts.map((host) => factsAt(host, stacks)));
+  const answersTo = (fact: string): string =>
+    [...new Set(all.map((facts) => facts[fact] ?? 'unknown'))].join(' and ');
+  return Object.fromEntries(all.flatMap(Object.keys).map((fact) => [fact, answersTo(fact)]));
+}
+
+async function troublesOf({ bed, history }: World, at: number): Promise<Lasting[]> {
+  const told = await Promise.all(
+    bed.hosts().map(async (host): Promise<Told[]> => {
+      const unread = { key: host.name, subject: host.name, text: `${host.name} lists no alerts` };
+      return (await dataOf(host, 'alerts'))?.map(toldOf) ?? [unread];
+    }),
+  );
+  return [...new Map(told.flat().map((one) => [one.key, one])).values()].map((one) => ({
+    ...one,
+    since: history.look?.troubles.find(({ key }) => key === one.key)?.since ?? at,
+  }));
+}
+
+/** Returns since when all orders to these stacks were acknowledged, if that is long enough and each client has new ones. */
+function servedSince({ bed, history }: World, stacks: string[], calmAt: number, now: number): number | null {
+  const orders = history.orders.filter(({ stack }) => stacks.includes(stack));
+  const failed = orders.filter(({ outcome }) => outcome !== 'acknowledged');
   const since = failed.reduce((latest, { end }) => Math.max(latest, end), calmAt);
-  return now - since > SERVED_MS ? since : null;
+  const fresh = orders.filter(({ at }) => now - at < SERVED_MS);
+  const paths = new Set(fresh.map(({ client, stack, way }) => `${client} ${stack} ${way}`));
+  const isEach = paths.size === (bed.hosts().length + 1) * stacks.length * 2;
+  return now - since > SERVED_MS && isEach ? since : null;
 }
 
 export async function lookAt(world: World, host: Host, calmAt: number): Promise<Look> {
-  const at = Date.now();
-  const engines = await Promise.all(world.bed.hosts().map((one) => engineOf(world, one)));
+  const [at, hosts] = [Date.now(), world.bed.hosts()];
+  const engines = await Promise.all(hosts.map((one) => engineOf(world, one)));
   const containers = engines.flatMap((engine) => engine.containers);
   const status = await dataOf(host, 'status');
-  const [facts, items] = [await meshFacts(host), {} as Look['items']];
+  const [facts, items] = [{} as Look['facts'], {} as Look['items']];
   const meant: string[] = [];
   for (const stack of STACKS) {
     const tasksOf = (service: string) =>
@@ -79,21 +108,20 @@ export async function lookAt(world: World, host: Host, calmAt: number): Promise<
     meant.push(stack);
     const shop = await shopOf(host, stack);
     if (!shop) continue;
-    const second = await visit(host.address, `http://www.${stack}.test/none`).catch(() => null);
-    items[stack] = shop.items;
+    Object.assign(items, { [`${stack}_db`]: shop.rows, [`${stack}_uploads`]: shop.files });
     Object.assign(facts, {
       [`release:${stack}`]: shop.release,
       [`token:${stack}`]: shop.token,
       [`replicas:${stack}`]: `${tasksOf('web').length}`,
       [`home:${stack}`]: tasksOf('db')[0]?.host ?? 'none',
-      [`www:${stack}`]: second?.headers['x-web'] ? 'yes' : 'no',
     });
   }
-  const isRead = meant.every((stack) => stack in items);
+  const isRead = meant.every((stack) => `${stack}_db` in items);
   return {
-    ...{ at, items, facts, containers },
-    servesSince: isRead ? servedSince(world.history.orders, meant, calmAt, at) : null,
-    troubles: ((await dataOf(host, 'alerts')) ?? []).map(toldOf),
+    ...{ at, items, containers },
+    facts: { ...facts, ...(await meshFacts(hosts, meant)) },
+    servesSince: isRead ? servedSince(world, meant, calmAt, at) : null,
+    troubles: await troublesOf(world, at),
     isMixed: world.older.size > 0,
     volumes: engines.flatMap(({ volumes }) => volumes),
     agents: engines.map(({ agent }) => agent),

@@ -59,7 +59,8 @@ export function operatorOf(world: World, pick: Choose): Operator {
   }
   function deploy(stack: string, release: string, wish: Wish = {}): Promise<Command> {
     const { facts, store, registry, older } = world;
-    const [replicas = '2', token = 'first'] = [facts[`replicas:${stack}`], facts[`token:${stack}`]];
+    const replicas = facts[`replicas:${stack}`] ?? (stack === 'production' ? '4' : '2');
+    const token = facts[`token:${stack}`] ?? 'first';
     const env = {
       ...{ STACK: stack, RELEASE: release, PORT: `${PORTS[stack]}`, REPLICAS: replicas, TOKEN: token },
       ...{ BACKUPS: store.to, BACKUP_PASSWORD: 'only-for-tests', BACKUP_KEYS: store.credentials },

@@ -66,7 +66,8 @@ function usedBy({ step, name, target, turn }: Planned): string[] {
   const hosts = turn.bed.hosts().map((host) => host.name);
   const taken = (step.takes ?? []).flatMap((what) => ({ stacks: STACKS, hosts, network: ['network'] })[what]);
   const own = step.sharesHost ? [] : [target || name];
-  return [...taken, ...own].map((what) => `${step.by} ${what}`);
+  const kinds = [name.split(':')[0]!, ...(step.notWith ? [step.notWith] : [])];
+  return [...[...taken, ...own].map((what) => `${step.by} ${what}`), ...kinds];
 }
 
 /** Chooses one to three steps that fit together, among those that have run least. */
@@ -86,9 +87,7 @@ export function chooseRound(planner: Planner, round: number): Planned[] {
   const chosen: Planned[] = [];
   for (let left = pick([1, 2, 2, 3, 3, 3]); left > 0; left--) {
     const used = new Set(chosen.flatMap(usedBy));
-    const free = possible.filter(
-      (one) => !chosen.some(({ step }) => step === one.step) && !usedBy(one).some((what) => used.has(what)),
-    );
+    const free = possible.filter((one) => !usedBy(one).some((what) => used.has(what)));
     const least = Math.min(...free.map(timesOf));
     // First the step and then its target, so that steps with many targets do not come more often.
     const kinds = [

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../hosts/run.ts';
 import { type Calm, calm } from './calm.ts';
-import { type History, type Played, STACKS } from './history.ts';
+import { type Command, type History, type Played, STACKS, volumesOf } from './history.ts';
 import { type Operator, operatorOf } from './operator.ts';
 import { chooseRound, chooserOf, type Planned, type Planner, planned, readRounds } from './plan.ts';
 import type { Breach } from './promises/index.ts';
@@ -38,7 +38,8 @@ async function playRound(world: World, round: number, all: Planned[], seed: numb
   world.history.look = null;
   const playing = all.map(async ({ name, target, step, turn }) => {
     await pause(turn.pick([0, 0, 1_000, 3_000, 8_000]));
-    const played: Played = { round, name, target, at: Date.now(), end: Infinity, effect: step.effect };
+    const owns = STACKS.filter((stack) => world.facts[`home:${stack}`] === target);
+    const played: Played = { round, name, target, owns, at: Date.now(), end: Infinity, effect: step.effect };
     world.history.steps.push(played);
     await step.play(turn);
     if (step.by === 'world') {
@@ -54,13 +55,22 @@ async function playRound(world: World, round: number, all: Planned[], seed: numb
   for (const { step, turn } of all) if (step.by === 'operator') await step.end?.(turn);
 }
 
-/** Deploys both stacks, each with a first backup. */
+function succeeded({ code, line, output }: Command): void {
+  if (code !== 0) throw new Error(`\`${line}\` ended with ${code}: ${output}`);
+}
+
+/**
+ * Deploys both stacks, each with a first backup. All of production is on h1 at first, so that it could go on taking orders
+ * there when h1 is cut off.
+ */
 async function openShops(operator: Operator): Promise<void> {
   const opened = STACKS.map(async (stack) => {
-    for (const act of [() => operator.deploy(stack, 'first'), () => operator.shoal(`backups run ${stack}`)]) {
-      const { code, line, output } = await act();
-      if (code !== 0) throw new Error(`\`${line}\` ended with ${code}: ${output}`);
+    succeeded(await operator.deploy(stack, 'first'));
+    for (const volume of stack === 'production' ? volumesOf(stack) : []) {
+      const move = await operator.shoal(`volume move ${volume} --to h1`);
+      if (!move.output.includes('is on h1 already')) succeeded(move);
     }
+    succeeded(await operator.shoal(`backups run ${stack}`));
   });
   await Promise.all(opened);
 }
@@ -69,6 +79,7 @@ async function playRounds(run: Run, planner: Planner, calming: Calm, rounds: str
   const { world, steps, seed } = planner;
   const listed = run.steps === undefined ? undefined : readRounds(run.steps, steps);
   let breaches = await calm(calming, Date.now());
+  world.history.first = { ...world.facts };
   const end = Date.now() + run.minutes * 60_000;
   for (let round = 1; breaches.length === 0; round++) {
     const isOver = listed ? round > listed.length : Date.now() > end;

@@ -23,6 +23,8 @@ export interface Step {
   takes?: readonly ('stacks' | 'hosts' | 'network')[];
   /** A fault of the cable leaves its host to another fault. */
   sharesHost?: true;
+  /** the name of a step that is never in its round */
+  notWith?: string;
   /** It comes before all other steps, as long as it may run. */
   isUrgent?: true;
   effect?: Played['effect'];

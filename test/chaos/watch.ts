@@ -25,7 +25,7 @@ interface Trouble {
 export const toldOf = ({ key, subject, text, cause, done, command }: Trouble): Told => ({
   key,
   subject: subject?.name ?? '',
-  text: [text, cause, done, command].filter(Boolean).join('; '),
+  text: [text, cause, done, `\`${command}\``].filter(Boolean).join('; '),
 });
 
 export interface Watch {

@@ -11,3 +11,13 @@ export function adviceWorks({ look, orders }: History): string[] {
     `not all is served${failed ? `: ${orderText(failed)}: ${failed.error}` : ''}; shoal tells: ${told}`,
   ];
 }
+
+const ENDS_MS = 60_000;
+
+/** A trouble does not go on advising a command that has run. */
+export const adviceEndsTrouble = ({ look, commands }: History): string[] =>
+  (look?.troubles ?? []).flatMap(({ text, since }) =>
+    commands
+      .filter(({ line, at, end }) => at > since && look!.at - end > ENDS_MS && text.includes(`\`${line}\``))
+      .map(({ line, code }) => `\`${line}\` ended with ${code}, and this stays: ${text}`),
+  );

@@ -1,12 +1,28 @@
 // `shoal status` does not end with 0 while a domain fails, and a trouble that stays tells how it ends.
-import { clockOf, type History, type Order, type Span, STACKS } from '../history.ts';
+import {
+  clockOf,
+  type History,
+  type Lasting,
+  type Look,
+  mayHaveActed,
+  type Order,
+  type Span,
+  STACKS,
+} from '../history.ts';
 
 const FAILING_MS = 60_000;
-export const TROUBLES_END_MS = 120_000;
+const TROUBLES_END_MS = 120_000;
+/** The commands that only read. */
+const READING =
+  /`shoal (ps|why|logs|events|history|inspect|hosts|top|status|doctor|domains|\w+ (ls|inspect))\b[^`]*`/g;
+/** A command, a setting or a time. */
+const ENDING = /`[a-z]+ [^`]+`|\braise `|\b(until|ends) [^;]*\d:\d\d/;
 
 /** Says whether the operator had the stack stopped at any time of the span. */
 function wasStopped({ commands }: History, stack: string, span: Span): boolean {
-  const switches = commands.filter(({ claims, at }) => `runs:${stack}` in claims && at < span.end);
+  const switches = commands
+    .filter(mayHaveActed)
+    .filter(({ claims, at }) => `runs:${stack}` in claims && at < span.end);
   const started = switches.findLastIndex(
     ({ claims, code, end }) => claims[`runs:${stack}`] === 'yes' && code === 0 && end < span.at,
   );
@@ -36,9 +52,11 @@ export function trueGreen(history: History): string[] {
   });
 }
 
-export function troublesEnd({ look }: History): string[] {
-  if (!look?.servesSince || look.isMixed || look.at - look.servesSince < TROUBLES_END_MS) return [];
-  return look.troubles
-    .filter(({ text }) => !/`[^`]+`|\b(until|ends) .*\d/.test(text))
+/** Lists the troubles that have lasted for two minutes in which all works. */
+export const lastingOf = ({ troubles, servesSince, at }: Look): Lasting[] =>
+  troubles.filter(({ since }) => at - Math.max(since, servesSince ?? at) > TROUBLES_END_MS);
+
+export const troublesEnd = ({ look }: History): string[] =>
+  (look && !look.isMixed ? lastingOf(look) : [])
+    .filter(({ text }) => !ENDING.test(text.replace(READING, '')))
     .map(({ text }) => `all works, and this names neither a command that ends it nor a time: ${text}`);
-}

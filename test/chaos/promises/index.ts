@@ -1,8 +1,8 @@
 // The seven promises of docs/operate/failures.md. Each checker returns one sentence for each breach.
 import type { History } from '../history.ts';
-import { adviceWorks } from './advice.ts';
+import { adviceEndsTrouble, adviceWorks } from './advice.ts';
 import { rightAnswers } from './answers.ts';
-import { trueExitCodes } from './exit-codes.ts';
+import { commandsEnd, trueExitCodes } from './exit-codes.ts';
 import { troublesEnd, trueGreen } from './green.ts';
 import { noSilentLoss } from './losses.ts';
 import { oneWriter } from './one-writer.ts';
@@ -22,7 +22,9 @@ const CHECKERS: readonly Checker[] = [
   { promise: '4. Green is true', check: trueGreen, isFinal: true },
   { promise: '4. Green is true', check: troublesEnd, isFinal: true },
   { promise: '5. Exit codes are true', check: trueExitCodes },
+  { promise: '5. Exit codes are true', check: commandsEnd, isFinal: true },
   { promise: '6. Advice works', check: adviceWorks },
+  { promise: '6. Advice works', check: adviceEndsTrouble },
   { promise: '7. Nothing piles up', check: nothingPilesUp },
 ];
 

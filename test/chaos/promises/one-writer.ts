@@ -1,11 +1,12 @@
 // Once a copy of a database has acknowledged an order, no earlier copy acknowledges one that was sent afterwards.
 import { acknowledged, type History, type Order, orderText, overlap, STACKS } from '../history.ts';
 
-/** Says whether hosts were cut off while an agent or engine did no work, so that nobody could fence a task. */
+/** Says whether hosts were cut off while the owner's agent or engine did no work, so that nobody could fence a task. */
 function wasUnfenced({ steps }: History, order: Order): boolean {
   const cuts = steps.filter(({ effect }) => effect === 'cut');
   const silences = steps.filter(
-    (step) => step.effect === 'silence' && cuts.some((cut) => overlap(cut, step)),
+    (step) =>
+      step.effect === 'silence' && step.owns.includes(order.stack) && cuts.some((cut) => overlap(cut, step)),
   );
   // The agent that returns needs a moment to find its task.
   return silences.some(({ at, end }) => overlap({ at, end: end + 15_000 }, order));

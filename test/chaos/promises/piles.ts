@@ -10,7 +10,7 @@ const LASTING = new RegExp(
 export function nothingPilesUp({ look }: History): string[] {
   if (!look) return [];
   const { containers, volumes, agents } = look;
-  const active = containers.filter(({ state, task }) => task !== '' && ['running', 'paused'].includes(state));
+  const active = containers.filter(({ task }) => !task.startsWith('shoal-proxy'));
   return [
     ...[...Map.groupBy(active, ({ task }) => task)]
       .filter(([, all]) => all.length > 1)

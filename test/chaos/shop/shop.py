@@ -54,5 +54,5 @@ def order(item):
 
 @app.get("/orders")
 def orders():
-    rows = {item for (item,) in query("SELECT item FROM orders")}
-    return {"items": list(rows & set(os.listdir("/uploads"))), "release": RELEASE, "token": TOKEN}
+    rows = [item for (item,) in query("SELECT item FROM orders")]
+    return {"rows": rows, "files": os.listdir("/uploads"), "release": RELEASE, "token": TOKEN}

@@ -5,6 +5,7 @@ import { runs, type Step } from '../step.ts';
 export default {
   by: 'world',
   on: 'host',
+  notWith: 'stop',
   may: (turn) => STACKS.every((stack) => runs(turn, stack)),
   play: ({ bed, host }) => bed.docker(host.index, 'system', 'prune', '--all', '--force', '--volumes'),
 } satisfies Step;

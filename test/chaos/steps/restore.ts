@@ -1,24 +1,24 @@
-// An operator takes both volumes back to the moment at which a backup began. That loses the orders since the backup before.
-import type { Command } from '../history.ts';
-import type { Step } from '../step.ts';
-
-const isBackupOf =
-  (stack: string) =>
-  ({ line, code }: Command): boolean =>
-    line === `shoal backups run ${stack}` && code === 0;
+// An operator makes two backups, and takes both volumes back to the moment at which the second began.
+// That loses the orders since the first.
+import { volumesOf } from '../history.ts';
+import { runs, type Step } from '../step.ts';
 
 export default {
   by: 'operator',
   on: 'stack',
   // Release 0.3.0 takes a backup that ends after the time.
-  may: ({ history, stack, older }) => older.size === 0 && history.commands.some(isBackupOf(stack)),
+  may: (turn) => turn.older.size === 0 && runs(turn, turn.stack),
   async play({ shoal, stack, history }) {
-    const since = history.commands.findLast(isBackupOf(stack))?.at ?? 0;
-    const began = (await shoal(`backups run ${stack}`)).at;
+    const line = `backups run ${stack}`;
+    await shoal(line);
+    const since = history.commands.findLast((one) => one.line === `shoal ${line}` && one.code === 0)?.at ?? 0;
+    const began = (await shoal(line)).at;
     const kept = Math.ceil(began / 1_000 + 1) * 1_000;
-    const wish = { restores: { stack, since, kept }, claims: { [`home:${stack}`]: null } };
     const at = new Date(kept).toISOString().replace('.000', '');
-    for (const volume of ['db', 'uploads'])
-      await shoal(`volume restore ${stack}_${volume} --at ${at} --overwrite`, wish);
+    for (const volume of volumesOf(stack))
+      await shoal(`volume restore ${volume} --at ${at} --overwrite`, {
+        restores: { volume, since, kept },
+        claims: { [`home:${stack}`]: null },
+      });
   },
 } satisfies Step;

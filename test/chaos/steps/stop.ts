@@ -4,5 +4,5 @@ import type { Step } from '../step.ts';
 export default {
   by: 'operator',
   on: 'stack',
-  play: ({ shoal, stack }) => shoal(`stop ${stack}`, { claims: { [`runs:${stack}`]: 'no' } }),
+  play: ({ shoal, stack }) => shoal(`stop ${stack} --timeout 5m`, { claims: { [`runs:${stack}`]: 'no' } }),
 } satisfies Step;

@@ -6,8 +6,8 @@ import { REPO } from '../../hosts/agent.ts';
 import { available } from '../../hosts/setup.ts';
 
 const STEPS = [
-  'power-loss:owner+deploy:staging',
   'partition:owner+scale:staging',
+  'power-loss:owner+deploy:staging',
   'restore:production+bad-release:staging',
 ].join(',');
 

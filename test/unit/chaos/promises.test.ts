@@ -44,10 +44,11 @@ const look = (more: Partial<Look>): Look => ({
   },
   ...more,
 });
-const step = (from: number, to: number, effect: Played['effect']): Played => ({
+const step = (from: number, to: number, effect: Played['effect'], owns = ['production']): Played => ({
   at: s(from),
   end: s(to),
   effect,
+  owns,
   round: 1,
   name: 'x',
   target: 'h1',
@@ -62,9 +63,9 @@ const broken = (history: Partial<History>): number[] =>
   breachesOf({ ...emptyHistory(), ...history }).map(({ promise }) => Number.parseInt(promise, 10));
 
 describe('an acknowledged order that is gone', () => {
-  const lost = { orders: [order(10), order(20)], look: look({ items: { production: ['i10'] } }) };
+  const lost = { orders: [order(10), order(20)], look: look({ items: { production_db: ['i10'] } }) };
   const restore = (since: number) => [
-    command(30, { restores: { stack: 'production', since: s(since), kept: s(29) } }),
+    command(30, { restores: { volume: 'production_db', since: s(since), kept: s(29) } }),
   ];
 
   it.each([
@@ -72,6 +73,7 @@ describe('an acknowledged order that is gone', () => {
     ['an alert names its time', { alerts: [takeover('production_db', 15, 25)] }, []],
     ['an alert names a later time', { alerts: [takeover('production_db', 21, 25)] }, [1]],
     ['an alert names another stack', { alerts: [takeover('staging_db', 15, 25)] }, [1]],
+    ['an alert names another volume', { alerts: [takeover('production_uploads', 15, 25)] }, [1]],
     ['a restore goes back before it', { commands: restore(15) }, []],
     ['a restore should have kept it', { commands: restore(25) }, [1]],
     ['a restore was refused', { commands: restore(15).map((one) => ({ ...one, code: 1 })) }, [1]],
@@ -100,6 +102,11 @@ describe('two copies of a database', () => {
       { orders, steps: [step(2, 40, 'cut'), step(1, 40, 'silence')] },
       [],
     ],
+    [
+      'both acknowledge while the agent of another host is down',
+      { orders, steps: [step(2, 40, 'cut'), step(1, 40, 'silence', [])] },
+      [3],
+    ],
   ])('%s', (_, history, promises) => expect(broken(history)).toEqual(promises));
 });
 
@@ -117,6 +124,11 @@ describe('green', () => {
     ['on another host', { orders: failing(30), verdicts: verdicts(0, 'h2') }, []],
     ['of a stopped stack', { orders: failing(30), verdicts: verdicts(0), commands: stopped }, []],
     [
+      'of a stack whose stop was refused',
+      { orders: failing(30), verdicts: verdicts(0), commands: [{ ...stopped[0]!, code: 1 }] },
+      [4],
+    ],
+    [
       'of a stack that was started again',
       { orders: failing(30), verdicts: verdicts(0), commands: started },
       [4],
@@ -124,13 +136,17 @@ describe('green', () => {
   ])('%s', (_, history, promises) => expect(broken(history)).toEqual(promises));
 
   it.each([
-    ['h1 is odd; shoal inspect h1', [4]],
+    ['h1 is odd; `shoal inspect h1`', [4]],
+    ['`shoal volume ls` and `shoal domains` say why; `shoal ps x`', [4]],
+    ['it is late: raise `every`', []],
     ['`shoal volume accept x` ends this alert', []],
     ['it ends at 14:00', []],
   ])('with the lasting trouble "%s"', (text, promises) => {
-    const troubles = [{ key: 'k', subject: 'h1', text }];
+    const troubles = [{ key: 'k', subject: 'h1', text, since: s(100) }];
     expect(broken({ look: look({ servesSince: s(100), troubles }) })).toEqual(promises);
     expect(broken({ look: look({ troubles }) })).toEqual([]);
+    const young = [{ ...troubles[0]!, since: s(250) }];
+    expect(broken({ look: look({ servesSince: s(100), troubles: young }) })).toEqual([]);
   });
 });
 
@@ -149,9 +165,24 @@ describe('a second command that claims 3 replicas', () => {
   });
 });
 
+it('a refused command has not changed a fact that no command had set', () => {
+  const commands = [command(5, { claims: { n: '3' }, code: 1 })];
+  expect(broken({ commands, first: { n: '2' }, look: look({ facts: { n: '3' } }) })).toEqual([5]);
+});
+
+it('a command that hangs has no true exit code', () => {
+  expect(broken({ commands: [command(5, { code: 124 })] })).toEqual([5]);
+});
+
+it('advice that has run ends its trouble', () => {
+  const troubles = [{ key: 'k', subject: 'h1', text: '`shoal x` ends this alert', since: s(100) }];
+  expect(broken({ commands: [command(200, {})], look: look({ troubles }) })).toEqual([6]);
+  expect(broken({ commands: [command(50, {})], look: look({ troubles }) })).toEqual([]);
+});
+
 it('a restore that keeps an order from after its time has ended with a wrong 0', () => {
-  const commands = [command(30, { restores: { stack: 'production', since: s(0), kept: s(15) } })];
-  const items = { production: ['i10', 'i20'] };
+  const commands = [command(30, { restores: { volume: 'production_db', since: s(0), kept: s(15) } })];
+  const items = { production_db: ['i10', 'i20'] };
   expect(broken({ commands, orders: [order(10), order(20)], look: look({ items }) })).toEqual([5]);
 });
 
@@ -171,6 +202,7 @@ describe('what piles up', () => {
     ['a second container of a slot', { containers: [web, { ...web, host: 'h2' }] }, [7]],
     ['a paused container', { containers: [{ ...web, state: 'paused' }] }, [7]],
     ['a task of a drill', { containers: [{ ...web, task: 'drill_web.1' }] }, [7]],
+    ['a helper', { containers: [{ ...web, task: 'shoal-restic-1' }] }, [7]],
     ['a temporary volume', { volumes: [{ host: 'h1', name: 'shoal-restore-1' }] }, [7]],
     ['memory', { agents: [{ host: 'h1', megabytes: 151 }] }, [7]],
   ])('%s', (_, more, promises) => expect(broken({ look: look(more) })).toEqual(promises));
