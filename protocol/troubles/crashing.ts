@@ -1,12 +1,14 @@
 /** A service is in a crash loop on some host (rule C17). The trouble lasts while the task runs between two crashes. */
+
 import { lastFailureText } from '../claims/texts.ts';
 import { liveHosts } from '../membership/view.ts';
 import { quarantineIn } from '../placement/quarantine.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { entriesOf } from '../records/table.ts';
 import { type Check, severityOf, shoal } from './finding.ts';
+import { withWayBack } from './way-back.ts';
 
-export const crashing: Check<ServiceReport> = (state, { info, slots }) => {
+export const crashing: Check<ServiceReport> = (state, { service, info, slots }) => {
   const [latest] = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .filter(
@@ -22,7 +24,11 @@ export const crashing: Check<ServiceReport> = (state, { info, slots }) => {
     severity: severityOf(info),
     text: `${info.name} ${hasNotStarted ? 'keeps failing to start' : 'keeps crashing'}`,
     cause: lastFailureText(state, loop),
-    done: 'shoal tries again after growing pauses, on another host if one can take the task',
+    done: withWayBack(
+      state,
+      service,
+      'shoal tries again after growing pauses, on another host if one can take the task',
+    ),
     command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
   };
 };

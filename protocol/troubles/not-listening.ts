@@ -1,8 +1,10 @@
 /** Tasks without a check run, and have long refused connections at the ports of their service (rule C32). */
+
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
+import { withWayBack } from './way-back.ts';
 
-export const notListening: Check<ServiceReport> = (_state, { info }) =>
+export const notListening: Check<ServiceReport> = (state, { service, info }) =>
   info.notListening === undefined
     ? null
     : {
@@ -10,6 +12,6 @@ export const notListening: Check<ServiceReport> = (_state, { info }) =>
         severity: 'warning',
         text: `${info.name} runs, but does not answer`,
         cause: info.notListening,
-        done: null,
+        done: withWayBack(state, service, null),
         command: shoal('logs', info.name),
       };

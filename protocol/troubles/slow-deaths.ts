@@ -1,4 +1,5 @@
 /** A service runs, but its containers crash too rarely for a crash loop, or lose processes for memory. Both last for an hour, or until the next release. */
+
 import type { ClaimEntry } from '../claims/order.ts';
 import { hostName } from '../membership/view.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
@@ -8,6 +9,7 @@ import { LATE_CRASHES } from '../records/claim.ts';
 import { bytes } from '../shared/bytes.ts';
 import type { State } from '../state.ts';
 import { type Check, shoal } from './finding.ts';
+import { withWayBack } from './way-back.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -26,7 +28,7 @@ export const slowCrashes: Check<ServiceReport> = (state, report) => {
     severity: 'warning',
     text: `${report.info.name} has crashed ${LATE_CRASHES} times or more within an hour`,
     cause: last.text,
-    done: 'shoal starts its tasks again each time',
+    done: withWayBack(state, report.service, 'shoal starts its tasks again each time'),
     command: shoal('logs', '--previous', report.info.name),
   };
 };

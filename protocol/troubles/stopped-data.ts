@@ -27,7 +27,7 @@ export const stoppedData: Check<ServiceReport> = (state, { service }) => {
     return {
       kind: 'waits-for-data',
       severity: 'critical',
-      text: `${service.name} is stopped, and has lost its data`,
+      text: `${service.name} is stopped, and could not start without its data`,
       cause: `${volume} ${why}`,
       done: null,
       command: shoal('volume', 'ls'),

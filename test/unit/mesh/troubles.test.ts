@@ -210,6 +210,17 @@ it.each([
   awaitNone(mesh);
 });
 
+it('a release that crashes only after its watch gets a rollback offered, and a rollback gets none', () => {
+  const mesh = meshWith(service('app:fail-20'));
+  expect(awaited(mesh, 'crashing', 300_000).done).not.toContain('rollback');
+  deploy(mesh, hostOf(mesh, 1), service('app:fail-21'));
+  awaitNone(mesh);
+  expect(awaited(mesh, 'crashing', 300_000).done).toContain('`shoal rollback app`');
+  commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
+  runFor(mesh, 30_000);
+  expect(awaited(mesh, 'crashing', 300_000).done).not.toContain('rollback');
+});
+
 it('an engine that is down, a nearly full disk and a store that refuses are troubles of their hosts', () => {
   const mesh = meshWith();
   const [own, other] = [hostOf(mesh, 1), hostOf(mesh, 2)];
