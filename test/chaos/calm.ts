@@ -21,7 +21,10 @@ function adviceOf({ look, alerts, commands }: History, since: number): string[] 
   );
   const failed = commands.filter(({ at, code }) => at > since && code !== 0 && look?.servesSince === null);
   const texts = [...failed.map(({ output }) => output), ...told.map(({ text }) => text)];
-  return texts.flatMap((text) => [...text.matchAll(ADVICE)].map(([, words = '']) => words));
+  // A loss is accepted only once an alert has named it, since its trouble then ends.
+  const isKnown = (words: string): boolean =>
+    !words.startsWith('volume accept') || alerts.some(({ text }) => text.includes(`${words}\``));
+  return texts.flatMap((text) => [...text.matchAll(ADVICE)].map(([, words = '']) => words)).filter(isKnown);
 }
 
 /** Returns the facts that a piece of advice may change. */

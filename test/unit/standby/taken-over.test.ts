@@ -1,8 +1,11 @@
 /** Every takeover is told with the writes that it gave up, and a person accepts that or goes back (rules F9, F10). */
+
 import { describe, expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { momentNotes } from '../../../protocol/data/standby/together.ts';
+import { noteAside } from '../../../protocol/data/volumes/aside.ts';
+import { ownCopy } from '../../../protocol/data/volumes/home.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { copyText } from '../../../protocol/shared/volume-info.ts';
 import { running } from '../../../sim/engine/engine.ts';
@@ -44,6 +47,19 @@ it.each([
   expect([until - cutAt > least, until - cutAt < most]).toEqual([true, true]);
   const info = volumeInfo(stateOf(other), aside);
   expect(copyText(info, info.copies[0]!)).toMatch(/^set aside: data of its former owner, written until \d/);
+});
+
+it('an alert tells of writes that the former owner finds only after it has named its set-aside data', () => {
+  const { mesh, other, owner, aside } = partitioned(FENCED);
+  const value = { kind: 'webhook', url: 'https://ops.test' };
+  commandOk(mesh, other, { command: 'putObject', type: 'target', name: 'ops', value });
+  runFor(mesh, 15_000);
+  const first = ownCopy(stateOf(owner), aside)!.aside!;
+  noteAside(stateOf(owner), aside, { ...first, at: first.at + 5_000 });
+  runFor(mesh, 15_000);
+  const items = mesh.world.outside.received.flatMap(({ message }) => message.items);
+  const ends = items.filter(({ text }) => text.includes(aside)).map(({ text }) => spanIn(text)[1]!);
+  expect(ends.at(-1)).toBeGreaterThanOrEqual(first.at + 5_000);
 });
 
 it('the trouble ends when a person accepts or deletes the data', () => {
