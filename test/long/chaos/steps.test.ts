@@ -14,7 +14,8 @@ const STEPS = [
 it.skipIf(!available().ok)('the seven promises hold through a bad day', async () => {
   const folder = join(REPO, '.test-runs', 'chaos-steps');
   const outcome = await runChaos({
-    seed: 1,
+    // It cuts the owner off alone, and lets both faults last until the takeover.
+    seed: 39,
     minutes: 0,
     steps: STEPS,
     isOlder: false,

@@ -191,6 +191,8 @@ const DAILY: Chapter[] = [
       {
         what: 'unpaused',
         act: ({ hands }) => hands.unpause('h1'),
+        // Docker calls it unhealthy until its next check.
+        may: ['changed h1|1 #1 running unhealthy addressed'],
         tells: ['changed h1|1 #1 running healthy addressed'],
       },
       {
