@@ -1,6 +1,6 @@
 // The calm after a round: a person follows shoal's advice, until all promises hold or the time is up.
 import { setTimeout as pause } from 'node:timers/promises';
-import type { History } from './history.ts';
+import { type History, STACKS } from './history.ts';
 import { lookAt } from './look.ts';
 import type { Choose, Operator } from './operator.ts';
 import { lastingOf } from './promises/green.ts';
@@ -47,6 +47,16 @@ async function restartDocker(world: World, done: Set<string>): Promise<void> {
   }
 }
 
+/** A release that was rolled back is a trouble until the next one, and `status` could then never be wrongly green. */
+async function releaseAgain({ world, operator }: Calm, done: Set<string>): Promise<void> {
+  for (const { text, subject } of world.history.look?.troubles ?? []) {
+    const stack = STACKS.find((one) => subject.startsWith(one));
+    if (!stack || !text.includes('`shoal deploy`') || done.has(stack)) continue;
+    done.add(stack);
+    await operator.deploy(stack, `mended-${world.history.commands.length}`);
+  }
+}
+
 export interface Calm {
   world: World;
   watch: Watch;
@@ -55,7 +65,8 @@ export interface Calm {
 }
 
 /** Returns the breaches; none: the promises hold. `roundAt` is the start of the round. */
-export async function calm({ world, watch, operator, pick }: Calm, roundAt: number): Promise<Breach[]> {
+export async function calm(calming: Calm, roundAt: number): Promise<Breach[]> {
+  const { world, watch, operator, pick } = calming;
   const { history, bed } = world;
   const [calmAt, done] = [Date.now(), new Set<string>()];
   for (let changedAt = calmAt; ; await pause(2_000)) {
@@ -71,6 +82,7 @@ export async function calm({ world, watch, operator, pick }: Calm, roundAt: numb
     // A person waits a moment for things to settle, and does one thing at a time.
     if (look.at - changedAt < 15_000) continue;
     await restartDocker(world, done);
+    await releaseAgain(calming, done);
     const words = adviceOf(history, roundAt).find((one) => !done.has(one));
     if (words === undefined) continue;
     done.add(words);
