@@ -13,8 +13,9 @@ export default {
     await shoal(line);
     const since = history.commands.findLast((one) => one.line === `shoal ${line}` && one.code === 0)?.at ?? 0;
     const began = (await shoal(line)).at;
-    const kept = Math.ceil(began / 1_000 + 1) * 1_000;
-    const at = new Date(kept).toISOString().replace('.000', '');
+    // A whole second could be the start of that backup, and would then name it.
+    const kept = Math.ceil(began / 1_000 + 1) * 1_000 + 999;
+    const at = new Date(kept).toISOString();
     for (const volume of volumesOf(stack))
       await shoal(`volume restore ${volume} --at ${at} --overwrite`, {
         restores: { volume, since, kept },
