@@ -42,7 +42,7 @@ export interface UsageSeries {
 /** One mean for each step, as in `UsageSeries`. */
 export interface RequestSeries {
   perMinute: (number | null)[];
-  /** requests with a status of 500 or more */
+  /** requests with a status of 500 or more, or whose visitor gave up waiting */
   failedPerMinute: (number | null)[];
   /** the time until an answer began */
   meanMs: (number | null)[];

@@ -3,7 +3,7 @@
 /** The requests of about a second. */
 export interface RequestCount {
   all: number;
-  /** those with a status of 500 or more, also from the proxy itself */
+  /** those with a status of 500 or more, also from the proxy itself, and those whose visitor gave up waiting */
   failed: number;
   /** those that a task has answered, but not with a status from 400 to 499 */
   answered: number;

@@ -14,7 +14,7 @@ export const requestsFail: Check<Domain> = (state, { name, routes }) => {
     kind: 'requests-fail',
     severity: 'critical',
     text: `most requests for ${name} fail`,
-    cause: `they end with a status of 500 or more, at ${fewOf(sortedNames(state, hosts), 3)}`,
+    cause: `they hang, or end with a status of 500 or more, at ${fewOf(sortedNames(state, hosts), 3)}`,
     done: null,
     command: shoal('logs', service.stack ?? service.name),
   };

@@ -27,6 +27,10 @@ const MOST_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
 /** A server answers so to a method or version that it does not know, which is no failure. */
 const UNSUPPORTED = [501, 505];
+/** Caddy logs one of these when the visitor has left before the answer began. */
+const ABANDONED = [0, 499];
+/** A visitor who leaves sooner has more likely clicked on than given up. */
+const PATIENCE_SECONDS = 5;
 
 export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Totals): void {
   const sum = sums.get(domain) ?? { domain, all: 0, failed: 0, ms: 0 };
@@ -46,7 +50,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const { domain, path: asked, status, waited, duration } = Object(tryOr(null, () => JSON.parse(line)));
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const place = domain + String(asked).replace(/[^/]*\d[^/]*/g, '#');
-    const isOfTask = typeof waited === 'number';
+    const isAbandoned = ABANDONED.includes(status);
+    const isOfTask = typeof waited === 'number' && !isAbandoned;
     if (isOfTask && status < 400) working.add(place);
     if (working.size > MOST_PATHS) working.delete(working.values().next().value ?? '');
     if (isOld) return;
@@ -55,7 +60,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const isError = isOfTask && status >= 500 && !UNSUPPORTED.includes(status);
     count.all += 1;
     count.ms += isOfTask ? waited : Number(duration) * 1_000 || 0;
-    count.failed += Number(status >= 500);
+    count.failed += Number(status >= 500 || (isAbandoned && duration >= PATIENCE_SECONDS));
     count.answered += Number(isError || (isOfTask && status < 400));
     count.errors += Number(isError);
     count.regressions += Number(isError && working.has(place));

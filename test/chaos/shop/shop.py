@@ -1,6 +1,7 @@
 """Takes orders. It acknowledges one only when its file is synced and its row is committed."""
 import os
 import sys
+import time
 from pathlib import Path
 
 import psycopg2
@@ -43,6 +44,8 @@ def sign(answer):
 
 @app.post("/orders/<item>")
 def order(item):
+    if RELEASE.startswith("hangs"):
+        time.sleep(3600)
     if RELEASE.startswith("fails"):
         return "this release takes no order", 500
     sync(f"/uploads/{item}", os.O_CREAT | os.O_WRONLY)

@@ -8,10 +8,11 @@ import { countRequests } from '../../../agent/features/domains/requests.ts';
 import type { Event } from '../../../protocol/input.ts';
 import { readCheck } from '../../../protocol/shared/check.ts';
 
-const line = (path: string, status: number, waited: number | null = 2): string =>
-  `${JSON.stringify({ duration: 0.01, status, waited, path, domain: 'a.test' })}\n`;
+const line = (path: string, status: number, waited: number | null = 2, duration = 0.01): string =>
+  `${JSON.stringify({ duration, status, waited, path, domain: 'a.test' })}\n`;
 
-it('counts as regressions only the errors of tasks at paths that have worked, also across a new file', async () => {
+/** Starts to count a log in which one path has been answered well. */
+async function counting() {
   const folder = mkdtempSync(join(tmpdir(), 'requests-'));
   const path = join(folder, 'requests.log');
   const posted: Event[] = [];
@@ -27,6 +28,20 @@ it('counts as regressions only the errors of tasks at paths that have worked, al
     rmSync(folder, { recursive: true });
   });
   await expect.poll(() => looks).toBeGreaterThan(1);
+  return { path, posted, requests };
+}
+
+it('counts a request as failed if its visitor gave up waiting, but not if the visitor left at once', async () => {
+  const { path, posted } = await counting();
+  const abandoned = [line('/', 0, null, 10), line('/', 499, null, 5), line('/', 0, null, 0.8)];
+  appendFileSync(path, abandoned.join('') + line('/report', 200, 40_000, 40));
+  await expect
+    .poll(() => posted)
+    .toMatchObject([{ counts: { 'a.test': { all: 4, failed: 2, answered: 1, errors: 0 } } }]);
+});
+
+it('counts as regressions only the errors of tasks at paths that have worked, also across a new file', async () => {
+  const { path, posted, requests } = await counting();
   appendFileSync(path, `${line('/orders/77', 500)}${line('/.env', 500)}damaged\n${line('/admin', 404)}`);
   renameSync(path, `${path}.old`);
   appendFileSync(path, line('/orders/2', 502, null) + line('/orders/3', 502));
