@@ -1,6 +1,7 @@
 /** Decides when a command has waited enough for its services. The command line and the agent wait by these rules. */
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Wanted } from '../contract/results.ts';
+import { fromNanos } from '../time.ts';
 import { judge, makesVersion, type Standing } from './standing.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
@@ -43,7 +44,7 @@ export function createWait(
   const isChanged = wanted.some(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
   const forward = new Set<string>();
-  const isProgress = createProgressCheck();
+  const isProgress = createProgressCheck(wanted);
   const standingOf = (now: number, look: Look, one: Wanted): Standing => {
     const service = look.services.find(({ id }) => id === one.result.id);
     const standing = judge(one, service, look.tasks, forward.has(one.result.id));
@@ -72,11 +73,13 @@ export function createWait(
   };
 }
 
-/** Attempts of a pull or a job that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
+/** Attempts of a pull, a job or a start that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
 const FREE_ATTEMPTS = 3;
 
-/** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */
-function createProgressCheck(): (now: number, standings: readonly Standing[]) => boolean {
+/** Returns a function that tells whether more tasks run, bytes of an image have moved, an awaited job works, or a task is in its start period. */
+function createProgressCheck(
+  wanted: readonly Wanted[],
+): (now: number, standings: readonly Standing[]) => boolean {
   const counts = new Map<string, { last: number; attempts: number; best: number }>();
   const begunAt = new Map<string, number>();
   let mostArrived = 0;
@@ -87,21 +90,31 @@ function createProgressCheck(): (now: number, standings: readonly Standing[]) =>
     counts.set(key, { ...next, last: count });
     return count !== last && (next.attempts <= FREE_ATTEMPTS || count > 2 * next.best);
   };
+  const isWithin = (ms: number, now: number, { name, containerId }: TaskInfo): boolean => {
+    const since = begunAt.get(`${name} ${containerId}`) ?? now;
+    begunAt.set(`${name} ${containerId}`, since);
+    return now - since < ms && grows(name, now - since + 1);
+  };
+  const startPeriodOf = ({ serviceId }: TaskInfo): number =>
+    fromNanos(
+      wanted.find(({ result }) => result.id === serviceId)?.spec.TaskTemplate.ContainerSpec.Healthcheck
+        ?.StartPeriod,
+    );
   return (now, standings) => {
     const arrived = standings.reduce((sum, standing) => sum + standing.arrived.length, 0);
     const hasMore = arrived > mostArrived;
     mostArrived = Math.max(mostArrived, arrived);
-    const pulls = standings
-      .flatMap(({ troubled }) => troubled)
-      .filter(({ name, hostId, activity }) => activity?.moves && grows(`${name} ${hostId}`, activity.moves));
+    const troubled = standings.flatMap((standing) => standing.troubled);
+    const pulls = troubled.filter(
+      ({ name, hostId, activity }) => activity?.moves && grows(`${name} ${hostId}`, activity.moves),
+    );
+    const starts = troubled.filter(
+      (task) => task.state === 'starting' && task.containerId && isWithin(startPeriodOf(task), now, task),
+    );
     const jobs = standings
       .flatMap((standing) => standing.jobs)
-      .filter(({ name, containerId }) => {
-        const since = begunAt.get(`${name} ${containerId}`) ?? now;
-        begunAt.set(`${name} ${containerId}`, since);
-        return grows(name, now - since + 1);
-      });
-    return hasMore || pulls.length + jobs.length > 0;
+      .filter((task) => isWithin(Infinity, now, task));
+    return hasMore || pulls.length + starts.length + jobs.length > 0;
   };
 }
 

@@ -53,3 +53,20 @@ it.each<[string, (second: number) => number, WaitLimits, number]>([
   while (second < 1000 && !judgeNow(second * 1000, lookAt(second)).isOver) second++;
   expect(second).toBe(expected);
 });
+
+it.each<[string, (second: number) => string, number]>([
+  ['60 s after the start period', () => 'c1', 179],
+  ['when the fourth container does not get healthy', (second) => `c${Math.floor(second / 10)}`, 89],
+])('the wait for a task that is not healthy yet runs out %s', (_, containerAt, expected) => {
+  const result = { id: 's1', service: 'shop_web', result: 'created' as const, changed: [] };
+  const ContainerSpec = { Image: 'web', Healthcheck: { StartPeriod: 120e9 } };
+  const judgeNow = createWait([{ result, spec: { ...spec, TaskTemplate: { ContainerSpec } } }], {});
+  const lookAt = (second: number) => ({
+    ageOf: () => 0,
+    services: [service({ running: 0, desired: 1 })],
+    tasks: [task({ state: 'starting', containerId: containerAt(second) })],
+  });
+  let second = 0;
+  while (second < 1000 && !judgeNow(second * 1000, lookAt(second)).isOver) second++;
+  expect(second).toBe(expected);
+});
