@@ -120,8 +120,10 @@ const remove = async (context: Context, volumes: readonly string[], host?: strin
  */
 const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const { data } = await context.call('GET /volumes', {});
+  // A removed host's copy stays listed after its volume is deleted, and nothing can delete it.
+  const hasData = ({ copies }: VolumeInfo) => copies.some(({ state, isUsed }) => state !== 'left' || isUsed);
   const free = data.filter(
-    ({ name, services, copies }) => services.length === 0 && copies.length > 0 && !isFolder(name),
+    (volume) => volume.services.length === 0 && hasData(volume) && !isFolder(volume.name),
   );
   const names = free.map(({ name }) => name).filter((name) => !isSetAside(name));
   for (const { name } of context.json ? [] : free.filter((one) => isSetAside(one.name)))
