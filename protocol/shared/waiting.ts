@@ -44,7 +44,8 @@ export function createWait(
   const isChanged = wanted.some(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
   const forward = new Set<string>();
-  const isProgress = createProgressCheck(wanted);
+  const isProgress = createProgressCheck();
+  const isStarting = createStartCheck(wanted);
   const standingOf = (now: number, look: Look, one: Wanted): Standing => {
     const service = look.services.find(({ id }) => id === one.result.id);
     const standing = judge(one, service, look.tasks, forward.has(one.result.id));
@@ -62,7 +63,7 @@ export function createWait(
     standings = look
       ? wanted.map((one) => standingOf(now, look, one))
       : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
-    const isMoving = isProgress(now, standings);
+    const isMoving = [isProgress, isStarting].map((check) => check(now, standings)).includes(true);
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
     else if (!standings.some(({ isWatched }) => isWatched)) spentMs += now - (lastAt ?? now);
     lastAt = now;
@@ -73,13 +74,11 @@ export function createWait(
   };
 }
 
-/** Attempts of a pull, a job or a start that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
+/** Attempts of a pull or a job that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
 const FREE_ATTEMPTS = 3;
 
-/** Returns a function that tells whether more tasks run, bytes of an image have moved, an awaited job works, or a task is in its start period. */
-function createProgressCheck(
-  wanted: readonly Wanted[],
-): (now: number, standings: readonly Standing[]) => boolean {
+/** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */
+function createProgressCheck(): (now: number, standings: readonly Standing[]) => boolean {
   const counts = new Map<string, { last: number; attempts: number; best: number }>();
   const begunAt = new Map<string, number>();
   let mostArrived = 0;
@@ -90,32 +89,40 @@ function createProgressCheck(
     counts.set(key, { ...next, last: count });
     return count !== last && (next.attempts <= FREE_ATTEMPTS || count > 2 * next.best);
   };
-  const isWithin = (ms: number, now: number, { name, containerId }: TaskInfo): boolean => {
-    const since = begunAt.get(`${name} ${containerId}`) ?? now;
-    begunAt.set(`${name} ${containerId}`, since);
-    return now - since < ms && grows(name, now - since + 1);
-  };
-  const startPeriodOf = ({ serviceId }: TaskInfo): number =>
-    fromNanos(
-      wanted.find(({ result }) => result.id === serviceId)?.spec.TaskTemplate.ContainerSpec.Healthcheck
-        ?.StartPeriod,
-    );
   return (now, standings) => {
     const arrived = standings.reduce((sum, standing) => sum + standing.arrived.length, 0);
     const hasMore = arrived > mostArrived;
     mostArrived = Math.max(mostArrived, arrived);
-    const troubled = standings.flatMap((standing) => standing.troubled);
-    const pulls = troubled.filter(
-      ({ name, hostId, activity }) => activity?.moves && grows(`${name} ${hostId}`, activity.moves),
-    );
-    const starts = troubled.filter(
-      (task) => task.state === 'starting' && task.containerId && isWithin(startPeriodOf(task), now, task),
-    );
+    const pulls = standings
+      .flatMap(({ troubled }) => troubled)
+      .filter(({ name, hostId, activity }) => activity?.moves && grows(`${name} ${hostId}`, activity.moves));
     const jobs = standings
       .flatMap((standing) => standing.jobs)
-      .filter((task) => isWithin(Infinity, now, task));
-    return hasMore || pulls.length + starts.length + jobs.length > 0;
+      .filter(({ name, containerId }) => {
+        const since = begunAt.get(`${name} ${containerId}`) ?? now;
+        begunAt.set(`${name} ${containerId}`, since);
+        return grows(name, now - since + 1);
+      });
+    return hasMore || pulls.length + jobs.length > 0;
   };
+}
+
+/** Returns a function that tells whether a task is within its start period. A restart does not renew that, or the wait could last for ever. */
+function createStartCheck(
+  wanted: readonly Wanted[],
+): (now: number, standings: readonly Standing[]) => boolean {
+  const endsAt = new Map<string, number>();
+  const isWithin = (now: number, { name, serviceId }: TaskInfo): boolean => {
+    const spec = wanted.find(({ result }) => result.id === serviceId)?.spec;
+    const end =
+      endsAt.get(name) ?? now + fromNanos(spec?.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+    endsAt.set(name, end);
+    return now < end;
+  };
+  return (now, standings) =>
+    standings
+      .flatMap(({ troubled }) => troubled)
+      .filter((task) => task.state === 'starting' && task.containerId && isWithin(now, task)).length > 0;
 }
 
 const UNANSWERED = { isDone: false, isWatched: false, jobs: [], progress: 'the agent does not answer' };

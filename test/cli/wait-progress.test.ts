@@ -56,7 +56,7 @@ it.each<[string, (second: number) => number, WaitLimits, number]>([
 
 it.each<[string, (second: number) => string, number]>([
   ['60 s after the start period', () => 'c1', 179],
-  ['when the fourth container does not get healthy', (second) => `c${Math.floor(second / 10)}`, 89],
+  ['no later if it restarts', (second) => `c${Math.floor(second / 10)}`, 179],
 ])('the wait for a task that is not healthy yet runs out %s', (_, containerAt, expected) => {
   const result = { id: 's1', service: 'shop_web', result: 'created' as const, changed: [] };
   const ContainerSpec = { Image: 'web', Healthcheck: { StartPeriod: 120e9 } };

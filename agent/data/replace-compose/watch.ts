@@ -7,12 +7,7 @@ import { createJobOutput } from '../../../protocol/shared/job-output.ts';
 import { shorten } from '../../../protocol/shared/shorten.ts';
 import type { Standing } from '../../../protocol/shared/standing.ts';
 import { rowsOf, taskText } from '../../../protocol/shared/wait-rows.ts';
-import {
-  createWait,
-  DEFAULT_TIMEOUT_MS,
-  type Look,
-  type WaitLimits,
-} from '../../../protocol/shared/waiting.ts';
+import { createWait, type Look, type WaitLimits } from '../../../protocol/shared/waiting.ts';
 import type { State } from '../../../protocol/state.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
@@ -96,6 +91,7 @@ async function watch(
 ): Promise<void> {
   // The project can only come back now, so a health check is not proof enough.
   const judgeNow = createWait(wanted, { watchesAll: true, ...limits });
+  const start = performance.now();
   let last: string | undefined;
   for (;;) {
     stop.throwIfAborted();
@@ -109,7 +105,7 @@ async function watch(
     if (isOver && standings.every(({ isDone }) => isDone)) return;
     const lost = standings.filter(({ isLost }) => isLost);
     if (lost.length > 0) throw new Error(troubles(lost)[0]);
-    const seconds = (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS) / 1000;
+    const seconds = Math.round((limits.timeoutMs ?? performance.now() - start) / 1000);
     if (isOver)
       throw new Error(`not all tasks ran within ${seconds} s (${last ?? 'containers keep ending'})`);
     await delay(LOOK_MS, stop);
