@@ -24,7 +24,7 @@ const ENDS = new Set(['q', 'Q', '\x03', '\x04']);
 const HOST_HEAD = ['host', 'state', 'cpu', 'memory', 'size', 'tasks'];
 const TASK_HEAD = ['task', 'host', 'cpu', 'memory', 'limit'];
 
-const DOMAIN_HEAD = ['domain', 'requests/min', '5xx', 'mean time'];
+const DOMAIN_HEAD = ['domain', 'requests/min', 'failed', 'mean time'];
 
 const domainRow = ({
   domain,

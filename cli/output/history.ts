@@ -30,7 +30,7 @@ function tableOf(kind: string, rows: { name: string; usage: UsageSeries }[], sty
   return table([kind, ...HEAD], cells, style);
 }
 
-const DOMAIN_HEAD = ['domain', 'requests/min', 'peak', '5xx', 'mean time'];
+const DOMAIN_HEAD = ['domain', 'requests/min', 'peak', 'failed', 'mean time'];
 
 function requestCells({ perMinute, failedPerMinute, meanMs }: RequestSeries): string[] {
   const all = summaryOf(perMinute);

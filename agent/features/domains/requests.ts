@@ -29,8 +29,8 @@ const MINUTE_MS = 60_000;
 const UNSUPPORTED = [501, 505];
 /** Caddy logs one of these when the visitor has left before the answer began. */
 const ABANDONED = [0, 499];
-/** A visitor who leaves sooner has more likely clicked on than given up. */
-const PATIENCE_SECONDS = 5;
+/** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
+const PATIENCE_SECONDS = 4;
 
 export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Totals): void {
   const sum = sums.get(domain) ?? { domain, all: 0, failed: 0, ms: 0 };
@@ -50,8 +50,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const { domain, path: asked, status, waited, duration } = Object(tryOr(null, () => JSON.parse(line)));
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const place = domain + String(asked).replace(/[^/]*\d[^/]*/g, '#');
-    const isAbandoned = ABANDONED.includes(status);
-    const isOfTask = typeof waited === 'number' && !isAbandoned;
+    const isOfTask = typeof waited === 'number';
+    const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= PATIENCE_SECONDS;
     if (isOfTask && status < 400) working.add(place);
     if (working.size > MOST_PATHS) working.delete(working.values().next().value ?? '');
     if (isOld) return;
@@ -60,7 +60,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const isError = isOfTask && status >= 500 && !UNSUPPORTED.includes(status);
     count.all += 1;
     count.ms += isOfTask ? waited : Number(duration) * 1_000 || 0;
-    count.failed += Number(status >= 500 || (isAbandoned && duration >= PATIENCE_SECONDS));
+    count.failed += Number(status >= 500 || hasHung);
     count.answered += Number(isError || (isOfTask && status < 400));
     count.errors += Number(isError);
     count.regressions += Number(isError && working.has(place));

@@ -33,7 +33,7 @@ async function counting() {
 
 it('counts a request as failed if its visitor gave up waiting, but not if the visitor left at once', async () => {
   const { path, posted } = await counting();
-  const abandoned = [line('/', 0, null, 10), line('/', 499, null, 5), line('/', 0, null, 0.8)];
+  const abandoned = [line('/', 0, null, 10), line('/', 499, null, 4.9), line('/', 0, null, 0.8)];
   appendFileSync(path, abandoned.join('') + line('/report', 200, 40_000, 40));
   await expect
     .poll(() => posted)
