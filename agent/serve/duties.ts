@@ -28,6 +28,8 @@ const ACTS: Record<string, Act> = {
     (await import('../drivers/notify/deliver.ts')).deliver(target, message, signal),
   drill: async (member, action: DrillAction, signal) =>
     (await import('../data/clone/drill.ts')).actOnDrill(member, action, signal),
+  'drill-remains': async (member, action: DrillAction) =>
+    (await import('../data/clone/drill.ts')).removeRemains(member, action),
   'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
   room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
   standby: async (member, action: StandbyAction) => ({

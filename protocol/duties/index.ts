@@ -5,6 +5,7 @@ import { alerts } from './types/alerts.ts';
 import { backup } from './types/backup.ts';
 import { delivery } from './types/delivery.ts';
 import { drill } from './types/drill.ts';
+import { drillRemains } from './types/drill-remains.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
 import { room } from './types/room.ts';
@@ -18,4 +19,5 @@ export const DUTIES: AnyDuty[] = [
   imageReturn,
   backup,
   drill,
+  drillRemains,
 ];

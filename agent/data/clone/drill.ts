@@ -129,14 +129,22 @@ async function prove(work: Work, stack: string, as: string, choice: DrillChoice)
   return { stack, volumes, notes, recoveredMs, dataAgeMs, checks: passed };
 }
 
-async function drillOnce(work: Work, stack: string, choice: DrillChoice): Promise<Drill> {
-  const { member, report } = work;
-  const as = drillStackOf(member.identity.mesh, stack);
+/** Runs `work` with the name of the stack's drills, unless a host runs one now. */
+async function alone<T>(member: Cloning, stack: string, work: (as: string) => Promise<T>): Promise<T> {
   const { drilled } = member.locks;
   if (drilled.has(stack)) throw busy(stack, 'this host');
   drilled.add(stack);
   try {
     await expectNoOther(member, stack);
+    return await work(drillStackOf(member.identity.mesh, stack));
+  } finally {
+    drilled.delete(stack);
+  }
+}
+
+const drillOnce = (work: Work, stack: string, choice: DrillChoice): Promise<Drill> =>
+  alone(work.member, stack, async (as) => {
+    const { member, report } = work;
     const [left] = await removeDrill(member, as);
     if (left) throw failed(`an earlier drill has left data: ${left}`);
     try {
@@ -145,10 +153,7 @@ async function drillOnce(work: Work, stack: string, choice: DrillChoice): Promis
       report({ progress: [`removing ${as}`] });
       for (const note of await removeDrill(member, as)) report({ note });
     }
-  } finally {
-    drilled.delete(stack);
-  }
-}
+  });
 
 async function store(member: Cloning, name: string, value: object): Promise<void> {
   const { type } = drillResult;
@@ -196,4 +201,13 @@ export async function actOnDrill(
   return error === null || resultId() !== before
     ? { ok: true, result: null }
     : { ok: false, error, retryAfterMs: 60_000 };
+}
+
+/** Removes what an earlier drill has left. A drill that still runs does that itself. */
+export async function removeRemains(member: Cloning, { stack }: DrillAction): Promise<Outcome<null>> {
+  const [left] = await alone(member, stack, (as) => removeDrill(member, as)).catch((error) => {
+    if (isBusy(error)) return [];
+    throw error;
+  });
+  return left ? { ok: false, error: left } : { ok: true, result: null };
 }

@@ -282,6 +282,15 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     expect([hung.err, await leftovers()]).toEqual([expect.stringContaining('within 20 s'), []]);
   });
 
+  it('a drill whose agent dies is removed without another drill', async () => {
+    const first = cli('drill', 'pg', '--check', 'db=sleep 9999');
+    await until('the drill runs', WAIT_MS, async () => (await must('stacks')).includes('drill-'));
+    await bed.stopAgent(1, 'SIGKILL');
+    await bed.startAgent(1);
+    expect((await first).code).not.toBe(0);
+    await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);
+  });
+
   it('a scheduled drill outlives its agent, and is an alert when it fails', async () => {
     const empty = ['beside:/uploads'];
     await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '*/5 * * * * *', check: { db: 'exit 4' } }));

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import type { CloneChoice } from '../../../protocol/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listDrills } from '../../../protocol/data/clone/drills.ts';
+import { drillStackOf, listDrills } from '../../../protocol/data/clone/drills.ts';
 import { breachOf } from '../../../protocol/data/clone/isolation.ts';
 import { type ClonePlan, planClone } from '../../../protocol/data/clone/plan.ts';
 import type { Command } from '../../../protocol/input.ts';
@@ -233,4 +233,30 @@ it('drills come once for each tick, and a failed one is an alert until one succe
   ]);
   expect(end(null)).toEqual([]);
   expect(listDrills(state())).toMatchObject([{ stack: 'shop', last: { figures: { checks: 1 } } }]);
+});
+
+it('what a drill has left is removed once all hosts are alive, also if only a volume is left', () => {
+  const { mesh, state, give, plan } = shop([DB]);
+  const asked: unknown[] = [];
+  mesh.world.outside.acts['drill-remains'] = (_, action) => {
+    asked.push(action);
+    return { ok: true, result: null };
+  };
+  const askedWithin = (ms: number): unknown[] => {
+    asked.length = 0;
+    runFor(mesh, ms);
+    return asked.slice(0, 1);
+  };
+  const copy = (stack: string) =>
+    give({ command: 'deploy', stack, services: (plan({ from: 'live' }, stack) as ClonePlan).specs });
+  copy('try');
+  expect(askedWithin(70_000)).toEqual([]);
+  const stack = drillStackOf(state().identity.mesh, 'shop');
+  copy(stack);
+  expect(askedWithin(70_000)).toEqual([{ stack: 'shop' }]);
+  give({ command: 'removeStack', stack });
+  expect(askedWithin(70_000)).toEqual([{ stack: 'shop' }]);
+  cutPower(alive(mesh)[1]!);
+  runFor(mesh, 15_000);
+  expect(askedWithin(70_000)).toEqual([]);
 });

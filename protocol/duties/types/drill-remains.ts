@@ -1,0 +1,54 @@
+/** Removes what a drill has left, as when its agent died or an engine was down at its end (rule Q5). */
+import { drillStackOf } from '../../data/clone/drills.ts';
+import { copiesOf, homeOf } from '../../data/volumes/home.ts';
+import { namesOfVolumes } from '../../data/volumes/known.ts';
+import { isLostHost } from '../../data/volumes/standbys.ts';
+import { hostState, presentHosts } from '../../membership/view.ts';
+import type { Subject } from '../../records/duty.ts';
+import { cloneOf } from '../../services/options/clone.ts';
+import { isDrillStack } from '../../shared/clones.ts';
+import type { State } from '../../state.ts';
+import type { Millis } from '../../time.ts';
+import type { Duty } from '../duty.ts';
+import type { DrillAction } from './drill.ts';
+
+/** The records do not tell a running drill from a dead one, so the agent asks all hosts this often. */
+const EVERY_MS = 30_000;
+
+const stackOfVolume = (name: string): string => name.split('_')[0] ?? '';
+
+const hasData = (state: State, volume: string): boolean =>
+  homeOf(state, volume) !== null || copiesOf(state, volume).some(({ row }) => !isLostHost(state, row.group));
+
+/** Lists the stacks whose drill has services or volumes. */
+function drilledStacks(state: State): Subject[] {
+  const services = [...state.services.values()];
+  const drills = new Set([
+    ...services.flatMap(({ stack, spec }) => (isDrillStack(stack) && cloneOf(spec) ? stack : [])),
+    ...namesOfVolumes(state)
+      .filter((name) => isDrillStack(stackOfVolume(name)) && hasData(state, name))
+      .map(stackOfVolume),
+  ]);
+  const stacks = drills.size === 0 ? [] : new Set(services.flatMap(({ stack }) => stack ?? []));
+  return [...stacks]
+    .filter((name) => drills.has(drillStackOf(state.identity.mesh, name)))
+    .map((name) => ({ name, id: 'stack' }));
+}
+
+export const drillRemains: Duty<Subject, null, DrillAction, null, { since?: Millis }> = {
+  type: 'drill-remains',
+  shape: () => null,
+  timeoutMs: 600_000,
+  longestPauseMs: 600_000,
+  subjects: drilledStacks,
+  newNotes: () => ({}),
+
+  look(state, { subject, notes }) {
+    // A host that is cut off may still run the drill.
+    const isWhole = presentHosts(state).every((host) => hostState(state, host) === 'alive');
+    notes.since ??= state.now;
+    if (!isWhole || state.now - notes.since < EVERY_MS) return null;
+    notes.since = state.now;
+    return { action: { stack: subject.name } };
+  },
+};
