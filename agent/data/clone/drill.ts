@@ -32,7 +32,7 @@ const STOP_NANOS = 1_000_000_000;
 
 const failed = (message: string): ApiError => new ApiError('NOT_RUNNING', message);
 const busy = (stack: string, host: string): ApiError =>
-  new ApiError('BUSY', `${host} runs a drill of ${stack} now: wait for its end`);
+  new ApiError('BUSY', `${host} runs a drill of ${stack} now, or removes one: wait for its end`);
 
 /** The caller has entered its own drill first, so two drills that begin together cannot both go on. */
 async function expectNoOther(member: Cloning, stack: string): Promise<void> {

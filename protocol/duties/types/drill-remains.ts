@@ -2,7 +2,9 @@
 import { drillStackOf } from '../../data/clone/drills.ts';
 import { copiesOf, homeOf } from '../../data/volumes/home.ts';
 import { namesOfVolumes } from '../../data/volumes/known.ts';
+import { usersOf } from '../../data/volumes/of-slot.ts';
 import { isLostHost } from '../../data/volumes/standbys.ts';
+import { levelOf } from '../../membership/level.ts';
 import { hostState, presentHosts } from '../../membership/view.ts';
 import type { Subject } from '../../records/duty.ts';
 import { cloneOf } from '../../services/options/clone.ts';
@@ -14,11 +16,16 @@ import type { DrillAction } from './drill.ts';
 
 /** The records do not tell a running drill from a dead one, so the agent asks all hosts this often. */
 const EVERY_MS = 30_000;
+/** Hosts of a lower level do duties, but do not know this one. */
+const FROM_LEVEL = 6;
 
 const stackOfVolume = (name: string): string => name.split('_')[0] ?? '';
 
-const hasData = (state: State, volume: string): boolean =>
-  homeOf(state, volume) !== null || copiesOf(state, volume).some(({ row }) => !isLostHost(state, row.group));
+/** A volume that a service names goes with the drill's services, or a person has taken it over. */
+const isLeft = (state: State, volume: string): boolean =>
+  (homeOf(state, volume) !== null ||
+    copiesOf(state, volume).some(({ row }) => !isLostHost(state, row.group))) &&
+  usersOf(state, volume).length === 0;
 
 /** Lists the stacks whose drill has services or volumes. */
 function drilledStacks(state: State): Subject[] {
@@ -26,10 +33,12 @@ function drilledStacks(state: State): Subject[] {
   const drills = new Set([
     ...services.flatMap(({ stack, spec }) => (isDrillStack(stack) && cloneOf(spec) ? stack : [])),
     ...namesOfVolumes(state)
-      .filter((name) => isDrillStack(stackOfVolume(name)) && hasData(state, name))
+      .filter((name) => isDrillStack(stackOfVolume(name)) && isLeft(state, name))
       .map(stackOfVolume),
   ]);
-  const stacks = drills.size === 0 ? [] : new Set(services.flatMap(({ stack }) => stack ?? []));
+  if (drills.size === 0) return [];
+  // A drill's services name their original, which may have been removed.
+  const stacks = new Set(services.flatMap(({ stack, spec }) => [stack ?? [], cloneOf(spec) ?? []].flat()));
   return [...stacks]
     .filter((name) => drills.has(drillStackOf(state.identity.mesh, name)))
     .map((name) => ({ name, id: 'stack' }));
@@ -41,6 +50,7 @@ export const drillRemains: Duty<Subject, null, DrillAction, null, { since?: Mill
   timeoutMs: 600_000,
   longestPauseMs: 600_000,
   subjects: drilledStacks,
+  isAble: (state, _, host) => levelOf(state, host) >= FROM_LEVEL,
   newNotes: () => ({}),
 
   look(state, { subject, notes }) {

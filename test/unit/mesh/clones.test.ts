@@ -260,3 +260,17 @@ it('what a drill has left is removed once all hosts are alive, also if only a vo
   runFor(mesh, 15_000);
   expect(askedWithin(70_000)).toEqual([]);
 });
+
+it('the services of a drill are removed also if their original is gone', () => {
+  const { mesh, state, give, plan } = shop([DB]);
+  let asked: unknown;
+  mesh.world.outside.acts['drill-remains'] = (_, action) => {
+    asked = action;
+    return { ok: true, result: null };
+  };
+  const stack = drillStackOf(state().identity.mesh, 'shop');
+  give({ command: 'deploy', stack, services: (plan({ from: 'live' }, stack) as ClonePlan).specs });
+  give({ command: 'removeStack', stack: 'shop' });
+  runFor(mesh, 70_000);
+  expect(asked).toEqual({ stack: 'shop' });
+});
