@@ -291,6 +291,18 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);
   });
 
+  it('a volume whose engine was down at the end of a drill is removed later', async () => {
+    const first = cli('drill', 'pg', '--check', 'db=touch /tmp/checking; sleep 9999');
+    await until('the check runs', WAIT_MS, async () => {
+      const [db] = await running(bed, `${/drill-\w+/.exec(await must('stacks'))?.[0]}_db`);
+      return db && (await inside(db, 'test -e /tmp/checking')).code === 0;
+    });
+    await bed.stopEngine(2);
+    expect([(await first).code, await must('volume', 'ls')]).toEqual([1, expect.stringContaining('drill-')]);
+    await bed.startEngine(2);
+    await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);
+  });
+
   it('a scheduled drill outlives its agent, and is an alert when it fails', async () => {
     const empty = ['beside:/uploads'];
     await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '*/5 * * * * *', check: { db: 'exit 4' } }));
