@@ -103,7 +103,10 @@ const certificateLeft = gauge(
 const ofDomain = (name: string, help: string): Counter<'name'> =>
   new Counter({ name: `shoal_domain_${name}_total`, help, labelNames: ['name'], registers: [registry] });
 const requests = ofDomain('requests', "requests for a domain at this host's proxy since its agent started");
-const failedRequests = ofDomain('failed_requests', 'those of them that hung, or ended with a status of 500 or more');
+const failedRequests = ofDomain(
+  'failed_requests',
+  'those of them that hung, or ended with a status of 500 or more',
+);
 const requestSeconds = ofDomain('request_seconds', 'the sum of the times until their answers began');
 const questions = gauge(
   'dns_questions',

@@ -11,7 +11,8 @@ const TROUBLES: Record<TroubleKind, string> = {
     'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
   'out-of-memory':
     'Within the last hour the kernel has killed a process for memory, and its container ran on.',
-  'requests-fail': 'The latest requests for a domain have mostly hung, or ended with a status of 500 or more.',
+  'requests-fail':
+    'The latest requests for a domain have mostly hung, or ended with a status of 500 or more.',
   'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
   dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',
