@@ -1,24 +1,38 @@
-/** A service is in a crash loop on some host (rule C17). The trouble lasts while the task runs between two crashes. */
+/** A service is in a crash loop on some host (rule C17). The trouble lasts while the task runs between two crashes, but failed starts end with a good one. */
 
+import type { ClaimEntry } from '../claims/order.ts';
 import { lastFailureText } from '../claims/texts.ts';
 import { liveHosts } from '../membership/view.ts';
 import { quarantineIn } from '../placement/quarantine.ts';
+import { wantedClaims } from '../placement/rollout-rows.ts';
 import type { ServiceReport } from '../queries/services.ts';
+import type { Failed } from '../reasons/reason.ts';
+import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
-import { type Check, severityOf, shoal } from './finding.ts';
+import type { Slot } from '../slot.ts';
+import { type Check, endsBy, severityOf, shoal } from './finding.ts';
 import { withWayBack } from './way-back.ts';
 
+const isOfStart = ({ reason }: Failed): boolean =>
+  ['image-failed', 'start-failed', 'port-held'].includes(reason.kind);
+
 export const crashing: Check<ServiceReport> = (state, { service, info, slots }) => {
+  const isLive = ({ row }: ClaimEntry): boolean => liveHosts(state).includes(row.origin);
+  const runs = (slot: Slot): boolean =>
+    wantedClaims(state, service, slot).some((claim) => isLive(claim) && claim.body.run === RUN.healthy);
   const [latest] = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter(
-      (claim) =>
-        claim.body.crashLoop && quarantineIn(state, claim) && liveHosts(state).includes(claim.row.origin),
-    )
+    .filter((claim) => {
+      const loop = claim.body.crashLoop && quarantineIn(state, claim);
+      return loop && isLive(claim) && !(isOfStart(loop) && runs(claim.row.id));
+    })
     .sort((a, b) => b.body.since - a.body.since);
   const loop = latest?.body.crashLoop;
   if (!loop) return null;
-  const hasNotStarted = ['image-failed', 'start-failed', 'port-held'].includes(loop.reason.kind);
+  const hasNotStarted = isOfStart(loop);
+  const { lastExit } = latest.body;
+  const end =
+    lastExit && !hasNotStarted ? `; ${endsBy(lastExit.at + state.config.tunables.quarantineWindowMs)}` : '';
   return {
     kind: 'crashing',
     severity: severityOf(info),
@@ -27,7 +41,7 @@ export const crashing: Check<ServiceReport> = (state, { service, info, slots }) 
     done: withWayBack(
       state,
       service,
-      'shoal tries again after growing pauses, on another host if one can take the task',
+      `shoal tries again after growing pauses, on another host if one can take the task${end}`,
     ),
     command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
   };

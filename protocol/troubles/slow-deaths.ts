@@ -8,7 +8,7 @@ import type { ServiceReport } from '../queries/services.ts';
 import { LATE_CRASHES } from '../records/claim.ts';
 import { bytes } from '../shared/bytes.ts';
 import type { State } from '../state.ts';
-import { type Check, shoal } from './finding.ts';
+import { type Check, endsBy, shoal } from './finding.ts';
 import { withWayBack } from './way-back.ts';
 
 const HOUR_MS = 3_600_000;
@@ -28,13 +28,19 @@ export const slowCrashes: Check<ServiceReport> = (state, report) => {
     severity: 'warning',
     text: `${report.info.name} has crashed ${LATE_CRASHES} times or more within an hour`,
     cause: last.text,
-    done: withWayBack(state, report.service, 'shoal starts its tasks again each time'),
+    done: withWayBack(
+      state,
+      report.service,
+      `shoal starts its tasks again each time; ${endsBy(last.at + HOUR_MS)}`,
+    ),
     command: shoal('logs', '--previous', report.info.name),
   };
 };
 
 export const outOfMemory: Check<ServiceReport> = (state, report) => {
-  const claim = claimsOf(state, report).find(({ body }) => isRecent(state, body.oomAt));
+  const [claim] = claimsOf(state, report)
+    .filter(({ body }) => isRecent(state, body.oomAt))
+    .sort((a, b) => b.body.oomAt! - a.body.oomAt!);
   if (!claim) return null;
   const limit = report.service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes;
   return {
@@ -44,7 +50,7 @@ export const outOfMemory: Check<ServiceReport> = (state, report) => {
     cause: limit
       ? `${taskName(state, claim.row.id)} has reached its limit of ${bytes(limit)}`
       : `${hostName(state, claim.row.origin)} has run out of memory`,
-    done: 'shoal restarts nothing, since the container runs on',
+    done: `shoal restarts nothing, since the container runs on; ${endsBy(claim.body.oomAt! + HOUR_MS)}`,
     command: shoal('top', '--since', '1h'),
   };
 };

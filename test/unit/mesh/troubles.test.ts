@@ -235,3 +235,23 @@ it('an engine that is down, a nearly full disk and a store that refuses are trou
   command(mesh, own, { command: 'setHostLabels', host: 'h1', set: { a: 'b' }, remove: [] });
   expect(awaited(mesh, 'host-fault').cause).toContain('read-only');
 });
+
+it('failed starts are no trouble once the task runs', () => {
+  const mesh = releaseMesh(1);
+  const { trouble } = hostOf(mesh, 1).engine;
+  trouble.registryDown = true;
+  deploy(mesh, hostOf(mesh, 1), service('db:1'));
+  expect(awaited(mesh, 'crashing', 120_000).text).toBe('db keeps failing to start');
+  trouble.registryDown = false;
+  runUntilTrue(mesh, 90_000, () => runningOn(hostOf(mesh, 1)).length > 0, told(mesh));
+  runFor(mesh, 2_000);
+  expect(troubles(mesh)).toEqual([]);
+});
+
+it('a crash loop names the time by which its trouble ends', () => {
+  const mesh = meshWith(service('app:fail-2'));
+  const [, time] = /ends by (\d\d:\d\d) UTC/.exec(awaited(mesh, 'crashing', 60_000).done ?? '') ?? [];
+  const inMinutes = (minutes: number) =>
+    new Date(stateOf(hostOf(mesh, 1)).wall + minutes * 60_000).toISOString().slice(11, 16);
+  expect([inMinutes(5), inMinutes(6)]).toContain(time);
+});
