@@ -182,7 +182,7 @@ export type Event =
   /** `up`: the network to which containers can be attached; `failure`: why there is none */
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
   | { kind: 'duty'; token: number; outcome: Outcome }
-  | { kind: 'proxy'; fault: string | null }
+  | { kind: 'proxy'; fault: string | null; image?: string | null }
   /** the volumes of stopped services that this host lacks */
   | { kind: 'missing'; names: string[] }
   /** the requests at this host's proxy since the last such input, by domain */

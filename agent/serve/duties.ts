@@ -6,6 +6,7 @@ import type { BackupAction } from '../../protocol/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
 import type { DrillAction } from '../../protocol/duties/types/drill.ts';
 import type { CheckAction } from '../../protocol/duties/types/image-check.ts';
+import type { ZoneAction } from '../../protocol/duties/types/public-dns.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
@@ -31,6 +32,8 @@ const ACTS: Record<string, Act> = {
   'drill-remains': async (member, action: DrillAction) =>
     (await import('../data/clone/drill.ts')).removeRemains(member, action),
   'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
+  'public-dns': async (member, action: ZoneAction) =>
+    (await import('../features/domains/zones/act.ts')).actOnZone(member, action),
   room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,

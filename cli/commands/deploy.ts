@@ -21,6 +21,7 @@ import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
 import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
+import { recordNotes } from '../domains/records.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
@@ -160,7 +161,8 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
         wayBack(context, stack, envelope.data),
       );
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
-  tellResults(context, [{ notes: await foreign }]);
+  const ofRecords = options.detach ? [] : await recordNotes(context, services);
+  tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);
   return code;
 };
 

@@ -8,6 +8,7 @@ import { cleanName } from '../../protocol/shared/route.ts';
 import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';
+import { defineZone } from '../domains/zones.ts';
 import { badRequest, UsageError } from '../failure.ts';
 import { withInspect } from '../output/inspect.ts';
 import { tree } from '../output/output.ts';
@@ -105,6 +106,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal domains set --authority staging', "practise with Let's Encrypt's test server"],
   ['shoal domains cert example.com chain.pem key.pem', 'use a certificate of your own'],
   ['shoal domains retry example.com', 'order or renew the certificate now'],
+  ['shoal domains zone add example.com --cloudflare token.txt', 'let shoal keep the DNS records'],
   ['shoal domains set --trusted-proxies cloudflare', "give tasks the client's address behind Cloudflare"],
 ];
 
@@ -141,6 +143,7 @@ export const define: CommandModule['define'] = (command, act) => {
       (name: string, chain: string | undefined, key: string | undefined, { rm = false }: { rm?: boolean }) =>
         act((context) => cert(context, cleanName(name), [chain, key], rm)),
     );
+  defineZone(command.command('zone'), act);
   withWaitOptions(command.command('retry').description('order or renew a certificate now'))
     .argument('<domain>', "a domain; Let's Encrypt gives it five certificates a week")
     .action((name: string, waitOptions: WaitOptions) =>

@@ -16,8 +16,8 @@ const LOOK_MS = 500;
 const isOld = ({ certificate }: DomainInfo, replaces: string | null): boolean =>
   certificate?.serial === replaces;
 
-const waitLine = ({ name, isPlain, certificate, order }: DomainInfo): string =>
-  `${name}: waiting for the proxies${isPlain || (certificate && !order) ? '' : ' and the certificate'}`;
+const waitLine = ({ name, isPlain, certificate, order, records }: DomainInfo): string =>
+  `${name}: waiting for the proxies${records?.pointsTo.length === 0 ? ', its DNS records' : ''}${isPlain || (certificate && !order) ? '' : ' and the certificate'}`;
 
 const watch = (
   context: Context,

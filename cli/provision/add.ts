@@ -35,6 +35,7 @@ import {
 } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
+import { labelPublicAddress } from './public-address.ts';
 import { quote, reasonOf } from './shell.ts';
 import { placeVolumes, planVolumes, readRoom } from './volumes.ts';
 
@@ -377,6 +378,8 @@ export function addHost(
     const hasJoined = host.changes.includes('joined');
     if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, given, hasJoined)))
       host.changes.push('confirmed');
+    if (hasJoined || host.changes.includes('created'))
+      await labelPublicAddress(host, await outerAddress(host), !mesh);
     // A worker takes no changes, so later commands must not go there.
     const isWay = options.role !== 'worker' && (await admitUser(host));
     return report(host, agent, mesh, isWay ? remember(context, agent.mesh, urlOf(address)) : null);

@@ -1,13 +1,16 @@
 /** `shoal host drain`: asks the agent to drain a host, and shows what it does. */
+
 import type { Envelope, HostInfo } from '../../protocol/contract/api.ts';
 import type { Copied, Drain, Drained } from '../../protocol/contract/moves.ts';
 import { leftText, stayingLines } from '../../protocol/shared/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { limitOf, watchMoves } from '../copy/moving.ts';
+import { untilOutOfDns } from '../domains/records.ts';
 import { AgentTooOld, CommandError, EXIT } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { span } from '../output/output.ts';
 import { watchDrain } from './drain-watch.ts';
+import { orLast } from './look.ts';
 import type { WaitOptions } from './settle.ts';
 
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number };
@@ -44,13 +47,15 @@ export async function drain(
   data ??= await watchDrain(context, drained!.data, since, timeout);
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
+  // An agent that is gone by now cannot tell, and the drain itself is done.
+  const isOut = !converged || (await orLast(untilOutOfDns(context, name), true));
   if (context.json) sayJson(context, { ...drained, converged, tasks });
   else if (converged) context.say(context.style.good(`${name} runs nothing more`));
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
     context.tell(`shoal: after ${span(waitedMs)} ${name}: ${leftText(data)}${more}`);
   }
-  return converged ? EXIT.done : EXIT.failed;
+  return converged && isOut ? EXIT.done : EXIT.failed;
 }
 
 /** An agent of 0.2 has no operations, and its host may have to be drained before its upgrade. */

@@ -13,7 +13,8 @@ import { MAX_LABEL_LENGTH } from '../records/node.ts';
 import { rowMisfit, writeAt } from '../records/write.ts';
 import { findHost, isFailure } from '../services/find.ts';
 import { failure } from '../shared/errors.ts';
-import { NAME_LABEL, ROLE_LABEL } from '../shared/labels.ts';
+import { NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../shared/labels.ts';
+import { addressesIn } from '../shared/public-address.ts';
 import type { State } from '../state.ts';
 import { type NodeSpec, nodeVersion, roleOf } from '../swarm/nodes.ts';
 import { type Labels, STALE } from '../swarm/objects.ts';
@@ -64,6 +65,11 @@ function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges
   for (const [key, value] of changes) {
     const misfit = rowMisfit(state.config.tunables, labelGroup(key), { value });
     if (misfit) return failure('BAD_REQUEST', misfit);
+    if (key === PUBLIC_ADDRESS_LABEL && !addressesIn(value ?? ''))
+      return failure(
+        'BAD_REQUEST',
+        `label ${key}: write an IPv4 address, an IPv6 address, or both with a comma`,
+      );
     if ((value?.length ?? 0) > MAX_LABEL_LENGTH) {
       return failure('BAD_REQUEST', `label ${key}: its value is over ${MAX_LABEL_LENGTH} characters`);
     }

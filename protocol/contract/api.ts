@@ -57,6 +57,7 @@ export type {
 
 import type { BackupRoutes } from './backups.ts';
 import type { CloneRoutes } from './clones.ts';
+import type { ZoneRoutes } from './zones.ts';
 
 export type { EventGap, EventInfo, LogLine } from './streams.ts';
 export type { VolumeInfo } from './volume-info.ts';
@@ -73,6 +74,7 @@ export interface Routes
   extends StatusRoutes,
     StackRoutes,
     DomainRoutes,
+    ZoneRoutes,
     BackupRoutes,
     CloneRoutes,
     HistoryRoutes,

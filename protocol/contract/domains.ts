@@ -1,4 +1,5 @@
 /** The API of domains. */
+import type { Pointing } from './zones.ts';
 
 export interface DomainRoutes {
   /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
@@ -57,6 +58,8 @@ export interface DomainInfo {
   hosts: string[];
   /** addresses that DNS has for the name */
   addresses: string[];
+  /** the records of the name, if a zone of the mesh keeps them */
+  records?: Pointing;
   /** faults and how to fix them, one line each */
   faults: string[];
   /** advice about a domain that works, one line each; absent in answers of agents before 0.3 */

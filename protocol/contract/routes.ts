@@ -130,6 +130,10 @@ export const ROUTE_TABLE = {
   'POST /domains/:name/retry': { needs: 'admin', kind: 'json' },
   'GET /domain-settings': { needs: 'read', kind: 'json' },
   'POST /domain-settings': { needs: 'admin', kind: 'json' },
+  'GET /zones': { needs: 'read', kind: 'json' },
+  'POST /zones': { needs: 'admin', kind: 'json' },
+  'DELETE /zones/:zone': { needs: 'admin', kind: 'json' },
+  'POST /domains/:name/take': { needs: 'admin', kind: 'json' },
 
   // # Alerts
   'GET /status': { needs: 'read', kind: 'json', inConsole: true },

@@ -37,6 +37,7 @@ export type TroubleKind =
   | 'target-fails'
   | 'certificate'
   | 'domain-fault'
+  | 'public-dns'
   | 'requests-fail';
 
 export interface Trouble {

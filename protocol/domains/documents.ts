@@ -52,11 +52,12 @@ export const changingSettings = (state: State, changes: Partial<Document<'settin
 
 /**
  * Returns the certificate for a domain. An operator's own certificate comes first, and so does an unexpired
- * wildcard certificate that covers the domain.
+ * wildcard certificate that covers the domain, unless the CA has issued the domain's own one later.
  */
 export function certificateOf(state: State, name: string): Certificate | null {
   const exact = readDocument(state, 'certificate', name);
   if (exact?.authority === null) return exact;
   const wildcard = readDocument(state, 'certificate', name.replace(/^[^.]+/, '*'));
+  if (exact && wildcard?.authority && exact.at > wildcard.at) return exact;
   return wildcard && wildcard.notAfter > state.wall ? wildcard : exact;
 }

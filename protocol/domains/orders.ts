@@ -25,6 +25,8 @@ import {
   settingsOf,
 } from './documents.ts';
 import { type Domain, domainsOf } from './routes.ts';
+import { wildcardOver } from './zones/records.ts';
+import { zoneOf } from './zones/zone.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -66,9 +68,21 @@ export function ordererOf(state: State, name: string): HostId | undefined {
   return responsibleFor(null, orderers(state), { turn: orderOf(state, name)?.breaks ?? 0 });
 }
 
-/** True if the certificates of this name come from the CA. HTTP challenges cannot prove a wildcard. */
+/** True if the certificates of this name come from the CA. Only a zone can prove a wildcard. */
 export const isOrdered = (state: State, { name, isPlain }: Domain): boolean =>
-  !isPlain && !isWildcard(name) && certificateOf(state, name)?.authority !== null;
+  !isPlain &&
+  (!isWildcard(name) || zoneOf(state, name) !== undefined) &&
+  certificateOf(state, name)?.authority !== null;
+
+/** Returns the name of the certificate that is ordered for a domain. A wildcard of the mesh serves all names that it covers (rule E15). */
+export function orderedName(state: State, name: string): string {
+  const wildcard = wildcardOver(name);
+  if (!zoneOf(state, wildcard)) return name;
+  const isOfMesh =
+    (readDocument(state, 'certificate', wildcard)?.authority ?? orderOf(state, wildcard)) !== null ||
+    domainsOf(state).some((one) => one.name === wildcard && isOrdered(state, one));
+  return isOfMesh ? wildcard : name;
+}
 
 /** True if a removed host has the key (rule S2). The staging CA replaces no certificate that browsers accept. */
 const isToBeReplaced = (state: State, name: string, { authority }: Certificate): boolean =>
@@ -149,7 +163,12 @@ function isOnItsWay(state: State, kind: DomainKind, name: string): boolean {
 const mayAct = (state: State): boolean =>
   state.local.isReady && isEverybodyHeard(state) && state.commands.readOnly === null;
 
-/** Returns the domains for which this host is to ask the CA now, the longest overdue first. */
+const orderedNames = (state: State): Set<string> =>
+  new Set(
+    domainsOf(state).flatMap((domain) => (isOrdered(state, domain) ? orderedName(state, domain.name) : [])),
+  );
+
+/** Returns the names for which this host is to ask the CA now, the longest overdue first. */
 export function dueNames(state: State): string[] {
   if (!mayAct(state)) return [];
   const isAwaited = (name: string): boolean =>
@@ -157,9 +176,9 @@ export function dueNames(state: State): string[] {
     isOnItsWay(state, 'order', name) ||
     isOnItsWay(state, 'account', ONLY) ||
     isOnItsWay(state, 'settings', ONLY);
-  return domainsOf(state)
-    .filter((domain) => ordererOf(state, domain.name) === state.self && isOrdered(state, domain))
-    .map(({ name }) => ({ name, at: dueAt(state, name) }))
+  return [...orderedNames(state)]
+    .filter((name) => ordererOf(state, name) === state.self)
+    .map((name) => ({ name, at: dueAt(state, name) }))
     .filter(({ name, at }) => at <= state.wall && !isAwaited(name))
     .sort((a, b) => a.at - b.at)
     .map(({ name }) => name);
@@ -188,7 +207,7 @@ export const mayPinImage = (state: State): boolean =>
 export function spentDocuments(state: State): Version[] {
   const documents = versions(state.table).filter(({ kind }) => isDomainKind(kind));
   if (documents.length === 0 || !tidiesUp(state)) return [];
-  const used = new Set(domainsOf(state).map(({ name }) => name));
+  const used = new Set([...domainsOf(state).map(({ name }) => name), ...orderedNames(state)]);
   return documents.filter(({ kind, name }) => {
     if (used.has(name)) return false;
     if (kind === 'order')

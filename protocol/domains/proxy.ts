@@ -1,11 +1,16 @@
 /** Derives the configuration of this host's proxy. */
+
 import { hasProxy } from '../membership/proxies.ts';
 import { backendKey, backendOf, localBackends } from '../network/backends.ts';
 import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
 import { domainsOf, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
+import { cachedMs } from './zones/caches.ts';
+import { fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
+import { memoryOfZone, zonesOf } from './zones/zone.ts';
 
 /** The destination of requests: another name, a backend of the kernel, or the `address:port` of tasks. */
 export type Destination = { redirect: string } | { prefix: string } | { endpoints: string[] };
@@ -24,12 +29,27 @@ export interface ProxyPlan {
   image: string;
   /** false: a proxy that exists keeps its own image */
   isImageSet: boolean;
+  /** how long a serving proxy with another image may still wait for its visitors to leave; null: it is another host's turn (rule E16) */
+  patienceMs: Millis | null;
   /** CIDR ranges and addresses of the trusted proxies in front */
   trusted: string[];
   /** public part of the ACME account; null: the mesh has none yet */
   thumbprint: string | null;
   /** empty: this host runs no proxy */
   sites: Site[];
+}
+
+/** A provider that is down delays a new image by this time and the TTL. */
+const REMOVAL_MS = 60_000;
+
+function patienceOf(state: State): Millis | null {
+  if (renewingHosts(state)[0] !== state.self) return null;
+  const own = publicAddressesOf(state, state.self);
+  if ([...fitnessByAddress(state).keys()].every((address) => own.includes(address))) return 0;
+  const naming = zonesOf(state)
+    .flatMap((zone) => memoryOfZone(state, zone) ?? [])
+    .filter((memory) => cachedMs(state, memory, state.self) !== 0);
+  return Math.max(0, ...naming.map(({ ttl }) => ttl * 1000 + REMOVAL_MS));
 }
 
 /** Returns null until this host knows the tasks. A running proxy then keeps its present configuration. */
@@ -50,6 +70,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
   return {
     image,
     isImageSet: isImageSet(state),
+    patienceMs: patienceOf(state),
     trusted: rangesOf(trustedProxies),
     // Accept only base64url: Caddy would expand placeholders in any other text.
     thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,

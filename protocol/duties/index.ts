@@ -8,6 +8,7 @@ import { drill } from './types/drill.ts';
 import { drillRemains } from './types/drill-remains.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
+import { publicDns } from './types/public-dns.ts';
 import { room } from './types/room.ts';
 
 // biome-ignore format: one line for each duty
@@ -20,4 +21,5 @@ export const DUTIES: AnyDuty[] = [
   backup,
   drill,
   drillRemains,
+  publicDns,
 ];

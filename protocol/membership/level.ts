@@ -41,6 +41,8 @@ const FEATURES = {
   mutes: { level: 5, title: 'muting a trouble' },
   /** rule C50 */
   stops: { level: 6, title: 'stopping a service' },
+  /** rule E12 */
+  zones: { level: 7, title: 'a DNS zone' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

@@ -78,6 +78,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     fullDataDisks: dataDisksToRecord(state, held),
     proxyFails: state.local.proxyFault !== null || undefined,
     proxyFault: state.local.proxyFault?.slice(0, 300),
+    proxyImage:
+      state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
     failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
     missingVolumes: missingOf(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,

@@ -1,4 +1,5 @@
 /** Finds the secrets, logins, certificates and targets of alerts that a removed host could read (rule S2). */
+
 import type { FileKind } from '../contract/files.ts';
 import type { Target } from '../contract/notify.ts';
 import { usesOf } from '../files/uses.ts';
@@ -9,6 +10,7 @@ import type { State } from '../state.ts';
 import { newestOf } from './files/versions.ts';
 import { removedReaders } from './keys.ts';
 import { list } from './store.ts';
+import type { ObjectType } from './type.ts';
 import { target } from './types/target.ts';
 
 /** True if a removed host has the key of the newest version. */
@@ -28,8 +30,13 @@ export function exposedTo(state: State, kind: FileKind, name: string): string[] 
 }
 
 /** Lists the targets of alerts whose address removed hosts could read, with the names of these hosts. */
-export const exposedTargets = (state: State): { name: string; value: Target | null; hosts: string[] }[] =>
-  list(state, target)
+export const exposedTargets = (state: State) => exposedObjects<Target>(state, target);
+
+export const exposedObjects = <T>(
+  state: State,
+  type: ObjectType<T>,
+): { name: string; value: T | null; hosts: string[] }[] =>
+  list(state, type)
     .map(({ id, name, value }) => ({ name, value, hosts: readerNames(state, [id]) }))
     .filter(({ hosts }) => hosts.length > 0);
 

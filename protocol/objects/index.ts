@@ -8,6 +8,7 @@ import { backupRequest } from './types/backup-request.ts';
 import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
+import { dnsZone, zoneCheck } from './types/dns-zone.ts';
 import { domainSettings } from './types/domain-settings.ts';
 import { drillResult } from './types/drill-result.ts';
 import { encryption } from './types/encryption.ts';
@@ -51,6 +52,8 @@ export const TYPES: ObjectType[] = [
   takeover,
   stackDeploys,
   stackFile,
+  dnsZone,
+  zoneCheck,
 ];
 
 /** Undefined for a type that only a later version knows. */

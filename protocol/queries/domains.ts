@@ -3,17 +3,20 @@
 import type { CertificateInfo } from '../contract/domains.ts';
 import type { KnownDomain } from '../contract/state.ts';
 import { type Certificate, certificateOf, type Order } from '../domains/documents.ts';
-import { dueAt, isOrdered, ordererOf, orderOf, overdueSince } from '../domains/orders.ts';
+import { dueAt, isOrdered, orderedName, ordererOf, orderOf, overdueSince } from '../domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts';
+import { zoneOf } from '../domains/zones/zone.ts';
 import { hostName } from '../membership/view.ts';
 import { backendOf } from '../network/backends.ts';
 import { versions } from '../objects/files/versions.ts';
 import { isAtStop } from '../services/read.ts';
 import { isWildcard } from '../shared/route.ts';
+import { shellWord } from '../shared/shell-word.ts';
 import { stoppedText } from '../shared/stopped.ts';
 import type { State } from '../state.ts';
 import { isoText, LAST_DATE_MS, type Millis } from '../time.ts';
 import { serviceInfo } from './services.ts';
+import { recordsOf } from './zones.ts';
 
 /** An operator's own certificate counts as a fault this long before it expires. */
 const WARN_MS = 14 * 24 * 3_600_000;
@@ -37,8 +40,9 @@ export const listDomains = (state: State): KnownDomain[] =>
 function describe(state: State, domain: Domain): KnownDomain {
   const { name, isPlain, routes } = domain;
   const certificate = isPlain ? null : certificateOf(state, name);
-  const orderer = isOrdered(state, domain) ? ordererOf(state, name) : undefined;
-  const order = orderOf(state, name);
+  const orderer = isOrdered(state, domain) ? ordererOf(state, orderedName(state, name)) : undefined;
+  const order = orderOf(state, orderedName(state, name));
+  const { records, faults, notes } = recordsOf(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
   const isExpected = orderer !== undefined && !isRefused;
   return {
@@ -56,7 +60,9 @@ function describe(state: State, domain: Domain): KnownDomain {
       ...tlsFaults(state, domain),
       ...routes.flatMap((route) => routeFaults(state, route)),
       ...lostRouteFaults(domain),
+      ...faults,
     ],
+    ...(records && { records, notes }),
   };
 }
 
@@ -86,10 +92,15 @@ export function routeFaults(state: State, route: ServiceRoute): string[] {
 const endText = (wall: Millis, { notAfter }: Certificate): string =>
   `the certificate ${notAfter < wall ? 'has expired' : 'expires'} on ${minuteText(notAfter)}`;
 
-function certificateFaults({ wall }: State, name: string, certificate: Certificate | null): string[] {
+function certificateFaults(state: State, name: string, certificate: Certificate | null): string[] {
+  const { wall } = state;
   const command = `\`shoal domains cert '${name}' CHAIN KEY\``;
   if (!certificate)
-    return isWildcard(name) ? [`a wildcard needs a certificate of your own: run ${command}`] : [];
+    return isWildcard(name) && !zoneOf(state, name)
+      ? [
+          `a wildcard needs a certificate of your own: run ${command}, or let shoal order one with \`shoal domains zone add\``,
+        ]
+      : [];
   const { notAfter, authority } = certificate;
   const end = endText(wall, certificate);
   if (authority === null) return notAfter < wall + WARN_MS ? [`${end}: store a new one with ${command}`] : [];
@@ -99,10 +110,12 @@ function certificateFaults({ wall }: State, name: string, certificate: Certifica
 function orderFaults(state: State, name: string): string[] {
   if (ordererOf(state, name) === undefined)
     return ['certificates are ordered by hosts that joined as operators, and none is alive'];
-  const order = orderOf(state, name);
+  const ordered = orderedName(state, name);
+  const order = orderOf(state, ordered);
   if (!order?.fault) return [];
-  const sooner = order.limitedUntil > state.wall ? '' : `, or now by \`shoal domains retry ${name}\``;
-  return [`${faultText(order)} (next try on ${minuteText(dueAt(state, name))}${sooner})`];
+  const sooner =
+    order.limitedUntil > state.wall ? '' : `, or now by \`shoal domains retry ${shellWord(name)}\``;
+  return [`${faultText(order)} (next try on ${minuteText(dueAt(state, ordered))}${sooner})`];
 }
 
 /** The text may end with a link, so whatever follows must begin with a space. */
@@ -111,7 +124,7 @@ export const faultText = ({ fault }: Order): string => fault?.whole ?? fault?.te
 /** Returns null unless the domain's certificate has been overdue for a day. */
 export function overdueText(state: State, domain: Domain): string | null {
   const { name } = domain;
-  const since = isOrdered(state, domain) ? overdueSince(state, name) : null;
+  const since = isOrdered(state, domain) ? overdueSince(state, orderedName(state, name)) : null;
   if (since === null) return null;
   const certificate = certificateOf(state, name);
   return certificate

@@ -1,8 +1,10 @@
 /** Tells operators what removed hosts could read (rule S2). */
+
 import type { FileKind } from '../contract/files.ts';
 import { readDocument } from '../domains/documents.ts';
-import { exposedTargets, exposedTo } from '../objects/exposed.ts';
+import { exposedObjects, exposedTargets, exposedTo } from '../objects/exposed.ts';
 import { versions } from '../objects/files/versions.ts';
+import { dnsZone } from '../objects/types/dns-zone.ts';
 import { shellWord } from '../shared/shell-word.ts';
 import type { State } from '../state.ts';
 
@@ -21,6 +23,10 @@ export const exposureLines = (state: State): string[] => [
   ...exposedTargets(state).map(
     ({ name, hosts }) =>
       `${removed(hosts)} could read the address of the target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
+  ),
+  ...exposedObjects(state, dnsZone).map(
+    ({ name, hosts }) =>
+      `${removed(hosts)} could read the key of the zone ${name}: revoke it, and give a new one with \`shoal domains zone add ${name}\``,
   ),
 ];
 

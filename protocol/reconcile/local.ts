@@ -61,6 +61,8 @@ export interface LocalState {
   bootCause?: string | undefined;
   /** why the proxy of this host does not run as planned */
   proxyFault: string | null;
+  /** the image of the last proxy that has served; null: this host needs none; absent: not known yet */
+  proxyImage?: string | null;
   /** the volumes of stopped services that this host lacks */
   missingVolumes: string[];
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */

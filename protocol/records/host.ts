@@ -91,6 +91,8 @@ const parse = object({
   proxyFails: optional(flag),
   /** the first reason for that, since it may change with each try */
   proxyFault: optional(text(300)),
+  /** the image of the last proxy that has served on this host (rule E16) */
+  proxyImage: optional(text(500)),
   /** the domains whose latest requests at this host have mostly failed */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** volumes of stopped services that this host should have, and lacks */

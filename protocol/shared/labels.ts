@@ -24,6 +24,8 @@ export const DOMAINS_LABEL = 'shoal.host';
 
 /** `false`: this host runs no proxy for domains. */
 export const INGRESS_LABEL = 'shoal.ingress';
+/** the addresses by which [public DNS](../guides/public-dns.md#the-addresses-of-hosts) names this host: IPv4, IPv6, or both with a comma */
+export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
 
 // ## In `Labels` of a ServiceSpec
 

@@ -5,6 +5,7 @@ import { backupPlans } from '../data/backups/plans.ts';
 import { scheduledDrills } from '../data/clone/drills.ts';
 import { nameOfTakeover, openTakeovers } from '../data/volumes/aside.ts';
 import { domainsOf } from '../domains/routes.ts';
+import { zonesOf } from '../domains/zones/zone.ts';
 import { hostName, presentHosts } from '../membership/view.ts';
 import { mutesOf } from '../objects/mutes.ts';
 import { list } from '../objects/store.ts';
@@ -34,6 +35,7 @@ import { noRoom } from './no-room.ts';
 import { notListening } from './not-listening.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
+import { publicDnsFault } from './public-dns.ts';
 import { requestsFail } from './requests-fail.ts';
 import { dispute, revocationIgnored } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
@@ -87,6 +89,7 @@ const OF_STOPPED = {
   unsaved: [unsavedData],
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault, requestsFail] };
+const OF_ZONES = { zone: [publicDnsFault] };
 const OF_BACKUPS = { backup: [backupTrouble] };
 const OF_TAKEOVERS = { takeover: [takenOver] };
 const OF_DRILLS = { drill: [drillFailed] };
@@ -122,6 +125,7 @@ export function listTroubles(
         }),
       ),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
+    ...zonesOf(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
     ),

@@ -170,6 +170,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       fullDataDisks: fc.constant(undefined),
       proxyFails: fc.option(fc.boolean(), { nil: undefined }),
       proxyFault: fc.constantFrom(undefined, 'no image'),
+      proxyImage: fc.constantFrom(undefined, 'no image'),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       failingDomains: fc.constantFrom(undefined, ['a.test']),
       shut: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),

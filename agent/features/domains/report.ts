@@ -1,7 +1,10 @@
 /** Describes the domains: joins what the rows, the proxies of all hosts and DNS say. */
+
 import type { DomainInfo } from '../../../protocol/contract/domains.ts';
+import type { KnownDomain } from '../../../protocol/contract/state.ts';
 import { isImageSet, settingsOf } from '../../../protocol/domains/documents.ts';
 import { rangesOf } from '../../../protocol/domains/trusted.ts';
+import { proxyHosts, publicAddressesOf, renewingHosts } from '../../../protocol/domains/zones/hosts.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hasProxy, knowsDomains, knowsTrustedProxies } from '../../../protocol/membership/proxies.ts';
 import {
@@ -25,10 +28,15 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   const known = loop.read(listDomains);
   if (known.length === 0) return [];
   const around = loop.read(surroundingsOf);
+  const published = loop.read((state) => proxyHosts(state).flatMap((host) => publicAddressesOf(state, host)));
   const [asked, refused, ...found] = await Promise.all([
     domains.proxies(),
     refusedPorts(loop.read(entryTargets)),
-    ...known.map((domain) => lookUpName(domain, around)),
+    ...known.map((domain) =>
+      domain.records && domain.records.state !== 'foreign'
+        ? lookUpKept(domain, around, published)
+        : lookUpName(domain, around),
+    ),
   ]);
   const proxies = asked
     .map((one) => ({
@@ -43,7 +51,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   if (proxies.length === 0)
     ofProxies.push(`no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from one`);
   ofProxies.push(...loop.read(olderProxyFaults));
-  const ofImages = loop.read(isImageSet) ? [] : imageNotes(proxies);
+  const ofImages = loop.read(isImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
       sites.some(({ name, isServed }) => name === domain.name && isServed),
@@ -55,7 +63,16 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const isAwaited = proxies.some(
       (proxy) => proxy.fault === null && (!serving.includes(proxy) || isBehind(proxy)),
     );
-    const state = isStuck ? 'failed' : isAwaited ? 'waiting' : serving.length > 0 ? 'ready' : 'failed';
+    const lacksRecords =
+      ['unchecked', 'empty'].includes(domain.records?.state ?? '') && domain.records?.pointsTo.length === 0;
+    const state =
+      isStuck || (lacksRecords && published.length === 0)
+        ? 'failed'
+        : isAwaited || (lacksRecords && serving.length > 0)
+          ? 'waiting'
+          : serving.length > 0
+            ? 'ready'
+            : 'failed';
     const { addresses = [], faults = [], notes = [] } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
     const hosts = serving.map(({ host }) => host);
@@ -65,9 +82,35 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
       hosts,
       addresses,
       faults: [...faults, ...domain.faults, ...ofTasks, ...ofProxies],
-      notes: [...notes, ...ofImages],
+      notes: [...(domain.notes ?? []), ...notes, ...ofImages],
     };
   });
+}
+
+/** Looks up a name whose records shoal keeps. A look-up before they exist would make resolvers remember "no such name". */
+async function lookUpKept(
+  domain: KnownDomain,
+  around: Surroundings,
+  published: string[],
+): ReturnType<typeof lookUpName> {
+  if (domain.records?.pointsTo.length === 0) return { addresses: [], faults: [], notes: [] };
+  const found = await lookUpName(domain, {
+    ...around,
+    hosts: new Map(published.map((address) => [address, null])),
+  });
+  if (found.addresses.length > 0) return found;
+  return {
+    ...found,
+    faults: [],
+    notes: ['the zone has the name, but the DNS server of this host does not know it yet'],
+  };
+}
+
+function turnNotes(state: State): string[] {
+  const names = renewingHosts(state).map((host) => hostName(state, host));
+  return names.length > 0
+    ? [`the proxies get ${settingsOf(state).image} one at a time; still to come: ${names.join(', ')}`]
+    : [];
 }
 
 function olderProxyFaults(state: State): string[] {

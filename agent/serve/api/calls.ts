@@ -45,6 +45,7 @@ import { serveCopy } from '../../features/copy/call.ts';
 import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
 import type { Domains } from '../../features/domains/open.ts';
 import { requestsCall } from '../../features/domains/requests.ts';
+import { reachCall } from '../../features/domains/zones/reach.ts';
 import { serveHistory } from '../../features/history/call.ts';
 import type { History } from '../../features/history/open.ts';
 import { serveImage } from '../../features/images/call-image.ts';
@@ -142,6 +143,7 @@ export const CALLS: Record<string, Call> = {
   entry: forAdmins('check other hosts', ({ domains }, _request, stream) =>
     serveEntry(domains().check, stream),
   ),
+  reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),

@@ -13,8 +13,12 @@ import { visit } from './visitor.ts';
 /** Commands for domains, with their Debian packages. */
 export const PUBLIC_TOOLS = { caddy: 'caddy', pebble: 'pebble', openssl: 'openssl' };
 
-export type Step = 'order' | 'finalize';
-const STEPS: Readonly<Record<string, Step>> = { 'order-plz': 'order', 'finalize-order': 'finalize' };
+export type Step = 'order' | 'challenge' | 'finalize';
+const STEPS: Readonly<Record<string, Step>> = {
+  'order-plz': 'order',
+  chalZ: 'challenge',
+  'finalize-order': 'finalize',
+};
 
 export interface Authority {
   /** flags of `shoal domains set` */
@@ -23,6 +27,8 @@ export interface Authority {
   root: string;
   /** steps that pebble has carried out, with the address of the host that asked */
   done: { step: Step; from: string }[];
+  /** the host that has answered a challenge which `disturb` has held up; `done` lists no challenges */
+  challengedBy?: string | undefined;
   /** is called after each such step; true: it answers in pebble's place, or never */
   disturb: (step: Step, response: ServerResponse) => boolean;
   close(): void;
@@ -66,9 +72,11 @@ export async function startAuthority(
       (answer) => {
         const { statusCode = 500 } = answer;
         const step = statusCode < 300 && STEPS[path.split('/')[1] ?? ''];
-        if (step) authority.done.push({ step, from: socket.remoteAddress ?? '' });
-        if (step && authority.disturb(step, response)) answer.resume();
-        else answer.pipe(response.writeHead(statusCode, answer.headers));
+        if (step && step !== 'challenge') authority.done.push({ step, from: socket.remoteAddress ?? '' });
+        if (!step || !authority.disturb(step, response))
+          return void answer.pipe(response.writeHead(statusCode, answer.headers));
+        if (step === 'challenge') authority.challengedBy = socket.remoteAddress;
+        answer.resume();
       },
     );
     asked.pipe(passed.on('error', () => response.destroy()));

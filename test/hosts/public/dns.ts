@@ -9,6 +9,12 @@ import { load } from '../state.ts';
 /** The machine's address in the network of the bed. */
 export const outsideOf = (bed: Hosts): string => gatewayOf(load(bed.name).subnet);
 
+/** Lets all hosts ask the name server at that address. */
+export async function askOutside(bed: Hosts): Promise<void> {
+  const script = `test -f /run/resolv.conf || { echo nameserver ${outsideOf(bed)} >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf; }`;
+  for (const { index } of bed.hosts()) ok(await bed.exec(index, ['sh', '-c', script]));
+}
+
 export interface PublicDns {
   /** the address of each name; other names do not exist */
   records: Map<string, string>;
@@ -28,10 +34,7 @@ export async function startPublicDns(bed: Hosts): Promise<PublicDns> {
     socket.send(encode({ type: 'response', id, flags, questions, answers }), from.port, from.address);
   });
   await once(socket.bind(53, outsideOf(bed)), 'listening');
-  const script = `test -f /run/resolv.conf || { echo nameserver ${outsideOf(bed)} >/run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf; }`;
-  const attach = async (): Promise<void> => {
-    for (const { index } of bed.hosts()) ok(await bed.exec(index, ['sh', '-c', script]));
-  };
+  const attach = () => askOutside(bed);
   await attach();
   return { records, attach, close: () => void socket.close() };
 }

@@ -226,7 +226,15 @@ it('an authority that cannot be reached fails with the words of the network', as
     image: '',
     trustedProxies: [],
   };
-  const request = { name: NAME, settings, accountKey: newKey(), order: { key: newKey(), url: null } };
-  const steps = { onOrdered: async () => undefined, check: () => undefined };
+  const request = {
+    name: NAME,
+    settings,
+    accountKey: newKey(),
+    order: { key: newKey(), url: null },
+    challenge: 'http-01',
+    hasZone: false,
+  } as const;
+  const nothing = async () => undefined;
+  const steps = { onOrdered: nothing, check: nothing, publish: nothing, withdraw: nothing };
   await expect(obtainInThread(request, steps, new AbortController().signal)).rejects.toThrow('ECONNREFUSED');
 });

@@ -162,6 +162,7 @@ function host(): Bodies['host'] {
     fullDataDisks: undefined,
     proxyFails: undefined,
     proxyFault: undefined,
+    proxyImage: undefined,
     missingVolumes: undefined,
     failingDomains: undefined,
     ipv6: undefined,

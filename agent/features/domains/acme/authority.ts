@@ -24,12 +24,19 @@ export interface OrderRequest {
   name: string;
   settings: DomainSettings;
   accountKey: string;
+  /** `hasZone`: an earlier try may have left a TXT record */
+  challenge: 'http-01' | 'dns-01';
+  hasZone: boolean;
   order: Pick<Order, 'key' | 'url'>;
 }
 
 export interface Steps {
   /** stores the address of a new order */
   onOrdered(url: string): Promise<void>;
+  /** adds the value of a DNS challenge to the zone, and waits until name servers give it */
+  publish(value: string): Promise<void>;
+  /** removes that value, if the zone has it */
+  withdraw(value: string): Promise<void>;
   /** throws if this host must stop working on the order */
   check(): void | Promise<void>;
 }
@@ -41,12 +48,18 @@ export interface Steps {
 export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<string> {
   const client = await logIn(orderRequest);
   const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
+  let mayHaveRecord =
+    orderRequest.hasZone && (orderRequest.challenge === 'dns-01' || orderRequest.order.url !== null);
   for (let polls = 0; polls < MOST_POLLS; polls++) {
     const order = await client.getOrder({ url } as acme.Order);
     await steps.check();
+    if (mayHaveRecord && order.status !== 'pending') {
+      mayHaveRecord = false;
+      await withdrawChallenges(client, order, steps).catch(() => undefined);
+    }
     if (order.status === 'valid') return client.getCertificate(order);
     if (order.status === 'invalid') throw new Refusal(await reasonOf(client, order));
-    if (order.status === 'pending') await answerChallenges(client, order);
+    if (order.status === 'pending') await answerChallenges(client, order, orderRequest.challenge, steps);
     if (order.status === 'ready') {
       const [, request] = await acme.crypto.createCsr(
         { altNames: [orderRequest.name] },
@@ -85,12 +98,28 @@ async function placeOrder(client: acme.Client, name: string, { check, onOrdered 
   return url;
 }
 
-async function answerChallenges(client: acme.Client, order: acme.Order): Promise<void> {
+/** The value follows from the token and the account, so any host finds it again (rule E6). */
+async function withdrawChallenges(
+  client: acme.Client,
+  order: acme.Order,
+  { withdraw }: Steps,
+): Promise<void> {
+  for (const challenge of (await client.getAuthorizations(order)).flatMap((one) => one.challenges))
+    if (challenge.type === 'dns-01') await withdraw(await client.getChallengeKeyAuthorization(challenge));
+}
+
+async function answerChallenges(
+  client: acme.Client,
+  order: acme.Order,
+  wanted: OrderRequest['challenge'],
+  { publish }: Steps,
+): Promise<void> {
   for (const { status, challenges } of await client.getAuthorizations(order)) {
     if (status !== 'pending') continue;
-    const challenge = challenges.find(({ type }) => type === 'http-01');
-    if (!challenge) throw new Refusal('the CA offers no HTTP-01 challenge');
-    if (challenge.status !== 'pending') continue;
+    const challenge = challenges.find(({ type }) => type === wanted);
+    if (!challenge) throw new Refusal(`the CA offers no ${wanted.toUpperCase()} challenge`);
+    if (challenges.some((one) => one.status !== 'pending')) continue;
+    if (wanted === 'dns-01') await publish(await client.getChallengeKeyAuthorization(challenge));
     // The CA may have finished the challenge since. The order's next status tells the outcome.
     await client.completeChallenge(challenge).catch((error) => {
       if (!(error instanceof Refusal)) throw error;
@@ -101,6 +130,7 @@ async function answerChallenges(client: acme.Client, order: acme.Order): Promise
 async function reasonOf(client: acme.Client, order: acme.Order): Promise<string> {
   const challenges = (await client.getAuthorizations(order)).flatMap((one) => one.challenges);
   const failed = challenges.find(({ error }) => error);
+  if (failed?.type === 'dns-01') return `the DNS challenge failed (${Object(failed.error).detail})`;
   return failed
     ? `the challenge failed (${Object(failed.error).detail}): port 80 of the domain must lead to your hosts, directly or through a CDN or load balancer`
     : (Object(order.error).detail ?? 'the order has expired');

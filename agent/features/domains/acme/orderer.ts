@@ -17,6 +17,8 @@ import {
   orderOf,
   spentDocuments,
 } from '../../../../protocol/domains/orders.ts';
+import { wildcardOver } from '../../../../protocol/domains/zones/records.ts';
+import { openZoneOf } from '../../../../protocol/domains/zones/zone.ts';
 import type { CommandResult, Kept } from '../../../../protocol/effect.ts';
 import type { Command } from '../../../../protocol/input.ts';
 import { isExposed } from '../../../../protocol/objects/exposed.ts';
@@ -30,6 +32,7 @@ import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
+import { challengeOf, publishText, removeText, wayOf } from '../zones/proof.ts';
 import { newKey, thumbprintOf } from './keys.ts';
 import { RateLimit, Refusal } from './problem.ts';
 import { obtainInThread } from './thread.ts';
@@ -39,6 +42,8 @@ const LOOK_MS = 500;
 const TROUBLE_MS = 10_000;
 /** Longest wait for proxies that are still starting. */
 const PROXIES_MS = 60_000;
+/** Longest wait for the name servers of a zone. */
+const PUBLISHED_MS = 120_000;
 const MOST_WRITES = 10;
 /** Pause between looks at proxies that keep another image than the tested one. */
 const PIN_MS = 10_000;
@@ -177,7 +182,11 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   const { loop, log, signal } = orderer;
   const accountKey = await accountKeyOf(orderer);
   const account = thumbprintOf(accountKey);
-  if (!(await areProxiesReady(orderer, name, account))) return;
+  const zone = loop.read((state) => openZoneOf(state, name));
+  const hasFailed = loop.read((state) => (orderOf(state, name)?.refusals ?? 0) > 0);
+  const way = zone ? await wayOf(zone, name, hasFailed).catch((error: Error) => error) : 'http';
+  if (way === 'wildcard') return orderFor(orderer, wildcardOver(name));
+  if (way === 'http' && !(await areProxiesReady(orderer, name, account))) return;
   const settings = loop.read(settingsOf);
   const held = (): Order | null =>
     loop.read((state) => (isExposed(state, 'order', name) ? null : orderOf(state, name)));
@@ -194,7 +203,25 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   try {
     const onOrdered = async (url: string): Promise<void> =>
       isCurrent() ? store({ ...order, url }) : check();
-    const chain = await obtainInThread({ name, settings, accountKey, order }, { onOrdered, check }, signal);
+    if (way instanceof Error) throw way;
+    if (way === 'hidden')
+      throw new Error(
+        `a DNS challenge would hide the names that a wildcard record further up answers: ${name} needs a record of its own`,
+      );
+    const publish = (value: string) => publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
+    const withdraw = (value: string) =>
+      removeText(zone!, challengeOf(name, value)).catch((error) =>
+        log('warn', `the challenge of ${name} stays in its zone: ${oneLineOf(error)}`),
+      );
+    const request = {
+      name,
+      settings,
+      accountKey,
+      order,
+      challenge: `${way}-01`,
+      hasZone: zone !== null,
+    } as const;
+    const chain = await obtainInThread(request, { onOrdered, check, publish, withdraw }, signal);
     check();
     const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);
     await carryOut(orderer, storing('certificate', name, certificate));

@@ -2,7 +2,7 @@
 
 import type { Failure } from '../../../../protocol/contract/errors.ts';
 import { certificateOf, type Order, settingsOf } from '../../../../protocol/domains/documents.ts';
-import { isOrdered, ordererOf, orderOf } from '../../../../protocol/domains/orders.ts';
+import { isOrdered, orderedName, ordererOf, orderOf } from '../../../../protocol/domains/orders.ts';
 import { domainsOf } from '../../../../protocol/domains/routes.ts';
 import { knowsTrustedProxies } from '../../../../protocol/membership/proxies.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
@@ -16,7 +16,7 @@ import { nextOrder } from './orderer.ts';
 export function askedOrder(state: State, name: string): Order | Failure {
   const why = whyNotOrdered(state, name);
   if (why !== null) return failure('BAD_REQUEST', why);
-  const order = nextOrder(state, name);
+  const order = nextOrder(state, orderedName(state, name));
   if (order.limitedUntil > state.wall)
     return failure(
       'BUSY',

@@ -4,10 +4,12 @@ import { Worker } from 'node:worker_threads';
 import type { OrderRequest, Steps } from './authority.ts';
 import { RateLimit, Refusal } from './problem.ts';
 
-/** The thread waits for an answer to `check` and `ordered`. Any other kind is the thread's last message. */
+/** The thread waits for an answer to each of the first four kinds. Any other kind is the thread's last message. */
 export type FromWorker =
   | { kind: 'check' }
   | { kind: 'ordered'; url: string }
+  | { kind: 'publish'; value: string }
+  | { kind: 'withdraw'; value: string }
   | { kind: 'issued'; chain: string }
   | { kind: 'refused'; text: string }
   | { kind: 'limited'; text: string; until: number };
@@ -28,7 +30,11 @@ export async function obtainInThread(
       if (message.kind === 'issued') return message.chain;
       if (message.kind === 'refused') throw new Refusal(message.text);
       if (message.kind === 'limited') throw new RateLimit(message.text, message.until);
-      await (message.kind === 'check' ? steps.check() : steps.onOrdered(message.url));
+      if (message.kind === 'check') await steps.check();
+      else
+        await (message.kind === 'ordered'
+          ? steps.onOrdered(message.url)
+          : steps[message.kind](message.value));
       worker.postMessage('go on');
     }
     throw new Error('its thread has ended');

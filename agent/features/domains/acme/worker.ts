@@ -13,6 +13,8 @@ async function tell(message: FromWorker): Promise<void> {
 void obtain(workerData, {
   check: () => tell({ kind: 'check' }),
   onOrdered: (url) => tell({ kind: 'ordered', url }),
+  publish: (value) => tell({ kind: 'publish', value }),
+  withdraw: (value) => tell({ kind: 'withdraw', value }),
 }).then(
   (chain) => tell({ kind: 'issued', chain }),
   (error: unknown) => {

@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type ProxyPlan, proxyPlan } from '../../../../protocol/domains/proxy.ts';
+import type { State } from '../../../../protocol/state.ts';
 import { oneLineOf, textOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
@@ -48,6 +49,10 @@ interface Caddy {
   image: string | null | undefined;
   /** image that the container is to have; undefined: this host has no domains */
   wanted: string | undefined;
+  /** image of the last container that has served; null: this host needs none; undefined: not known yet */
+  served?: string | null;
+  /** when this host's turn to replace its proxy began */
+  turnAt?: number | undefined;
   /** requests in a row that the admin API has not answered */
   silences: number;
   /** true once an image is on this host; throws if the pull has failed */
@@ -79,7 +84,10 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
       if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
-    if (read(({ local }) => local.proxyFault === null) !== (fault === null)) post({ kind: 'proxy', fault });
+    const image = caddy?.served;
+    const isTold = ({ local }: State): boolean =>
+      (local.proxyFault === null) === (fault === null) && local.proxyImage === image;
+    if (!read(isTold)) post({ kind: 'proxy', fault, image });
   };
   let often: NodeJS.Timeout | undefined;
   const look = (): void => {
@@ -113,7 +121,14 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     remove: async () => {
       stopLooking();
       await work;
-      await bringNow({ image: '', isImageSet: true, trusted: [], thumbprint: null, sites: [] });
+      await bringNow({
+        image: '',
+        isImageSet: true,
+        patienceMs: 0,
+        trusted: [],
+        thumbprint: null,
+        sites: [],
+      });
     },
     close: stopLooking,
   };
@@ -132,6 +147,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (plan.sites.length === 0) {
     caddy.loaded = null;
     caddy.wanted = undefined;
+    caddy.served = null;
     if (existsSync(place.folder)) await removeCaddy(place);
     return;
   }
@@ -142,14 +158,24 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   caddy.silences = id === null ? caddy.silences + 1 : 0;
   if (id === null && caddy.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
   if (id === null) caddy.loaded = null;
-  // Configure the running Caddy first: the pull of a new image may take long, or fail.
-  else await configure(caddy, plan, id);
   caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
+  // Configure the running Caddy first: the pull of a new image may take long, or fail. One that refuses needs no turn.
+  const serves =
+    id !== null &&
+    (await configure(caddy, plan, id).then(
+      () => true,
+      (error) => (caddy.image === image ? Promise.reject(error) : false),
+    ));
+  if (serves) caddy.served = caddy.image;
+  caddy.turnAt = plan.patienceMs === null ? undefined : (caddy.turnAt ?? performance.now());
   if (caddy.image === image || !(await caddy.isReady(image))) return;
+  if (serves && performance.now() < (caddy.turnAt ?? Number.POSITIVE_INFINITY) + (plan.patienceMs ?? 0))
+    return;
   await startCaddy(place, image);
   caddy.image = image;
   caddy.silences = 0;
   await configure(caddy, plan, null);
+  caddy.served = image;
 }
 
 /** `present`: id of the configuration that Caddy has. */

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { changingSettings, settingsOf, storing } from '../../../../protocol/domains/documents.ts';
+import { orderedName } from '../../../../protocol/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
 import { MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
 import { certificateInfo } from '../../../../protocol/queries/domains.ts';
@@ -80,7 +81,14 @@ export const domains = {
     const name = nameIn(request);
     const order = read(request, (state) => askedOrder(state, name));
     if ('code' in order) throw new ApiError(order.code, order.message);
-    const answer = await command(request, storing('order', name, order));
+    const answer = await command(
+      request,
+      storing(
+        'order',
+        read(request, (state) => orderedName(state, name)),
+        order,
+      ),
+    );
     return { ...answer, data: { name, replaces: order.replaces ?? null } };
   },
   'GET /domain-settings': async (request) => ({ data: read(request, settingsOf) }),

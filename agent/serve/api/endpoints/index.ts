@@ -45,6 +45,7 @@ import { usage } from './usage.ts';
 import { beginVolumeData } from './volume-data.ts';
 import { volumes } from './volumes.ts';
 import { whatif } from './whatif.ts';
+import { zones } from './zones.ts';
 
 export const HANDLERS = {
   ...membership,
@@ -66,6 +67,7 @@ export const HANDLERS = {
   ...images,
   ...files,
   ...domains,
+  ...zones,
   ...entry,
   ...whatif,
   ...notify,

@@ -33,6 +33,7 @@ function RouteState({ domain, route, checked }: Row) {
   if (checked?.state === 'failed') return <State tone="bad">failed</State>;
   if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
   if (!domain.isPlain && !domain.certificate) return <State tone="busy">waits for its certificate</State>;
+  if (domain.records?.pointsTo.length === 0) return <State tone="busy">waits for its records</State>;
   if (!checked) return <State tone="idle">not checked</State>;
   if (checked.state === 'waiting') return <State tone="busy">waits for proxies</State>;
   return <State tone="ok">ready on {count(checked.hosts.length, 'host')}</State>;
@@ -68,6 +69,11 @@ const COLUMNS: Column<Row>[] = [
   },
   { title: 'Tasks', isMinor: true, cell: ({ route }) => route.redirect === null && route.tasks },
   { title: 'State', cell: (row) => <RouteState {...row} /> },
+  {
+    title: 'Points to',
+    isMinor: true,
+    cell: ({ domain, checked }) => (domain.records?.pointsTo ?? checked?.addresses ?? []).join(', '),
+  },
   { title: 'Certificate', isMinor: true, cell: (row) => <Certificate {...row} /> },
 ];
 
@@ -79,7 +85,9 @@ export function Domains({ domains }: { domains: KnownDomain[] }) {
     domain.routes.toReversed().map((route) => ({ domain, route, checked: checked.get(domain.name) })),
   );
   const faults = faultLines(domains.map((domain) => checked.get(domain.name) ?? domain));
-  const notes = faultLines(domains.map(({ name }) => ({ name, faults: checked.get(name)?.notes ?? [] })));
+  const notes = faultLines(
+    domains.map(({ name, notes: known = [] }) => ({ name, faults: checked.get(name)?.notes ?? known })),
+  );
   const button = (
     <Button disabled={check.isLoading} onClick={() => setCheckedAt(Date.now())}>
       {check.isLoading ? 'Checking…' : 'Check proxies and DNS'}

@@ -1,4 +1,4 @@
-/** The part of dns-packet that tests use, as a decoder written by others. */
+/** The part of dns-packet that zones and tests use. */
 declare module 'dns-packet' {
   export interface Decoded {
     id: number;
@@ -28,6 +28,12 @@ declare module 'dns-packet' {
     flag_do?: boolean;
     options?: unknown[];
   }
+  export const name: { encode(name: string): Buffer };
+  export const question: { decode: ((packet: Buffer, offset: number) => unknown) & { bytes: number } };
+  export const answer: {
+    encode(record: DecodedRecord): Buffer;
+    decode: ((packet: Buffer, offset: number) => DecodedRecord) & { bytes: number };
+  };
   export function decode(packet: Uint8Array): Decoded;
   export function encode(packet: object): Buffer;
 }

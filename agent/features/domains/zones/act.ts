@@ -1,0 +1,38 @@
+/** The action of the duty `public-dns`: makes the changes, tries the addresses, and reads the zone. */
+import type { Outcome } from '../../../../protocol/duties/duty.ts';
+import type { ZoneAction, ZoneResult } from '../../../../protocol/duties/types/public-dns.ts';
+import { semaphore } from '../../../base/semaphore.ts';
+import { oneLineOf } from '../../../base/system/error-text.ts';
+import { type Asking, answersOf } from '../../../between/calls/ask-hosts.ts';
+import type { Core } from '../../../loop/core.ts';
+import { openProvider } from './provider.ts';
+import { PROBE_MS, reachCall } from './reach.ts';
+
+const AT_ONCE = 8;
+
+async function act(
+  member: Asking & Core,
+  { zone, changes, queries, probes }: ZoneAction,
+): Promise<ZoneResult> {
+  const provider = await openProvider(zone);
+  const gate = semaphore(AT_ONCE, 60_000);
+  // A name that the provider refuses must not keep a dead host in the other names.
+  for (const made of await Promise.allSettled(
+    changes.map((change) => gate.run(() => provider.change(change))),
+  ))
+    if (made.status === 'rejected') throw made.reason;
+  const asked = await Promise.all(
+    probes.map(({ host, addresses }) => reachCall.ask(member, [host], PROBE_MS + 1_000, { addresses })),
+  );
+  const reached = answersOf(asked.flat()).flatMap(({ host, answer }) =>
+    answer.map((address) => ({ by: host, address })),
+  );
+  const all = queries.length === 0 ? [] : await provider.ask(queries.flatMap(([, ofName]) => ofName));
+  return { reached, answers: queries.map(([, { length }]) => all.splice(0, length)) };
+}
+
+export const actOnZone = (member: Asking & Core, action: ZoneAction): Promise<Outcome> =>
+  act(member, action).then(
+    (result) => ({ ok: true, result }),
+    (error) => ({ ok: false, error: oneLineOf(error), retryAfterMs: error.retryAfterMs }),
+  );

@@ -1,0 +1,107 @@
+/** Writes a TXT record that proves control of a zone, to the CA (rule E15) or to `shoal domains zone add`. */
+import { Resolver } from 'node:dns/promises';
+import { baseOf, type DnsRecord } from '../../../../protocol/domains/zones/records.ts';
+import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
+import { isPublic } from '../../../../protocol/shared/public-address.ts';
+import { isWildcard } from '../../../../protocol/shared/route.ts';
+import { until } from '../../../base/waiting.ts';
+import { find, openProvider, type Provider } from './provider.ts';
+
+export interface Text {
+  name: string;
+  value: string;
+}
+
+const LOOK_MS = 1_000;
+const newResolver = (): Resolver => new Resolver({ timeout: 2_000, tries: 2 });
+
+const heldAs = async (provider: Provider, { name, value }: Text): Promise<DnsRecord[]> =>
+  (await provider.ask([{ name, type: 'TXT' }])).flat().filter((one) => one.value === value);
+
+/** Returns one address for each of the zone's public name servers. */
+async function nameServersOf(zone: string): Promise<string[]> {
+  const names = await newResolver()
+    .resolveNs(zone)
+    .catch(() => []);
+  const found = await Promise.all(
+    names.map((name) =>
+      newResolver()
+        .resolve4(name)
+        .catch(() => []),
+    ),
+  );
+  const addresses = found.flatMap(([first]) => first ?? []);
+  if (addresses.length === 0) throw new Error(`public DNS knows no name server of ${zone}`);
+  return addresses;
+}
+
+/** Null: the server gives no answer. Such a server misleads no CA, so it is not waited for. */
+function isShownBy(server: string, { name, value }: Text): Promise<boolean | null> {
+  const resolver = newResolver();
+  resolver.setServers([server]);
+  return resolver.resolveTxt(name).then(
+    (texts) => texts.some((parts) => parts.join('') === value),
+    ({ code }) => (['ENOTFOUND', 'ENODATA'].includes(code) ? false : null),
+  );
+}
+
+export async function removeText(zone: OpenZone, text: Text): Promise<void> {
+  const provider = await openProvider(zone);
+  const remove = await heldAs(provider, text);
+  if (remove.length > 0) await provider.change({ add: [], remove });
+}
+
+export class NotShown extends Error {}
+
+/** Adds the value beside those that the name has, and waits until the zone's name servers give it. Otherwise removes it again. */
+export async function publishText(
+  zone: OpenZone,
+  text: Text,
+  forMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  const provider = await openProvider(zone);
+  if ((await heldAs(provider, text)).length === 0)
+    await provider.change({ add: [{ ...text, type: 'TXT' }], remove: [] });
+  try {
+    const servers = zone.isPrivate ? null : await nameServersOf(zone.name);
+    const isShown = async (): Promise<boolean> => {
+      if (!servers) return (await heldAs(provider, text)).length > 0;
+      const shown = await Promise.all(servers.map((server) => isShownBy(server, text)));
+      return shown.includes(true) && !shown.includes(false);
+    };
+    if (!(await until(isShown, { everyMs: servers ? LOOK_MS : 5 * LOOK_MS, forMs, signal })))
+      throw new Error(
+        `the name servers of ${zone.name} do not show the new record ${text.name} within ${forMs / 1000} s`,
+      );
+  } catch (error) {
+    await removeText(zone, text).catch(() => undefined);
+    throw new NotShown((error as Error).message);
+  }
+}
+
+export const challengeOf = (name: string, value: string): Text => ({
+  name: `_acme-challenge.${baseOf(name)}`,
+  value,
+});
+
+/**
+ * Chooses how a name under a zone is proved. A challenge below a name that only a wildcard record answers would hide that name
+ * (RFC 4592), so such a name gets a `wildcard` certificate, and such a wildcard is `hidden`.
+ */
+export async function wayOf(
+  zone: OpenZone,
+  name: string,
+  hasHttpFailed: boolean,
+): Promise<'http' | 'dns' | 'wildcard' | 'hidden'> {
+  // While the provider is away, HTTP may still work.
+  const found = await find(await openProvider(zone), name).catch((error) =>
+    isWildcard(name) ? Promise.reject(error) : null,
+  );
+  if (!found) return 'http';
+  const isOnInternet = ({ type, value }: DnsRecord): boolean =>
+    type === 'A' ? isPublic(value) : type !== 'AAAA' || /^[23][\da-f]{3}:/.test(value);
+  if (isWildcard(name)) return found.isOfWildcard ? 'hidden' : 'dns';
+  if (!hasHttpFailed && found.records.some(isOnInternet)) return 'http';
+  return found.isOfWildcard ? 'wildcard' : 'dns';
+}

@@ -1,0 +1,30 @@
+/** The call `reach`: which public addresses of the mesh's hosts give the mesh's id to a host (rule E13). */
+import { fitnessByAddress } from '../../../../protocol/domains/zones/hosts.ts';
+import { MOST_ADDRESSES } from '../../../../protocol/domains/zones/zone.ts';
+import { list, object, text } from '../../../../protocol/wire/shape.ts';
+import { question } from '../../../between/calls/question.ts';
+import type { Core } from '../../../loop/core.ts';
+import { MESH_PATH } from '../proxy/config.ts';
+import { askHttp } from '../request.ts';
+
+export const PROBE_MS = 1_500;
+
+const addresses = list(text(45), MOST_ADDRESSES);
+
+export const reachCall = question({
+  call: 'reach',
+  wanted: object({ addresses }),
+  answer: addresses,
+  key: 'addresses',
+  async here({ loop }: Core, wanted: { addresses: string[] }) {
+    // Only addresses from this host's own rows are tried, so a caller cannot make it probe others.
+    const [known, mesh] = loop.read((state) => [fitnessByAddress(state), state.identity.mesh] as const);
+    const tries = wanted.addresses
+      .filter((host) => known.has(host))
+      .map(async (host) => {
+        const answer = await askHttp({ host, path: MESH_PATH }, PROBE_MS).catch(() => null);
+        return answer?.text === mesh ? [host] : [];
+      });
+    return (await Promise.all(tries)).flat();
+  },
+});

@@ -1,0 +1,89 @@
+/** Reads a zone by signed queries, and changes it by DNS updates (RFC 2136), over TCP. */
+import { randomInt } from 'node:crypto';
+import { connect } from 'node:net';
+import { answer, type Decoded, type DecodedRecord, decode, encode, name as nameCodec } from 'dns-packet';
+import type { DnsRecord } from '../../../../protocol/domains/zones/records.ts';
+import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
+import { plainAddress } from '../../../../protocol/shared/public-address.ts';
+import type { Provider } from './provider.ts';
+import { sign } from './tsig.ts';
+
+const ANSWER_MS = 5_000;
+const [UPDATE, CLASS_NONE, UPDATES_AT] = [5 << 11, 254, 8];
+const REASONS: Record<string, string> = {
+  REFUSED: 'it has no such zone, or the key may not change these records',
+  NOTAUTH: 'it is not the primary server of the zone',
+};
+
+/** Sends the messages one after the other on one connection. */
+async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<Decoded[]> {
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(server) ?? [];
+  const socket = connect({ host, port: Number(port), timeout: ANSWER_MS, noDelay: true });
+  socket.on('timeout', () => socket.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })));
+  const chunks = socket[Symbol.asyncIterator]();
+  const replies: Decoded[] = [];
+  try {
+    for (const message of messages) {
+      const { signed, whyWrong } = sign(key, message);
+      socket.write(Buffer.concat([Buffer.from([signed.length >> 8, signed.length & 255]), signed]));
+      let bytes = Buffer.alloc(0);
+      while (bytes.length < 2 || bytes.length < 2 + bytes.readUInt16BE(0)) {
+        const { value, done } = await chunks.next().catch((error) => {
+          throw new Error(`the name server ${server} gives no answer by TCP (${error.code})`);
+        });
+        if (done) throw new Error(`the name server ${server} has closed the connection`);
+        bytes = Buffer.concat([bytes, value]);
+      }
+      const reply = decode(bytes.subarray(2));
+      const { rcode } = reply;
+      const why =
+        whyWrong(bytes.subarray(2)) ??
+        (['NOERROR', 'NXDOMAIN'].includes(rcode) ? null : `${REASONS[rcode] ?? 'it has failed'} (${rcode})`);
+      if (why !== null) throw new Error(`the name server ${server} refuses: ${why}`);
+      replies.push(reply);
+    }
+    return replies;
+  } finally {
+    socket.destroy();
+  }
+}
+
+function recordOf({ name, type, data }: DecodedRecord): DnsRecord {
+  const text = Array.isArray(data) ? data.join('') : String(data);
+  return { name: name.toLowerCase(), type, value: type === 'AAAA' ? (plainAddress(text) ?? text) : text };
+}
+
+/** The library does not know the class that deletes a record. */
+function deletion({ name, type, value }: DnsRecord): Buffer {
+  const bytes = answer.encode({ name, type, ttl: 0, data: value });
+  bytes.writeUInt16BE(CLASS_NONE, nameCodec.encode(name).length + 2);
+  return bytes;
+}
+
+export const open = (zone: OpenZone): Provider => ({
+  async ask(queries) {
+    const messages = queries.map((query) =>
+      encode({ type: 'query', id: randomInt(65_536), questions: [query] }),
+    );
+    return (await exchange(zone, messages)).map(({ flag_aa, answers, authorities }, at) => {
+      const { name, type } = queries[at]!;
+      if (flag_aa)
+        return answers.map(recordOf).filter((one) => one.name === name && [type, 'CNAME'].includes(one.type));
+      const delegation = authorities
+        .map(recordOf)
+        .filter((one) => one.type === 'NS' && one.name.endsWith(`.${zone.name}`));
+      if (delegation.length > 0) return delegation;
+      throw new Error(`the name server ${zone.server} does not have the zone ${zone.name}`);
+    });
+  },
+  async change({ add, remove }) {
+    const questions = [{ name: zone.name, type: 'SOA' }];
+    const message = Buffer.concat([
+      encode({ type: 'query', id: randomInt(65_536), flags: UPDATE, questions }),
+      ...remove.map(deletion),
+      ...add.map(({ name, type, value }) => answer.encode({ name, type, ttl: zone.ttl, data: value })),
+    ]);
+    message.writeUInt16BE(add.length + remove.length, UPDATES_AT);
+    await exchange(zone, [message]);
+  },
+});

@@ -1,0 +1,53 @@
+/** Replaces the records of a name that is not this mesh's, for `shoal domains zone take` (rule E12). */
+import type { Taken } from '../../../../protocol/contract/zones.ts';
+import { fitnessByAddress } from '../../../../protocol/domains/zones/hosts.ts';
+import { isProxiedFor } from '../../../../protocol/domains/zones/plan.ts';
+import { addressRecord, type DnsRecord, markOf } from '../../../../protocol/domains/zones/records.ts';
+import { memoryOfZone, namesIn, openZoneOf, zoneOf } from '../../../../protocol/domains/zones/zone.ts';
+import type { State } from '../../../../protocol/state.ts';
+import type { Core } from '../../../loop/core.ts';
+import { find, openProvider } from './provider.ts';
+
+const lineOf = ({ type, value }: DnsRecord): string => `${type} ${value}`;
+const without = (all: DnsRecord[], others: DnsRecord[]): DnsRecord[] =>
+  all.filter((one) => !others.some((other) => lineOf(other) === lineOf(one)));
+
+function targetOf(state: State, name: string) {
+  const [zone, open] = [zoneOf(state, name), openZoneOf(state, name)];
+  if (!zone) throw new Error(`no zone of the mesh has ${name}: add it with \`shoal domains zone add\``);
+  if (!open)
+    throw new Error(`this host has no key for the zone ${zone.name}: give the command on an operator host`);
+  const memory = memoryOfZone(state, zone);
+  if (!memory)
+    throw new Error(`the zone ${zone.name} is only for certificates: add it again without that flag`);
+  if (!namesIn(state, zone).includes(name))
+    throw new Error(`no service has the domain ${name}: run \`shoal expose\` first`);
+  const fitness = fitnessByAddress(state);
+  const addresses = memory.addresses
+    .filter(
+      ({ address, answers, isBelieved }) =>
+        (answers || isBelieved) && ['steady', 'fresh'].includes(fitness.get(address) ?? ''),
+    )
+    .map(({ address }) => address);
+  if (addresses.length === 0)
+    throw new Error('no host can be named in DNS yet: `shoal domains zone ls` says why');
+  return { zone: open, addresses: addresses.sort(), mesh: state.identity.mesh };
+}
+
+/** `shown`: the records that the operator has agreed to lose; absent: nothing is changed. Throws one line. */
+export async function takeName({ loop }: Core, name: string, shown: string[] | undefined): Promise<Taken> {
+  const { zone, addresses, mesh } = loop.read((state) => targetOf(state, name));
+  const provider = await openProvider(zone);
+  const found = await find(provider, name);
+  if (found.records.some(({ type }) => type === 'NS'))
+    throw new Error(`${name} is delegated to other name servers: add that zone`);
+  const held = found.isOfWildcard ? [] : [...found.records, ...found.marks];
+  const isProxied = loop.read((state) => isProxiedFor(state, found));
+  const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), markOf(name, mesh)];
+  const before = [...found.records, ...found.marks].map(lineOf).sort();
+  if (shown && `${shown}` !== `${before}`)
+    throw new Error(`the records of ${name} have changed meanwhile: run this again`);
+  const change = { add: without(wanted, held), remove: without(held, wanted) };
+  if (shown && change.add.length + change.remove.length > 0) await provider.change(change);
+  return { name, before, after: wanted.map(lineOf), isTaken: shown !== undefined };
+}

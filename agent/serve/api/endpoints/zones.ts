@@ -1,0 +1,88 @@
+/** Endpoints for DNS zones. No answer contains a key. */
+import { z } from 'zod';
+import { zoneOf } from '../../../../protocol/domains/zones/zone.ts';
+import { refuseBelowLevel } from '../../../../protocol/membership/level.ts';
+import { exposedObjects } from '../../../../protocol/objects/exposed.ts';
+import { read as readObject } from '../../../../protocol/objects/store.ts';
+import { dnsZone, zoneCheck } from '../../../../protocol/objects/types/dns-zone.ts';
+import { listZones } from '../../../../protocol/queries/zones.ts';
+import { cleanName, isWildcard, nameFault } from '../../../../protocol/shared/route.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { oneLineOf } from '../../../base/system/error-text.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+const TTL = 'write the TTL in seconds, from 1 to 3600';
+const addBody = z.strictObject({
+  zone: z.string().max(300),
+  provider: z.enum(['cloudflare', 'rfc2136']),
+  key: z.string().max(10_000, 'the file is too large for a key'),
+  server: z.string().max(500).optional(),
+  ttl: z.number().int(TTL).min(1, TTL).max(3_600, TTL).optional(),
+  isCertificatesOnly: z.boolean().optional(),
+  isPrivate: z.boolean().optional(),
+});
+const takeBody = z.strictObject({ replace: z.array(z.string().max(400)).max(200).optional() });
+
+const refuse = (error: unknown): never => {
+  throw new ApiError('BAD_REQUEST', oneLineOf(error));
+};
+
+/** Makes the duty read the zone at once. */
+const check = (request: Request, name: string) =>
+  command(request, { command: 'putObject', type: zoneCheck.type, name, value: { at: Date.now() } });
+
+export const zones = {
+  'GET /zones': async (request) => ({ data: read(request, listZones) }),
+  'POST /zones': async (request) => {
+    const given = readBody(addBody, request.body);
+    const name = cleanName(given.zone);
+    if (nameFault(name) !== null || isWildcard(name))
+      refuse(
+        new Error('write the name of the zone, such as example.com, with xn-- for non-ASCII characters'),
+      );
+    const low = read(request, (state) => refuseBelowLevel(state, 'zones'));
+    if (low) throw new ApiError(low.code, low.message);
+    const { triedZone } = await import('../../../features/domains/zones/add.ts');
+    const value = await triedZone(name, given).catch(refuse);
+    // A new object has a new seal, so the old key in it would no longer count as exposed (rule S2).
+    const exposed = read(request, (state) => exposedObjects(state, dnsZone)).find(
+      (one) => one.value?.key === value.key,
+    );
+    if (exposed)
+      refuse(
+        new Error(
+          `the removed ${exposed.hosts.join(', ')} could read this key: revoke it, and give a new one`,
+        ),
+      );
+    const answer = await command(request, { command: 'putObject', type: dnsZone.type, name, value });
+    await check(request, name);
+    const notes = read(request, listZones).find((zone) => zone.name === name)?.faults ?? [];
+    return {
+      ...answer,
+      data: { zone: name, notes: notes.filter((line) => !line.includes('cannot be read')) },
+    };
+  },
+  'DELETE /zones/:zone': async (request) => {
+    const name = cleanName(request.params['zone'] ?? '');
+    const answer = await command<{ removed: string }>(request, {
+      command: 'removeObject',
+      type: dnsZone.type,
+      name,
+    });
+    if (read(request, (state) => readObject(state, zoneCheck, name)))
+      await command(request, { command: 'removeObject', type: zoneCheck.type, name });
+    return answer;
+  },
+  'POST /domains/:name/take': async (request) => {
+    const [name, { replace }] = [
+      cleanName(request.params['name'] ?? ''),
+      readBody(takeBody, request.body ?? {}),
+    ];
+    const { takeName } = await import('../../../features/domains/zones/take.ts');
+    const data = await takeName(memberOf(request), name, replace).catch(refuse);
+    const zone = read(request, (state) => zoneOf(state, name));
+    if (data.isTaken && zone) await check(request, zone.name);
+    return { data };
+  },
+} satisfies Partial<Handlers>;

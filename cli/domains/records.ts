@@ -1,0 +1,69 @@
+/** What `shoal deploy` and `shoal host drain` tell of public DNS. Without a zone they tell nothing. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { ZoneInfo } from '../../protocol/contract/zones.ts';
+import { DOMAINS_LABEL } from '../../protocol/shared/labels.ts';
+import { readRoutes } from '../../protocol/shared/route.ts';
+import type { Context } from '../context.ts';
+import { CommandError, isUnknownRoute } from '../failure.ts';
+import { oneLine, span } from '../output/output.ts';
+import { detachable } from '../wait/detachable.ts';
+import { lookUntil } from '../wait/look.ts';
+
+const zonesOf = (context: Context): Promise<ZoneInfo[]> =>
+  context.call('GET /zones', {}).then(
+    ({ data }) => data,
+    (error) => (isUnknownRoute(error) ? [] : Promise.reject(error)),
+  );
+
+/** Returns notes on the domains that shoal cannot point at the mesh. The deploy is made, so nothing here may fail it. */
+export async function recordNotes(context: Context, services: readonly ServiceSpec[]): Promise<string[]> {
+  const labels = services.flatMap(({ Labels, TaskTemplate }) => [Labels, TaskTemplate.ContainerSpec.Labels]);
+  const routes = readRoutes(labels.map((one) => one?.[DOMAINS_LABEL] ?? '').join());
+  const given = 'why' in routes ? [] : routes.map(({ name }) => name);
+  if (given.length === 0) return [];
+  const own = ({ names }: ZoneInfo) => names.filter(({ name }) => given.includes(name));
+  const isRead = (zone: ZoneInfo): boolean =>
+    zone.faults.length > 0 || own(zone).every(({ state }) => state !== 'unchecked');
+  const zones = await lookUntil(
+    () => zonesOf(context),
+    (all) => all.every(isRead),
+    { timeoutMs: 6_000, everyMs: 250 },
+  ).catch((error) => (error instanceof CommandError ? [] : Promise.reject(error)));
+  return zones
+    .filter((zone) => own(zone).length > 0)
+    .flatMap(({ faults, notes }) => [
+      ...faults,
+      ...notes.filter((note) => given.some((name) => note.startsWith(`${name} `))),
+    ]);
+}
+
+/** Waits until DNS and resolvers no longer name a drained host. Returns false, and says why, if DNS still does. */
+export async function untilOutOfDns(context: Context, host: string): Promise<boolean> {
+  // An address that a host in service shares, as that of a router, stays.
+  const timesOf = (zones: ZoneInfo[]): (number | null)[] =>
+    zones.flatMap(({ hosts }) => {
+      const own = hosts.find(({ name }) => name === host);
+      const isShared = hosts.some(
+        (other) => other !== own && other.addresses.some((one) => own?.addresses.includes(one)),
+      );
+      return own && !isShared ? [own.cachedMs] : [];
+    });
+  const wait = async ({ show }: { show(lines: string[]): void }): Promise<boolean> => {
+    const isOut = (zones: ZoneInfo[]): boolean => !timesOf(zones).includes(null);
+    const zones = await lookUntil(() => zonesOf(context), isOut, { timeoutMs: 30_000, everyMs: 500 });
+    if (!isOut(zones)) {
+      const why = zones.flatMap(({ faults }) => faults)[0] ?? 'no other host can be named there';
+      context.tell(`shoal: ${host} is drained, but public DNS still leads visitors to it: ${oneLine(why)}`);
+      return false;
+    }
+    const leftMs = Math.max(0, ...timesOf(zones).map(Number));
+    if (leftMs === 0) return true;
+    show([`${host} has left public DNS, and resolvers may name it for ${span(leftMs)} more`]);
+    await sleep(leftMs);
+    show([]);
+    context.tell(`the TTL is over: no visitor is sent to ${host}`);
+    return true;
+  };
+  return detachable(context, wait, 'shoal domains zone ls');
+}

@@ -1,0 +1,144 @@
+/** `shoal domains zone`: the DNS zones in which shoal keeps the records of domains. */
+import type { Command } from 'commander';
+import type { Taken, ZoneInfo } from '../../protocol/contract/zones.ts';
+import { cleanName } from '../../protocol/shared/route.ts';
+import type { CommandModule } from '../commands/command.ts';
+import { type Context, show } from '../context.ts';
+import { badRequest, EXIT, UsageError } from '../failure.ts';
+import { readContent } from '../files/read.ts';
+import { ask } from '../output/confirm.ts';
+import { oneLine, type Style } from '../output/output.ts';
+import { table } from '../output/table.ts';
+import { decodeText, TextFileError } from '../text/text-file.ts';
+
+/** The agent waits up to 45 s for the name servers. */
+const DEADLINE_MS = 120_000;
+
+type Flags = Partial<Record<'cloudflare' | 'rfc2136' | 'key' | 'apiUrl' | 'ttl', string>> & {
+  certificatesOnly?: boolean;
+  private?: boolean;
+};
+
+async function readKey(context: Context, zone: string, file: string | undefined): Promise<string> {
+  try {
+    return decodeText(await readContent(context, { kind: 'secret', name: `the key of ${zone}`, file }));
+  } catch (error) {
+    throw error instanceof TextFileError
+      ? badRequest(`the file for the key of ${zone}: ${error.message}`)
+      : error;
+  }
+}
+
+async function add(context: Context, zone: string, flags: Flags): Promise<void> {
+  const { cloudflare, rfc2136, key, apiUrl, ttl } = flags;
+  const isRfc2136 = rfc2136 !== undefined && key !== undefined && (cloudflare ?? apiUrl) === undefined;
+  if (!isRfc2136 && (cloudflare === undefined || (rfc2136 ?? key) !== undefined))
+    throw new UsageError('name one provider: --cloudflare FILE, or --rfc2136 SERVER with --key FILE');
+  if (ttl !== undefined && !/^\d+s?$/.test(ttl))
+    throw new UsageError(`--ttl ${ttl}: write seconds, such as 60`);
+  const body = {
+    zone,
+    provider: isRfc2136 ? 'rfc2136' : 'cloudflare',
+    key: await readKey(context, zone, key ?? cloudflare),
+    server: rfc2136 ?? apiUrl,
+    ttl: ttl === undefined ? undefined : Number.parseInt(ttl, 10),
+    isCertificatesOnly: flags.certificatesOnly,
+    isPrivate: flags.private,
+  } as const;
+  const answer = await context.call('POST /zones', { body, deadlineMs: DEADLINE_MS });
+  const what = flags.certificatesOnly ? 'answers DNS challenges' : 'keeps the records of your domains';
+  show(context, answer, (data) => `shoal ${what} in the zone ${data.zone}`);
+  for (const note of answer.data.notes) context.tell(`note: ${oneLine(note)}`);
+}
+
+function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
+  if (zones.length === 0) return 'no zones: `shoal domains zone add` gives shoal the key of one';
+  const rows = zones.map(({ name, provider, isCertificatesOnly, names, hosts, by }) => [
+    name,
+    provider ?? '',
+    isCertificatesOnly ? 'certificates only' : String(names.length),
+    [...new Set(hosts.flatMap(({ whyOut, addresses }) => (whyOut === null ? addresses : [])))].join(', '),
+    by ?? '',
+  ]);
+  const lines = zones.flatMap(({ name, names, hosts, faults, notes }) => [
+    ...(names.length > 0 ? hosts : []).flatMap((host) =>
+      host.whyOut ? oneLine(`${name} leaves out ${host.name}: ${host.whyOut}`) : [],
+    ),
+    ...faults.map((fault) => style.bad(oneLine(fault))),
+    ...notes.map((note) => `note: ${oneLine(note)}`),
+  ]);
+  return [table(['zone', 'provider', 'names', 'addresses', 'kept by'], rows, style), ...new Set(lines)].join(
+    '\n',
+  );
+}
+
+const changeText = ({ before, after }: Taken): string =>
+  [`before: ${oneLine(before.join(', ')) || 'no records'}`, `after:  ${after.join(', ')}`].join('\n');
+
+async function take(context: Context, name: string, isSure: boolean): Promise<number> {
+  const call = (replace?: string[]) =>
+    context.call('POST /domains/:name/take', {
+      params: { name },
+      body: { replace },
+      deadlineMs: DEADLINE_MS,
+    });
+  const { data } = await call();
+  for (const line of changeText(data).split('\n')) context.tell(line);
+  if (
+    !isSure &&
+    !(await ask(context, `replaces the records of ${name}`, `Replace the records of ${name}?`))
+  ) {
+    context.tell('nothing was changed');
+    return EXIT.failed;
+  }
+  show(context, await call(data.before), () => `shoal keeps the records of ${name} from now on`);
+  return EXIT.done;
+}
+
+export function defineZone(zone: Command, act: Parameters<CommandModule['define']>[1]): void {
+  zone.description('let shoal keep the DNS records of domains, and order wildcard certificates');
+  zone.helpCommand('help [command]', 'show the help of a command');
+  zone
+    .command('ls', { isDefault: true })
+    .description('list the zones, their addresses, and the hosts that are left out')
+    .action(() =>
+      act(async (context) =>
+        show(context, await context.call('GET /zones', {}), (all) => zoneTable(all, context.style)),
+      ),
+    );
+  zone
+    .command('add')
+    .description('try the key of a zone and store it, or replace its key and settings')
+    .argument('<zone>', 'name of the zone, such as example.com')
+    .option('--cloudflare <file>', 'file with an API token of Cloudflare; - for standard input')
+    .option('--rfc2136 <server>', 'HOST[:PORT] of the primary name server: BIND, Knot or PowerDNS')
+    .option('--key <file>', 'file with the TSIG key for that server; - for standard input')
+    .option('--ttl <seconds>', 'TTL of the records (default: 60)')
+    .option('--certificates-only', "write only the CA's challenges")
+    .option('--private', 'do not check that public name servers have the zone')
+    .option('--api-url <url>', "another address of Cloudflare's API")
+    .action((name: string, flags: Flags) => act((context) => add(context, cleanName(name), flags)));
+  zone
+    .command('take')
+    .description("replace the records that a domain had before with shoal's")
+    .argument('<domain>', 'a domain that a service has')
+    .option('-y, --yes', 'do not ask')
+    .action((name: string, { yes = false }: { yes?: boolean }) =>
+      act((context) => take(context, cleanName(name), yes)),
+    );
+  zone
+    .command('rm')
+    .description('forget the key of a zone; all records stay')
+    .argument('<zone>', 'name of the zone')
+    .action((name: string) =>
+      act(async (context) => {
+        const answer = await context.call('DELETE /zones/:zone', { params: { zone: name } });
+        show(
+          context,
+          answer,
+          ({ removed }) =>
+            `forgot the key of ${removed}: its records stay and follow no host, and its wildcard certificates are not renewed`,
+        );
+      }),
+    );
+}

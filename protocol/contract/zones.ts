@@ -1,0 +1,56 @@
+/** The API of DNS zones, in which shoal keeps the records of domains. */
+
+export interface ZoneRoutes {
+  /** Lists the zones with their names and addresses, as the last look at each zone has found them. */
+  'GET /zones': { out: ZoneInfo[] };
+  /** Tries a key by writing and deleting one TXT record, and stores it. Takes up to a minute. */
+  'POST /zones': { body: NewZone; out: { zone: string; notes: string[] } };
+  /** Forgets the key of a zone. All records stay. */
+  'DELETE /zones/:zone': { out: { removed: string } };
+  /** Makes a name that has other records shoal's. Without `replace` it only shows them; with it, they must be as shown. */
+  'POST /domains/:name/take': { body: { replace?: string[] }; out: Taken };
+}
+
+export interface NewZone {
+  zone: string;
+  provider: 'cloudflare' | 'rfc2136';
+  /** the text of the file with the API token or the TSIG key */
+  key: string;
+  /** `HOST[:PORT]` of the primary name server, or another address of Cloudflare's API */
+  server?: string;
+  /** seconds; default: 60 */
+  ttl?: number;
+  /** shoal writes only the CA's challenges */
+  isCertificatesOnly?: boolean;
+  /** no public name server has the zone */
+  isPrivate?: boolean;
+}
+
+export interface Taken {
+  name: string;
+  /** records such as `A 203.0.113.7` */
+  before: string[];
+  after: string[];
+  isTaken: boolean;
+}
+
+export interface ZoneInfo {
+  name: string;
+  /** null: the answering host has no key for the zone */
+  provider: NewZone['provider'] | null;
+  isCertificatesOnly: boolean;
+  names: ({ name: string } & Pointing)[];
+  /** all hosts that could serve. `whyOut`: null if DNS names it; `cachedMs`: how long resolvers may still name it, or null while DNS does */
+  hosts: { name: string; addresses: string[]; whyOut: string | null; cachedMs: number | null }[];
+  /** the host that looks after the records */
+  by: string | null;
+  faults: string[];
+  notes: string[];
+}
+
+export interface Pointing {
+  /** own: shoal keeps its records; wildcard: shoal's wildcard answers it; foreign: shoal leaves it alone; empty: no host can be named yet */
+  state: 'unchecked' | 'empty' | 'own' | 'wildcard' | 'foreign';
+  /** addresses, or the target of a CNAME */
+  pointsTo: string[];
+}

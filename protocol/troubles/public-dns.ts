@@ -1,0 +1,44 @@
+/** Public DNS leads to a host that does not serve, or shoal cannot use the zone. */
+import { fitnessByAddress, inStateMs, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
+import { memoryOfZone, standingOfZone, type Zone } from '../domains/zones/zone.ts';
+import { sortedNames } from '../membership/view.ts';
+import { olderOrderer } from '../queries/zones.ts';
+import { fewOf } from '../shared/few-of.ts';
+import { type Check, shoal } from './finding.ts';
+
+const DEAD_MS = 120_000;
+/** These tries take about a minute. */
+const TRIES = 6;
+
+export const publicDnsFault: Check<Zone> = (state, zone) => {
+  const memory = memoryOfZone(state, zone);
+  const { error = null, tries = 0 } = (memory && standingOfZone(state, zone)) ?? {};
+  const fitness = fitnessByAddress(state);
+  const stale = (memory?.addresses ?? [])
+    .filter(
+      ({ address, outSince, answers }) =>
+        outSince === null && fitness.get(address) === 'lost' && (error !== null || !answers),
+    )
+    .map(({ address }) => address);
+  const dead = proxyHosts(state).filter(
+    (host) =>
+      inStateMs(state, host) >= DEAD_MS && publicAddressesOf(state, host).some((one) => stale.includes(one)),
+  );
+  const common = { kind: 'public-dns', command: shoal('domains', 'zone', 'ls') } as const;
+  if (dead.length > 0)
+    return {
+      ...common,
+      severity: 'critical',
+      text: `the zone ${zone.name} still leads visitors to the failed ${fewOf(sortedNames(state, dead), 5)}`,
+      cause:
+        error ?? 'no other host can be named, or the other side of a partition has written the address again',
+      done: 'shoal keeps trying to remove the address',
+    };
+  const cause = tries >= TRIES ? error : olderOrderer(state, zone);
+  if (cause === null) return null;
+  const done =
+    tries >= TRIES
+      ? `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`
+      : null;
+  return { ...common, severity: 'warning', text: `shoal cannot use the zone ${zone.name}`, cause, done };
+};

@@ -1,0 +1,36 @@
+/** A DNS provider in memory, and the public paths between hosts, for the duty `public-dns`. */
+import { answerFrom, type DnsRecord } from '../../protocol/domains/zones/records.ts';
+import type { Outcome } from '../../protocol/duties/duty.ts';
+import type { ZoneAction, ZoneResult } from '../../protocol/duties/types/public-dns.ts';
+import type { HostId } from '../../protocol/identity.ts';
+import type { Host } from '../machine/host.ts';
+
+export interface SimulatedZone {
+  records: DnsRecord[];
+  /** calls that have changed a name, and calls that have read the zone */
+  writes: number;
+  reads: number;
+  /** true if a proxy of the mesh answers that host at the address */
+  reaches(from: HostId, address: string): boolean;
+}
+
+const isSame = (a: DnsRecord, b: DnsRecord): boolean => a.name === b.name && a.value === b.value;
+
+export const actOnZone =
+  (zone: SimulatedZone) =>
+  (host: Host, { zone: { name }, changes, queries, probes }: ZoneAction): Outcome<ZoneResult> => {
+    if (host.world.outside.offline.has(host)) return { ok: false, error: 'connection refused' };
+    for (const { add, remove } of changes) {
+      zone.records = [
+        ...zone.records.filter((one) => ![...remove, ...add].some((other) => isSame(one, other))),
+        ...add,
+      ];
+      zone.writes++;
+    }
+    zone.reads++;
+    const reached = probes.flatMap(({ host: by, addresses }) =>
+      addresses.filter((address) => zone.reaches(by, address)).map((address) => ({ by, address })),
+    );
+    const answers = queries.map(([, all]) => all.map((query) => answerFrom(name, zone.records, query)));
+    return { ok: true, result: { answers, reached } };
+  };
