@@ -14,11 +14,11 @@ export async function labelPublicAddress(
 ): Promise<void> {
   const [host, address] = [facts.agent?.id ?? '', [outer ?? '', ...facts.addresses].find(isPublic)];
   if (!address || given.some((flag) => flag.includes(PUBLIC_ADDRESS_LABEL))) return;
-  if (isFirst)
-    await runWithAgent(shell, `shoal host label ${quote(host)} ${PUBLIC_ADDRESS_LABEL}=${address}`);
-  else
-    await context.call('POST /hosts/:host/labels', {
-      params: { host },
-      body: { set: { [PUBLIC_ADDRESS_LABEL]: address } },
-    });
+  const command = `shoal host label ${quote(host)} ${PUBLIC_ADDRESS_LABEL}=${address}`;
+  const body = { set: { [PUBLIC_ADDRESS_LABEL]: address } };
+  const labelling = isFirst
+    ? runWithAgent(shell, command).then(({ code }) => code === 0)
+    : context.call('POST /hosts/:host/labels', { params: { host }, body }).then(() => true);
+  // The host is a member by now, so nothing here may fail the command.
+  if (!(await labelling.catch(() => false))) context.tell(`note: for public DNS, run \`${command}\``);
 }

@@ -79,7 +79,8 @@ export function orderedName(state: State, name: string): string {
   const wildcard = wildcardOver(name);
   if (!zoneOf(state, wildcard)) return name;
   const isOfMesh =
-    (readDocument(state, 'certificate', wildcard)?.authority ?? orderOf(state, wildcard)) !== null ||
+    Boolean(readDocument(state, 'certificate', wildcard)?.authority) ||
+    orderOf(state, wildcard)?.fault === null ||
     domainsOf(state).some((one) => one.name === wildcard && isOrdered(state, one));
   return isOfMesh ? wildcard : name;
 }

@@ -75,7 +75,7 @@ export function olderOrderer(state: State, zone: Zone): string | null {
 }
 
 function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
-  const error = memory && standingOfZone(state, zone)?.error;
+  const error = memory && (standingOfZone(state, zone)?.error ?? memory.refusal);
   return [
     error && `the zone ${zone.name} cannot be read or changed: ${error}`,
     olderOrderer(state, zone),

@@ -31,14 +31,16 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
       severity: 'critical',
       text: `the zone ${zone.name} still leads visitors to the failed ${fewOf(sortedNames(state, dead), 5)}`,
       cause:
-        error ?? 'no other host can be named, or the other side of a partition has written the address again',
+        error ??
+        memory?.refusal ??
+        'no other host can be named, or the other side of a partition has written the address again',
       done: 'shoal keeps trying to remove the address',
     };
-  const cause = tries >= TRIES ? error : olderOrderer(state, zone);
+  const failure = tries >= TRIES ? error : (memory?.refusal ?? null);
+  const cause = failure ?? olderOrderer(state, zone);
   if (cause === null) return null;
-  const done =
-    tries >= TRIES
-      ? `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`
-      : null;
+  const done = failure
+    ? `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`
+    : null;
   return { ...common, severity: 'warning', text: `shoal cannot use the zone ${zone.name}`, cause, done };
 };

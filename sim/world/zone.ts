@@ -10,6 +10,8 @@ export interface SimulatedZone {
   /** calls that have changed a name, and calls that have read the zone */
   writes: number;
   reads: number;
+  /** a name that the key may not change */
+  locked?: string;
   /** true if a proxy of the mesh answers that host at the address */
   reaches(from: HostId, address: string): boolean;
 }
@@ -20,7 +22,9 @@ export const actOnZone =
   (zone: SimulatedZone) =>
   (host: Host, { zone: { name }, changes, queries, probes }: ZoneAction): Outcome<ZoneResult> => {
     if (host.world.outside.offline.has(host)) return { ok: false, error: 'connection refused' };
-    for (const { add, remove } of changes) {
+    const allowed = changes.filter(({ add, remove }) => [...add, ...remove][0]?.name !== zone.locked);
+    const refusal = allowed.length < changes.length ? 'REFUSED' : undefined;
+    for (const { add, remove } of allowed) {
       zone.records = [
         ...zone.records.filter((one) => ![...remove, ...add].some((other) => isSame(one, other))),
         ...add,
@@ -32,5 +36,5 @@ export const actOnZone =
       addresses.filter((address) => zone.reaches(by, address)).map((address) => ({ by, address })),
     );
     const answers = queries.map(([, all]) => all.map((query) => answerFrom(name, zone.records, query)));
-    return { ok: true, result: { answers, reached } };
+    return { ok: true, result: { answers, reached, refusal } };
   };

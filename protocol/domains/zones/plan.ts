@@ -38,7 +38,7 @@ function stateOf(
   if (found.marks.length > 0 && !found.isOfWildcard) return isMarked(found, mesh) ? 'own' : 'foreign';
   const above = [...all].filter(([other]) => covers(other, name));
   // A wildcard that is about to get its records will answer the name.
-  if (found.records.length === 0)
+  if (found.records.length === 0 && !found.isOfWildcard)
     return above.some(([, one]) => one.records.length + one.marks.length === 0) ? 'wildcard' : 'empty';
   const isOfOwn = above.some(([, one]) => isMarked(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`);
   if (!found.isOfWildcard || !isOfOwn) return 'foreign';
@@ -107,5 +107,5 @@ export function planZone(
       entry.state === 'foreign' || !addresses.some(({ address }) => address === value);
     return { ...entry, others: valuesOf(one).filter(isOther).slice(0, 3) };
   });
-  return { memory: { ttl: before.ttl, names, addresses }, changes, leaving, verdicts };
+  return { memory: { ...before, names, addresses }, changes, leaving, verdicts };
 }

@@ -3,7 +3,7 @@ import { isWildcard } from '../../shared/route.ts';
 
 export interface Query {
   name: string;
-  type: 'A' | 'AAAA' | 'TXT';
+  type: 'A' | 'AAAA' | 'MX' | 'TXT';
 }
 
 export interface DnsRecord {
@@ -53,21 +53,14 @@ export const addressRecord = (name: string, value: string, isProxied: boolean): 
 export const queriesFor = (name: string): Query[] => [
   { name, type: 'A' },
   { name, type: 'AAAA' },
-  { name: `_.*.${baseOf(name)}`, type: 'A' },
-  { name: `_.*.${baseOf(name)}`, type: 'AAAA' },
   { name: markOf(name, '').name, type: 'TXT' },
+  ...(['A', 'AAAA', 'MX'] as const).map((type) => ({ name: `_.*.${baseOf(name)}`, type })),
 ];
 
 /** Reads the answers to `queriesFor`. */
-export const foundIn = ([
-  four = [],
-  six = [],
-  below = [],
-  belowSix = [],
-  texts = [],
-]: DnsRecord[][]): Found => ({
+export const foundIn = ([four = [], six = [], texts = [], ...below]: DnsRecord[][]): Found => ({
   records: [...four, ...six.filter(({ type }) => type === 'AAAA')],
-  isOfWildcard: [...below, ...belowSix].some(({ type }) => type !== 'NS'),
+  isOfWildcard: below.flat().some(({ type }) => type !== 'NS'),
   marks: texts.filter(({ type, value }) => type === 'TXT' && value.startsWith(MARK)),
 });
 

@@ -44,6 +44,8 @@ const address = object({
 
 const shape = object({
   ttl: integer(),
+  /** why the provider has refused the change of a name */
+  refusal: nullable(text(400)),
   names: list(name, 2 * MOST_NAMES),
   addresses: list(address, 4 * MOST_ADDRESSES),
 });
@@ -55,7 +57,7 @@ export const PUBLIC_DNS: Remembered<ZoneMemory> = {
   type: 'public-dns',
   shape,
   unite: (later, other) => ({
-    ttl: later.ttl,
+    ...later,
     names: [
       ...later.names,
       ...other.names.filter((one) => !later.names.some(({ name }) => name === one.name)),
@@ -100,5 +102,5 @@ export function memoryOfZone(state: State, zone: Zone): ZoneMemory | null {
   if (!zone.settings) return memory;
   return zone.settings.isCertificatesOnly
     ? null
-    : (memory ?? { ttl: zone.settings.ttl, names: [], addresses: [] });
+    : (memory ?? { ttl: zone.settings.ttl, refusal: null, names: [], addresses: [] });
 }

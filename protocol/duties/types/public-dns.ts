@@ -44,6 +44,8 @@ export interface ZoneResult {
   /** in the order of `queries` */
   answers: DnsRecord[][][];
   reached: Reached[];
+  /** the provider has refused a change, and still answers */
+  refusal?: string | undefined;
 }
 
 interface Notes {
@@ -101,11 +103,12 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
     return { action: { zone: { ...settings, name }, changes, leaving, queries, probes, news } };
   },
 
-  finish(state, { subject, memory, notes }, action, { answers, reached }) {
+  finish(state, { subject, memory, notes }, action, { answers, reached, refusal }) {
     const addresses = (memory?.addresses ?? []).map((one) =>
-      action.leaving.includes(one.address) ? noteRemoval(state, one) : one,
+      !refusal && action.leaving.includes(one.address) ? noteRemoval(state, one) : one,
     );
-    const before = { ttl: action.zone.ttl, names: memory?.names ?? [], addresses };
+    const lastRefusal = (action.changes.length > 0 ? refusal : memory?.refusal) ?? null;
+    const before = { ttl: action.zone.ttl, refusal: lastRefusal, names: memory?.names ?? [], addresses };
     const found = new Map(action.queries.map(([name], at) => [name, foundIn(answers[at] ?? [])]));
     // No proxy runs without a domain, and that silence says nothing.
     if (found.size === 0) notes.silentSince.clear();
@@ -119,6 +122,6 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
       pauseMs: isNew ? 0 : pauseAfter(plan),
       plan: isNew ? plan : null,
     });
-    return plan.memory;
+    return plan.changes.length > 0 ? plan.memory : { ...plan.memory, refusal: null };
   },
 };

@@ -233,3 +233,18 @@ it('hosts replace their proxies one at a time, each after it has left DNS for th
   }
   runUntilTrue(mesh, 5_000, () => at() === '123');
 });
+
+it('a name that the provider refuses is a trouble, is tried each minute, and holds up no other', () => {
+  const mail = { name: '*.m.z.test', type: 'MX', value: 'mail' };
+  const { mesh, zone, lose, until, info } = withZone('shop.z.test, locked.z.test, a.m.z.test', [mail]);
+  zone.locked = 'locked.z.test';
+  lose(3);
+  until('12', 30_000);
+  const { reads } = zone;
+  runFor(mesh, 3 * MINUTE);
+  expect(zone.reads - reads).toBeLessThan(10);
+  expect(listTroubles(stateOf(hostOf(mesh, 1)))).toContainEqual(
+    expect.objectContaining({ cause: 'REFUSED' }),
+  );
+  expect(info().names[0]).toMatchObject({ name: 'a.m.z.test', state: 'foreign' });
+});

@@ -10,6 +10,7 @@ import {
   storing,
 } from '../../../../protocol/domains/documents.ts';
 import {
+  dueAt,
   dueNames,
   mayPinImage,
   mayReplaceAccount,
@@ -184,9 +185,15 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   const account = thumbprintOf(accountKey);
   const zone = loop.read((state) => openZoneOf(state, name));
   const hasFailed = loop.read((state) => (orderOf(state, name)?.refusals ?? 0) > 0);
-  const way = zone ? await wayOf(zone, name, hasFailed).catch((error: Error) => error) : 'http';
-  if (way === 'wildcard') return orderFor(orderer, wildcardOver(name));
-  if (way === 'http' && !(await areProxiesReady(orderer, name, account))) return;
+  const best = zone ? await wayOf(zone, name, hasFailed).catch((error: Error) => error) : 'http';
+  const wildcard = wildcardOver(name);
+  if (best === 'wildcard' && loop.read((state) => dueAt(state, wildcard) <= state.wall))
+    return orderFor(orderer, wildcard);
+  // While the wildcard's order pauses after a failure, HTTP may still work.
+  const way = best === 'wildcard' ? 'http' : best;
+  // The pause keeps the next look from reading the zone again at once.
+  if (way === 'http' && !(await areProxiesReady(orderer, name, account)))
+    return zone ? sleep(TROUBLE_MS, undefined, { signal }) : undefined;
   const settings = loop.read(settingsOf);
   const held = (): Order | null =>
     loop.read((state) => (isExposed(state, 'order', name) ? null : orderOf(state, name)));

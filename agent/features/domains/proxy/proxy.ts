@@ -159,12 +159,15 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (id === null && caddy.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
   if (id === null) caddy.loaded = null;
   caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
-  // Configure the running Caddy first: the pull of a new image may take long, or fail. One that refuses needs no turn.
+  // Configure the running Caddy first: the pull of a new image may take long, or fail. One that has never served needs no turn.
   const serves =
     id !== null &&
     (await configure(caddy, plan, id).then(
       () => true,
-      (error) => (caddy.image === image ? Promise.reject(error) : false),
+      (error) =>
+        caddy.image === image || (caddy.loaded && plan.patienceMs === null)
+          ? Promise.reject(error)
+          : caddy.loaded !== null,
     ));
   if (serves) caddy.served = caddy.image;
   caddy.turnAt = plan.patienceMs === null ? undefined : (caddy.turnAt ?? performance.now());

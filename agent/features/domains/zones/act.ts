@@ -17,10 +17,11 @@ async function act(
   const provider = await openProvider(zone);
   const gate = semaphore(AT_ONCE, 60_000);
   // A name that the provider refuses must not keep a dead host in the other names.
-  for (const made of await Promise.allSettled(
-    changes.map((change) => gate.run(() => provider.change(change))),
-  ))
-    if (made.status === 'rejected') throw made.reason;
+  const made = await Promise.allSettled(changes.map((change) => gate.run(() => provider.change(change))));
+  const errors = made.flatMap((one) => (one.status === 'rejected' ? [one.reason] : []));
+  const limit = errors.find((error) => error.retryAfterMs);
+  if (limit) throw limit;
+  const refusal = errors[0] && oneLineOf(errors[0]).slice(0, 400);
   const asked = await Promise.all(
     probes.map(({ host, addresses }) => reachCall.ask(member, [host], PROBE_MS + 1_000, { addresses })),
   );
@@ -28,7 +29,7 @@ async function act(
     answer.map((address) => ({ by: host, address })),
   );
   const all = queries.length === 0 ? [] : await provider.ask(queries.flatMap(([, ofName]) => ofName));
-  return { reached, answers: queries.map(([, { length }]) => all.splice(0, length)) };
+  return { reached, refusal, answers: queries.map(([, { length }]) => all.splice(0, length)) };
 }
 
 export const actOnZone = (member: Asking & Core, action: ZoneAction): Promise<Outcome> =>

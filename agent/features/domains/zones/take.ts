@@ -2,7 +2,12 @@
 import type { Taken } from '../../../../protocol/contract/zones.ts';
 import { fitnessByAddress } from '../../../../protocol/domains/zones/hosts.ts';
 import { isProxiedFor } from '../../../../protocol/domains/zones/plan.ts';
-import { addressRecord, type DnsRecord, markOf } from '../../../../protocol/domains/zones/records.ts';
+import {
+  addressRecord,
+  type DnsRecord,
+  markOf,
+  wildcardOver,
+} from '../../../../protocol/domains/zones/records.ts';
 import { memoryOfZone, namesIn, openZoneOf, zoneOf } from '../../../../protocol/domains/zones/zone.ts';
 import type { State } from '../../../../protocol/state.ts';
 import type { Core } from '../../../loop/core.ts';
@@ -41,6 +46,11 @@ export async function takeName({ loop }: Core, name: string, shown: string[] | u
   const found = await find(provider, name);
   if (found.records.some(({ type }) => type === 'NS'))
     throw new Error(`${name} is delegated to other name servers: add that zone`);
+  const sibling = wildcardOver(name);
+  if (found.isOfWildcard && (await find(provider, sibling)).isOfWildcard)
+    throw new Error(
+      `records for ${name} would hide ${sibling.slice(2)} from the wildcard record above: give that name a record of its own first`,
+    );
   const held = found.isOfWildcard ? [] : [...found.records, ...found.marks];
   const isProxied = loop.read((state) => isProxiedFor(state, found));
   const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), markOf(name, mesh)];
