@@ -47,7 +47,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   ],
   deploy: ['examples/', ...DOMAINS, ...IMAGES, ...NETWORK],
   'docker-api': ['agent/serve/docker-api/', ...IMAGES, ...NETWORK, ...INSTALL],
-  domains: [...DOMAINS, ...NETWORK],
+  domains: ['examples/', ...DOMAINS, ...NETWORK],
   duties: ['agent/serve/docker-api/', 'agent/drivers/notify/', 'protocol/autoupdate/', ...IMAGES],
   engine: [],
   failures: [...IMAGES, ...NETWORK],

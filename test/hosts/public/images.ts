@@ -30,7 +30,7 @@ export async function preparePublicImages(bed: Hosts): Promise<void> {
 }
 
 /** `files`: sources by their place in the image. These places together are its command. */
-async function importProgram(bed: Hosts, image: string, files: Record<string, string>): Promise<void> {
+export async function importProgram(bed: Hosts, image: string, files: Record<string, string>): Promise<void> {
   const dir = mkdtempSync(join(bed.host(1).dir, 'image-'));
   const [program = ''] = Object.values(files);
   // A program without libraries may still need the loader, which ldd then names only for the shell.
