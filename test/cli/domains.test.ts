@@ -1,8 +1,10 @@
 /** The commands for domains with real agents. These have no Docker, so no proxy runs and nothing is ordered. */
+
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startCloudflare, TOKENS } from '../hosts/public/cloudflare.ts';
 import { selfSigned } from '../self-signed.ts';
 import { createHost, deploy, endAll, type Host, on, startAgent } from './hosts.ts';
 
@@ -92,6 +94,15 @@ it.each([
   ['domains set --trusted-proxies 10.0.0.0/33', 1, 'write an address'],
   ['domains set --trusted-proxies ::/0', 1, 'every client'],
   ['domains set --image caddy:2.11-alpine', 0, 'moves'],
+  ['domains zone add z.test', 2, 'name one provider'],
+  [
+    'domains zone add z.test --cloudflare my-own-token',
+    1,
+    'cannot read the file for the key of z.test: there',
+  ],
+  ['domains zone take a.test', 1, 'no zone of the mesh has a.test'],
+  ['domains zone rm z.test', 1, 'z.test'],
+  ['host label domains shoal.public-address=a.test', 1, 'write an IPv4 address'],
   ['domains retry a.test', 1, 'no service has the domain a.test'],
   ['domains retry own.test', 1, 'does not come from the CA'],
 ])('`shoal %s` ends with %i', async (line, code, words) => {
@@ -115,4 +126,37 @@ it('a wrong label is refused with its line in the compose file', async () => {
   expect((await on(host, 'deploy', '-f', file, 'a')).err).toMatch(
     /a\.yml:6:.*shoal\.host: 'a_b': write a name/,
   );
+});
+
+it('a zone takes a token from a file of Windows, shows it nowhere, and is forgotten again', async () => {
+  const cloudflare = await startCloudflare('z.test');
+  onTestFinished(cloudflare.close);
+  const add = (token: string) =>
+    on(
+      host,
+      'domains',
+      'zone',
+      'add',
+      'Z.test.',
+      '--private',
+      '--api-url',
+      cloudflare.url,
+      '--cloudflare',
+      saved(Buffer.from(`\ufeff"${token}"\r\n`, 'utf16le')),
+    );
+  expect(await add(TOKENS.read)).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/^.*Authentication error.*\n$/),
+  });
+  expect(await dataOf(host, 'domains', 'zone', 'ls')).toEqual([]);
+  expect(await add(TOKENS.edit)).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('no host has a public address'),
+  });
+  expect(cloudflare.records).toEqual([]);
+  const zones = await dataOf(host, 'domains', 'zone', 'ls');
+  expect(zones).toMatchObject([{ name: 'z.test', provider: 'cloudflare' }]);
+  expect(JSON.stringify(zones)).not.toContain(TOKENS.edit);
+  await on(host, 'domains', 'zone', 'rm', 'z.test');
+  expect(await dataOf(host, 'domains', 'zone', 'ls')).toEqual([]);
 });
