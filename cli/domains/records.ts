@@ -25,17 +25,12 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
   const own = ({ names }: ZoneInfo) => names.filter(({ name }) => given.includes(name));
   const isRead = (zone: ZoneInfo): boolean =>
     zone.faults.length > 0 || own(zone).every(({ state }) => state !== 'unchecked');
-  const zones = await lookUntil(
-    () => zonesOf(context),
-    (all) => all.every(isRead),
-    { timeoutMs: 6_000, everyMs: 250 },
-  ).catch((error) => (error instanceof CommandError ? [] : Promise.reject(error)));
-  return zones
-    .filter((zone) => own(zone).length > 0)
-    .flatMap(({ faults, notes }) => [
-      ...faults,
-      ...notes.filter((note) => given.some((name) => note.startsWith(`${name} `))),
-    ]);
+  const look = () => zonesOf(context);
+  const zones = await lookUntil(look, (all) => all.every(isRead), { timeoutMs: 6_000, everyMs: 250 }).catch(
+    (error) => (error instanceof CommandError ? [] : Promise.reject(error)),
+  );
+  const isOwn = (note: string): boolean => given.some((name) => note.startsWith(`${name} `));
+  return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...zone.notes.filter(isOwn)] : []));
 }
 
 /** Waits until DNS and resolvers no longer name a drained host. Returns false, and says why, if DNS still does. */

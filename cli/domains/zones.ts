@@ -1,6 +1,6 @@
 /** `shoal domains zone`: the DNS zones in which shoal keeps the records of domains. */
 import type { Command } from 'commander';
-import type { Taken, ZoneInfo } from '../../protocol/contract/zones.ts';
+import type { ZoneInfo } from '../../protocol/contract/zones.ts';
 import { cleanName } from '../../protocol/shared/route.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { type Context, show } from '../context.ts';
@@ -67,32 +67,33 @@ function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
     ...faults.map((fault) => style.bad(oneLine(fault))),
     ...notes.map((note) => `note: ${oneLine(note)}`),
   ]);
-  return [table(['zone', 'provider', 'names', 'addresses', 'kept by'], rows, style), ...new Set(lines)].join(
-    '\n',
-  );
+  const head = ['zone', 'provider', 'names', 'addresses', 'kept by'];
+  return [table(head, rows, style), ...new Set(lines)].join('\n');
 }
 
-const changeText = ({ before, after }: Taken): string =>
-  [`before: ${oneLine(before.join(', ')) || 'no records'}`, `after:  ${after.join(', ')}`].join('\n');
-
 async function take(context: Context, name: string, isSure: boolean): Promise<number> {
+  const request = { params: { name }, deadlineMs: DEADLINE_MS };
   const call = (replace?: string[]) =>
-    context.call('POST /domains/:name/take', {
-      params: { name },
-      body: { replace },
-      deadlineMs: DEADLINE_MS,
-    });
+    context.call('POST /domains/:name/take', { ...request, body: { replace } });
   const { data } = await call();
-  for (const line of changeText(data).split('\n')) context.tell(line);
-  if (
-    !isSure &&
-    !(await ask(context, `replaces the records of ${name}`, `Replace the records of ${name}?`))
-  ) {
+  context.tell(`before: ${oneLine(data.before.join(', ')) || 'no records'}`);
+  context.tell(`after:  ${data.after.join(', ')}`);
+  const question = `Replace the records of ${name}?`;
+  if (!isSure && !(await ask(context, `replaces the records of ${name}`, question))) {
     context.tell('nothing was changed');
     return EXIT.failed;
   }
   show(context, await call(data.before), () => `shoal keeps the records of ${name} from now on`);
   return EXIT.done;
+}
+
+const list = async (context: Context): Promise<void> =>
+  show(context, await context.call('GET /zones', {}), (zones) => zoneTable(zones, context.style));
+
+async function remove(context: Context, zone: string): Promise<void> {
+  const answer = await context.call('DELETE /zones/:zone', { params: { zone } });
+  const result = 'its records stay and follow no host, and its wildcard certificates are not renewed';
+  show(context, answer, ({ removed }) => `forgot the key of ${removed}: ${result}`);
 }
 
 export function defineZone(zone: Command, act: Parameters<CommandModule['define']>[1]): void {
@@ -101,11 +102,7 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
   zone
     .command('ls', { isDefault: true })
     .description('list the zones, their addresses, and the hosts that are left out')
-    .action(() =>
-      act(async (context) =>
-        show(context, await context.call('GET /zones', {}), (all) => zoneTable(all, context.style)),
-      ),
-    );
+    .action(() => act(list));
   zone
     .command('add')
     .description('try the key of a zone and store it, or replace its key and settings')
@@ -130,15 +127,5 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     .command('rm')
     .description('forget the key of a zone; all records stay')
     .argument('<zone>', 'name of the zone')
-    .action((name: string) =>
-      act(async (context) => {
-        const answer = await context.call('DELETE /zones/:zone', { params: { zone: name } });
-        show(
-          context,
-          answer,
-          ({ removed }) =>
-            `forgot the key of ${removed}: its records stay and follow no host, and its wildcard certificates are not renewed`,
-        );
-      }),
-    );
+    .action((name: string) => act((context) => remove(context, name)));
 }

@@ -47,15 +47,15 @@ export async function drain(
   data ??= await watchDrain(context, drained!.data, since, timeout);
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
-  // An agent that is gone by now cannot tell, and the drain itself is done.
-  const isOut = !converged || (await orLast(untilOutOfDns(context, name), true));
+  const isOut = !converged || (await orLast(untilOutOfDns(context, name), null));
+  if (isOut === null) context.tell(`warning: the agent is away, so a DNS zone may still name ${name}`);
   if (context.json) sayJson(context, { ...drained, converged, tasks });
   else if (converged) context.say(context.style.good(`${name} runs nothing more`));
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
     context.tell(`shoal: after ${span(waitedMs)} ${name}: ${leftText(data)}${more}`);
   }
-  return converged && isOut ? EXIT.done : EXIT.failed;
+  return converged && isOut !== false ? EXIT.done : EXIT.failed;
 }
 
 /** An agent of 0.2 has no operations, and its host may have to be drained before its upgrade. */

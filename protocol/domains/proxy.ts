@@ -8,8 +8,7 @@ import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf }
 import { isOrdered } from './orders.ts';
 import { domainsOf, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
-import { cachedMs } from './zones/caches.ts';
-import { fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
+import { cachedMs, fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
 import { memoryOfZone, zonesOf } from './zones/zone.ts';
 
 /** The destination of requests: another name, a backend of the kernel, or the `address:port` of tasks. */

@@ -1,8 +1,8 @@
 /** Describes the zones: where each name points, and why a host is left out. */
+import type { DomainInfo } from '../contract/domains.ts';
 import type { Pointing, ZoneInfo } from '../contract/zones.ts';
 import { ordererOf } from '../domains/orders.ts';
-import { cachedMs } from '../domains/zones/caches.ts';
-import { type Fitness, fitnessOf, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
+import { cachedMs, type Fitness, fitnessOf, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
 import {
   MOST_NAMES,
   memoryOfZone,
@@ -21,6 +21,8 @@ import { shellWord } from '../shared/shell-word.ts';
 import type { State } from '../state.ts';
 import { isoText } from '../time.ts';
 
+export const NO_ADDRESS = `no host has a public address: give each one with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+
 const WHY_OUT: Partial<Record<Fitness, string>> = {
   doubted: 'it is not alive',
   broken: 'its proxy has a fault',
@@ -28,9 +30,6 @@ const WHY_OUT: Partial<Record<Fitness, string>> = {
   renewing: 'it replaces its proxy',
   drained: 'it is drained',
 };
-
-const addressesInDns = ({ addresses }: ZoneMemory): string[] =>
-  addresses.flatMap(({ address, outSince }) => (outSince === null ? address : [])).sort();
 
 function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
   const addresses = publicAddressesOf(state, host);
@@ -60,7 +59,8 @@ const hostsOf = (state: State, memory: ZoneMemory): ZoneInfo['hosts'] =>
 
 function pointingOf(memory: ZoneMemory, name: string): Pointing {
   const { state = 'unchecked', others = [] } = memory.names.find((one) => one.name === name) ?? {};
-  const own = state === 'own' || state === 'wildcard' ? addressesInDns(memory) : [];
+  const inDns = memory.addresses.flatMap(({ address, outSince }) => (outSince === null ? address : []));
+  const own = state === 'own' || state === 'wildcard' ? inDns.sort() : [];
   return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
 }
 
@@ -82,9 +82,7 @@ function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string
     memory &&
       memory.names.length >= MOST_NAMES &&
       `shoal keeps at most ${MOST_NAMES} names in the zone ${zone.name}: expose a wildcard for further ones`,
-    memory &&
-      proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) &&
-      `no host has a public address: give each one with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``,
+    memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_ADDRESS,
   ].filter((line) => typeof line === 'string');
 }
 
@@ -117,14 +115,11 @@ export const listZones = (state: State): ZoneInfo[] =>
   });
 
 /** Returns what the zone adds to the description of a domain. */
-export function recordsOf(
-  state: State,
-  name: string,
-): { records?: Pointing; faults: string[]; notes: string[] } {
+export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records' | 'faults' | 'notes'> {
   const zone = zoneOf(state, name);
   const memory = zone && memoryOfZone(state, zone);
   const faults = zone ? zoneFaults(state, zone, memory ?? null) : [];
-  if (!memory) return { faults, notes: [] };
+  if (!memory) return { faults };
   const records = pointingOf(memory, name);
   const leftOut = hostsOf(state, memory).flatMap((host) =>
     host.whyOut ? `DNS leaves out ${host.name}: ${host.whyOut}` : [],

@@ -2,7 +2,7 @@
 import { fitnessByAddress, inStateMs, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
 import { memoryOfZone, standingOfZone, type Zone } from '../domains/zones/zone.ts';
 import { sortedNames } from '../membership/view.ts';
-import { olderOrderer } from '../queries/zones.ts';
+import { NO_ADDRESS, olderOrderer } from '../queries/zones.ts';
 import { fewOf } from '../shared/few-of.ts';
 import { type Check, shoal } from './finding.ts';
 
@@ -15,11 +15,8 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
   const { error = null, tries = 0 } = (memory && standingOfZone(state, zone)) ?? {};
   const fitness = fitnessByAddress(state);
   const stale = (memory?.addresses ?? [])
-    .filter(
-      ({ address, outSince, answers }) =>
-        outSince === null && fitness.get(address) === 'lost' && (error !== null || !answers),
-    )
-    .map(({ address }) => address);
+    .filter(({ outSince, answers }) => outSince === null && (error !== null || !answers))
+    .flatMap(({ address }) => (fitness.get(address) === 'lost' ? address : []));
   const dead = proxyHosts(state).filter(
     (host) =>
       inStateMs(state, host) >= DEAD_MS && publicAddressesOf(state, host).some((one) => stale.includes(one)),
@@ -36,6 +33,10 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
         'no other host can be named, or the other side of a partition has written the address again',
       done: 'shoal keeps trying to remove the address',
     };
+  if (fitness.size === 0 && memory?.names.some((one) => one.state === 'empty')) {
+    const text = `domains in the zone ${zone.name} have no records`;
+    return { ...common, severity: 'critical', text, cause: NO_ADDRESS, done: null };
+  }
   const failure = tries >= TRIES ? error : (memory?.refusal ?? null);
   const cause = failure ?? olderOrderer(state, zone);
   if (cause === null) return null;

@@ -32,11 +32,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   const [asked, refused, ...found] = await Promise.all([
     domains.proxies(),
     refusedPorts(loop.read(entryTargets)),
-    ...known.map((domain) =>
-      domain.records && domain.records.state !== 'foreign'
-        ? lookUpKept(domain, around, published)
-        : lookUpName(domain, around),
-    ),
+    ...known.map((domain) => lookUp(domain, around, published)),
   ]);
   const proxies = asked
     .map((one) => ({
@@ -65,14 +61,9 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     );
     const lacksRecords =
       ['unchecked', 'empty'].includes(domain.records?.state ?? '') && domain.records?.pointsTo.length === 0;
-    const state =
-      isStuck || (lacksRecords && published.length === 0)
-        ? 'failed'
-        : isAwaited || (lacksRecords && serving.length > 0)
-          ? 'waiting'
-          : serving.length > 0
-            ? 'ready'
-            : 'failed';
+    const hasFailed =
+      isStuck || (lacksRecords && published.length === 0) || (!isAwaited && serving.length === 0);
+    const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
     const { addresses = [], faults = [], notes = [] } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
     const hosts = serving.map(({ host }) => host);
@@ -87,23 +78,13 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   });
 }
 
-/** Looks up a name whose records shoal keeps. A look-up before they exist would make resolvers remember "no such name". */
-async function lookUpKept(
-  domain: KnownDomain,
-  around: Surroundings,
-  published: string[],
-): ReturnType<typeof lookUpName> {
-  if (domain.records?.pointsTo.length === 0) return { addresses: [], faults: [], notes: [] };
-  const found = await lookUpName(domain, {
-    ...around,
-    hosts: new Map(published.map((address) => [address, null])),
-  });
-  if (found.addresses.length > 0) return found;
-  return {
-    ...found,
-    faults: [],
-    notes: ['the zone has the name, but the DNS server of this host does not know it yet'],
-  };
+/** A look-up before shoal has written the records of a name would make resolvers remember "no such name". */
+async function lookUp(domain: KnownDomain, around: Surroundings, published: string[]) {
+  if (!domain.records || domain.records.state === 'foreign') return lookUpName(domain, around);
+  if (domain.records.pointsTo.length === 0) return undefined;
+  const found = await lookUpName(domain, { ...around, hosts: new Map(published.map((one) => [one, null])) });
+  const notes = ['the zone has the name, but the DNS server of this host does not know it yet'];
+  return found.addresses.length > 0 ? found : { ...found, faults: [], notes };
 }
 
 function turnNotes(state: State): string[] {

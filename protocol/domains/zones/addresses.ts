@@ -38,9 +38,8 @@ function answering(state: State, reached: readonly Reached[], isSix: boolean): s
   const all = reached.filter(({ address }) => address.includes(':') === isSix);
   const byOthers = all.filter(({ by, address }) => !publicAddressesOf(state, by).includes(address));
   const isAlone = all.every(({ by }) => by === all[0]?.by);
-  return all.length === 0
-    ? null
-    : (byOthers.length > 0 && !isAlone ? byOthers : all).map(({ address }) => address);
+  if (all.length === 0) return null;
+  return (byOthers.length > 0 && !isAlone ? byOthers : all).map(({ address }) => address);
 }
 
 function judge(state: State, evidence: Evidence, address: string, fitness: Fitness | undefined): Verdict {
@@ -59,9 +58,8 @@ function judge(state: State, evidence: Evidence, address: string, fitness: Fitne
   if (!answers && !isSilent && !isBelieved) return verdict('keep', true);
   if (!answers && (fitness === 'broken' || !isBelieved)) return verdict('remove');
   const isDue = fitness === 'steady' && memory.addAt <= state.wall;
-  return verdict(
-    isDue || (inDns.has(address) && fitness !== 'lost' && fitness !== 'doubted') ? 'add' : 'keep',
-  );
+  const isServing = inDns.has(address) && fitness !== 'lost' && fitness !== 'doubted';
+  return verdict(isDue || isServing ? 'add' : 'keep');
 }
 
 /** The other side of a partition has written the address again, so its host lives and reaches the internet. */

@@ -9,7 +9,7 @@ import { addressesIn, isPublic } from '../../shared/public-address.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
 import { isImageSet, settingsOf } from '../documents.ts';
-import { MOST_ADDRESSES } from './zone.ts';
+import { MOST_ADDRESSES, type ZoneMemory } from './zone.ts';
 
 /** A host must be alive this long before it is added, and failed or silent this long before it is removed. */
 const STEADY_MS = 30_000;
@@ -63,4 +63,12 @@ export function fitnessByAddress(state: State): Map<string, Fitness> {
         found.set(address, fitness);
   }
   return new Map([...found].slice(0, MOST_ADDRESSES));
+}
+
+/** Returns for how long resolvers may still name the host. Null: the zone itself still does. */
+export function cachedMs(state: State, { ttl, addresses }: ZoneMemory, host: HostId): Millis | null {
+  const own = addresses.filter(({ address }) => publicAddressesOf(state, host).includes(address));
+  if (own.some(({ outSince }) => outSince === null)) return null;
+  const leftMs = Math.max(0, ...own.map(({ outSince }) => (outSince ?? 0) + ttl * 1000 - state.wall));
+  return Math.ceil(Math.min(ttl * 1000, leftMs));
 }

@@ -28,12 +28,8 @@ export function namesToRead(state: State, zone: Zone, memory: ZoneMemory | null)
   return [...new Set([...own, ...used])].slice(0, MOST_NAMES);
 }
 
-function stateOf(
-  mesh: string,
-  all: ReadonlyMap<string, Found>,
-  name: string,
-  found: Found,
-): NameMemory['state'] {
+function stateOf(mesh: string, all: ReadonlyMap<string, Found>, name: string): NameMemory['state'] {
+  const found = all.get(name)!;
   if (found.records.some(({ type }) => type !== 'A' && type !== 'AAAA')) return 'foreign';
   if (found.marks.length > 0 && !found.isOfWildcard) return isMarked(found, mesh) ? 'own' : 'foreign';
   const above = [...all].filter(([other]) => covers(other, name));
@@ -80,7 +76,7 @@ export function planZone(
 ): Plan {
   const [used, at] = [namesIn(state, zone), Math.floor(state.wall)];
   const all = [...found].flatMap(([name, one]) => {
-    const is = stateOf(state.identity.mesh, found, name, one);
+    const is = stateOf(state.identity.mesh, found, name);
     const isUsed = used.includes(name) || (is === 'own' && used.some((other) => covers(name, other)));
     const unusedSince = isUsed ? null : (before.names.find((old) => old.name === name)?.unusedSince ?? at);
     const entry: NameMemory = { name, state: is, others: [], unusedSince };

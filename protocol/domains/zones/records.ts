@@ -34,6 +34,7 @@ const MARK = 'shoal-mesh=';
 
 /** For a wildcard, returns the name below which it stands. */
 export const baseOf = (name: string): string => name.replace(/^\*\./, '');
+export const isBelow = (name: string, parent: string): boolean => `.${name}`.endsWith(`.${parent}`);
 export const wildcardOver = (name: string): string => name.replace(/^[^.]+/, '*');
 
 export const markOf = (name: string, mesh: string): DnsRecord => ({
@@ -69,11 +70,10 @@ export const isMarked = ({ marks }: Found, mesh: string): boolean =>
 
 /** Answers as a name server with these records would. */
 export function answerFrom(zone: string, all: readonly DnsRecord[], { name, type }: Query): DnsRecord[] {
-  const has = (one: string, parent: string): boolean => one === parent || one.endsWith(`.${parent}`);
-  const cut = all.filter((one) => one.type === 'NS' && one.name !== zone && has(name, one.name));
+  const cut = all.filter((one) => one.type === 'NS' && one.name !== zone && isBelow(name, one.name));
   if (cut.length > 0) return cut;
   let closest = name;
-  while (closest.length > zone.length && !all.some((one) => has(one.name, closest)))
+  while (closest.length > zone.length && !all.some((one) => isBelow(one.name, closest)))
     closest = closest.slice(closest.indexOf('.') + 1);
   const source = closest === name ? name : `*.${closest}`;
   return all

@@ -1,4 +1,5 @@
 /** The zones of the mesh, and what the duty `public-dns` remembers of each (rule E12). */
+
 import { list as listObjects } from '../../objects/store.ts';
 import { dnsZone, type ZoneSettings } from '../../objects/types/dns-zone.ts';
 import { moment } from '../../objects/types/shapes.ts';
@@ -6,6 +7,7 @@ import { type Remembered, readDuty, type Subject } from '../../records/duty.ts';
 import type { State } from '../../state.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../wire/shape.ts';
 import { domainsOf } from '../routes.ts';
+import { isBelow } from './records.ts';
 
 /** With these limits the memory of a zone fits into one row. */
 export const MOST_NAMES = 100;
@@ -53,19 +55,16 @@ export type ZoneMemory = ReturnType<typeof shape>;
 export type NameMemory = ZoneMemory['names'][number];
 export type AddressMemory = ZoneMemory['addresses'][number];
 
+const distinct = <T>(all: T[], key: keyof T): T[] =>
+  all.filter((one, at) => all.findIndex((other) => other[key] === one[key]) === at);
+
 export const PUBLIC_DNS: Remembered<ZoneMemory> = {
   type: 'public-dns',
   shape,
   unite: (later, other) => ({
     ...later,
-    names: [
-      ...later.names,
-      ...other.names.filter((one) => !later.names.some(({ name }) => name === one.name)),
-    ].slice(0, 2 * MOST_NAMES),
-    addresses: [
-      ...later.addresses,
-      ...other.addresses.filter((one) => !later.addresses.some(({ address }) => address === one.address)),
-    ].slice(0, 2 * MOST_ADDRESSES),
+    names: distinct([...later.names, ...other.names], 'name').slice(0, 2 * MOST_NAMES),
+    addresses: distinct([...later.addresses, ...other.addresses], 'address').slice(0, 2 * MOST_ADDRESSES),
   }),
 };
 
@@ -73,8 +72,6 @@ export const zonesOf = (state: State): Zone[] =>
   listObjects(state, dnsZone)
     .map(({ name, id, value }) => ({ name, id: '', objectId: id, settings: value }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-
-const isBelow = (name: string, parent: string): boolean => name === parent || name.endsWith(`.${parent}`);
 
 /** Returns the innermost zone that has the name. */
 export const zoneOf = (state: State, name: string): Zone | undefined =>

@@ -3,14 +3,8 @@ import { noteRemoval, type Reached } from '../../domains/zones/addresses.ts';
 import { fitnessByAddress, publicAddressesOf } from '../../domains/zones/hosts.ts';
 import { namesToRead, type Plan, planZone } from '../../domains/zones/plan.ts';
 import { type Change, type DnsRecord, foundIn, type Query, queriesFor } from '../../domains/zones/records.ts';
-import {
-  namesIn,
-  type OpenZone,
-  PUBLIC_DNS,
-  type Zone,
-  type ZoneMemory,
-  zonesOf,
-} from '../../domains/zones/zone.ts';
+import type { OpenZone, Zone, ZoneMemory } from '../../domains/zones/zone.ts';
+import { namesIn, PUBLIC_DNS, zonesOf } from '../../domains/zones/zone.ts';
 import type { HostId } from '../../identity.ts';
 import { obeys } from '../../membership/level.ts';
 import { liveHosts } from '../../membership/view.ts';
@@ -33,7 +27,7 @@ export interface ZoneAction {
   zone: OpenZone;
   changes: Change[];
   /** the queries for each name */
-  queries: [name: string, queries: Query[]][];
+  queries: (readonly [name: string, queries: Query[]])[];
   probes: { host: HostId; addresses: string[] }[];
   leaving: string[];
   /** the state of the mesh for which the zone is read */
@@ -82,22 +76,15 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
     const { name, settings, objectId } = subject;
     if (!settings) return null;
     const fitness = fitnessByAddress(state);
-    const news = JSON.stringify([
-      objectId,
-      read(state, zoneCheck, name),
-      namesIn(state, subject),
-      [...fitness],
-    ]);
+    const asked = read(state, zoneCheck, name);
+    const news = JSON.stringify([objectId, asked, namesIn(state, subject), [...fitness]]);
     const sinceMs = state.now - notes.readAt;
     const plan = news === notes.news && sinceMs < FRESH_MS ? notes.plan : null;
     notes.plan = null;
     if (!plan && news === notes.news && sinceMs < notes.pauseMs) return null;
     // The zone is read again if this action fails or is dropped.
     notes.pauseMs = 0;
-    const queries = namesToRead(state, subject, memory).map((one): [string, Query[]] => [
-      one,
-      queriesFor(one),
-    ]);
+    const queries = namesToRead(state, subject, memory).map((one) => [one, queriesFor(one)] as const);
     const probes = queries.length > 0 ? probesOf(state, [...fitness.keys()]) : [];
     const { changes = [], leaving = [] } = plan ?? {};
     return { action: { zone: { ...settings, name }, changes, leaving, queries, probes, news } };
@@ -110,18 +97,13 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
     const lastRefusal = (action.changes.length > 0 ? refusal : memory?.refusal) ?? null;
     const before = { ttl: action.zone.ttl, refusal: lastRefusal, names: memory?.names ?? [], addresses };
     const found = new Map(action.queries.map(([name], at) => [name, foundIn(answers[at] ?? [])]));
+    const plan = planZone(state, subject, before, found, { reached, silentSince: notes.silentSince });
     // No proxy runs without a domain, and that silence says nothing.
     if (found.size === 0) notes.silentSince.clear();
-    const silentSince = found.size === 0 ? new Map<string, Millis>() : notes.silentSince;
-    const plan = planZone(state, subject, before, found, { reached, silentSince });
     // A change without effect is not repeated at once.
     const isNew = plan.changes.length > 0 && !sameValue(plan.changes, action.changes);
-    Object.assign(notes, {
-      news: action.news,
-      readAt: state.now,
-      pauseMs: isNew ? 0 : pauseAfter(plan),
-      plan: isNew ? plan : null,
-    });
+    const next = isNew ? { pauseMs: 0, plan } : { pauseMs: pauseAfter(plan), plan: null };
+    Object.assign(notes, { news: action.news, readAt: state.now, ...next });
     return plan.changes.length > 0 ? plan.memory : { ...plan.memory, refusal: null };
   },
 };

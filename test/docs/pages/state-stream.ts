@@ -14,7 +14,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'requests-fail':
     'The latest requests for a domain have mostly hung, or ended with a status of 500 or more.',
   'public-dns':
-    'A zone has named a failed host for two minutes, its provider keeps failing, or a host that is too old orders its certificates.',
+    'A zone has named a failed host for two minutes, a name has no records since no host has a public address, its provider keeps failing, or a host that is too old orders its certificates.',
   'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
   dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',

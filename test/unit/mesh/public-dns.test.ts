@@ -248,3 +248,15 @@ it('a name that the provider refuses is a trouble, is tried each minute, and hol
   );
   expect(info().names[0]).toMatchObject({ name: 'a.m.z.test', state: 'foreign' });
 });
+
+it('a domain without records, since no host has a public address, is a trouble', () => {
+  const { mesh, tell, expose } = withZone();
+  for (const { name } of mesh.hosts)
+    tell({ command: 'setHostLabels', host: name, set: {}, remove: [PUBLIC_ADDRESS_LABEL] });
+  expose('new.z.test');
+  runFor(mesh, 5_000);
+  const troubles = listTroubles(stateOf(hostOf(mesh, 1)));
+  expect(troubles).toContainEqual(
+    expect.objectContaining({ text: 'domains in the zone z.test have no records' }),
+  );
+});

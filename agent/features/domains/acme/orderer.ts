@@ -220,14 +220,8 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
       removeText(zone!, challengeOf(name, value)).catch((error) =>
         log('warn', `the challenge of ${name} stays in its zone: ${oneLineOf(error)}`),
       );
-    const request = {
-      name,
-      settings,
-      accountKey,
-      order,
-      challenge: `${way}-01`,
-      hasZone: zone !== null,
-    } as const;
+    const proof = { challenge: `${way}-01`, hasZone: zone !== null } as const;
+    const request = { name, settings, accountKey, order, ...proof };
     const chain = await obtainInThread(request, { onOrdered, check, publish, withdraw }, signal);
     check();
     const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);

@@ -10,10 +10,8 @@ import { PROBE_MS, reachCall } from './reach.ts';
 
 const AT_ONCE = 8;
 
-async function act(
-  member: Asking & Core,
-  { zone, changes, queries, probes }: ZoneAction,
-): Promise<ZoneResult> {
+async function act(member: Asking & Core, action: ZoneAction): Promise<ZoneResult> {
+  const { zone, changes, queries, probes } = action;
   const provider = await openProvider(zone);
   const gate = semaphore(AT_ONCE, 60_000);
   // A name that the provider refuses must not keep a dead host in the other names.

@@ -81,14 +81,8 @@ export const domains = {
     const name = nameIn(request);
     const order = read(request, (state) => askedOrder(state, name));
     if ('code' in order) throw new ApiError(order.code, order.message);
-    const answer = await command(
-      request,
-      storing(
-        'order',
-        read(request, (state) => orderedName(state, name)),
-        order,
-      ),
-    );
+    const ordered = read(request, (state) => orderedName(state, name));
+    const answer = await command(request, storing('order', ordered, order));
     return { ...answer, data: { name, replaces: order.replaces ?? null } };
   },
   'GET /domain-settings': async (request) => ({ data: read(request, settingsOf) }),

@@ -38,47 +38,32 @@ export const zones = {
     const given = readBody(addBody, request.body);
     const name = cleanName(given.zone);
     if (nameFault(name) !== null || isWildcard(name))
-      refuse(
-        new Error('write the name of the zone, such as example.com, with xn-- for non-ASCII characters'),
-      );
+      refuse('write the name of the zone, such as example.com, with xn-- for non-ASCII characters');
     const low = read(request, (state) => refuseBelowLevel(state, 'zones'));
     if (low) throw new ApiError(low.code, low.message);
     const { triedZone } = await import('../../../features/domains/zones/add.ts');
     const value = await triedZone(name, given).catch(refuse);
     // A new object has a new seal, so the old key in it would no longer count as exposed (rule S2).
-    const exposed = read(request, (state) => exposedObjects(state, dnsZone)).find(
-      (one) => one.value?.key === value.key,
-    );
-    if (exposed)
-      refuse(
-        new Error(
-          `the removed ${exposed.hosts.join(', ')} could read this key: revoke it, and give a new one`,
-        ),
-      );
+    const exposed = read(request, (state) => exposedObjects(state, dnsZone));
+    const readers = exposed.find((one) => one.value?.key === value.key)?.hosts.join(', ');
+    if (readers) refuse(`the removed ${readers} could read this key: revoke it, and give a new one`);
     const answer = await command(request, { command: 'putObject', type: dnsZone.type, name, value });
     await check(request, name);
-    const notes = read(request, listZones).find((zone) => zone.name === name)?.faults ?? [];
-    return {
-      ...answer,
-      data: { zone: name, notes: notes.filter((line) => !line.includes('cannot be read')) },
-    };
+    const faults = read(request, listZones).find((zone) => zone.name === name)?.faults ?? [];
+    const notes = faults.filter((line) => !line.includes('cannot be read'));
+    return { ...answer, data: { zone: name, notes } };
   },
   'DELETE /zones/:zone': async (request) => {
     const name = cleanName(request.params['zone'] ?? '');
-    const answer = await command<{ removed: string }>(request, {
-      command: 'removeObject',
-      type: dnsZone.type,
-      name,
-    });
-    if (read(request, (state) => readObject(state, zoneCheck, name)))
-      await command(request, { command: 'removeObject', type: zoneCheck.type, name });
+    const remove = (type: string) =>
+      command<{ removed: string }>(request, { command: 'removeObject', type, name });
+    const answer = await remove(dnsZone.type);
+    if (read(request, (state) => readObject(state, zoneCheck, name))) await remove(zoneCheck.type);
     return answer;
   },
   'POST /domains/:name/take': async (request) => {
-    const [name, { replace }] = [
-      cleanName(request.params['name'] ?? ''),
-      readBody(takeBody, request.body ?? {}),
-    ];
+    const name = cleanName(request.params['name'] ?? '');
+    const { replace } = readBody(takeBody, request.body ?? {});
     const { takeName } = await import('../../../features/domains/zones/take.ts');
     const data = await takeName(memberOf(request), name, replace).catch(refuse);
     const zone = read(request, (state) => zoneOf(state, name));
