@@ -1,6 +1,6 @@
 /**
  * Measures the ways into a service from h1 to a task on h2: its port beside its own address, and its domain beside Caddy and HAProxy
- * set up by hand. All take turns, since a machine's speed drifts. Then counts the requests that changes lose.
+ * set up by hand. All take turns, since a machine's speed drifts. Then counts the requests that changes lose, and times the loss of a host.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { APP_IMAGE, CADDY, CADDY_IMAGE, preparePublicImages } from '../hosts/pub
 import { visit } from '../hosts/public/visitor.ts';
 import { deploy, HEAL_MS, tasksAt } from '../hosts/scenario.ts';
 import { selfSigned } from '../self-signed.ts';
+import { visitorsAfterLoss } from './entry-dns.ts';
 import { lostByShoal, lostBySwarm } from './entry-lost.ts';
 import type { Figures } from './figures.ts';
 import { shoalWith } from './peers/shoal.ts';
@@ -41,6 +42,9 @@ export async function entry(bed: Bed, runs: number, figures: Figures): Promise<v
     await startByHand(bed, task, own);
     for (let turn = 0; turn < runs * TURNS; turn++) await takeTurn(bed, task, figures);
     await lostByShoal(bed, own.cert, figures);
+    await tell(first, 'rm', 'crowd_web');
+    await tell(first, 'host', 'activate', 'h3');
+    await visitorsAfterLoss(bed, 'one_web', figures);
     await peer.down(bed);
     await lostBySwarm(bed, figures);
   } finally {

@@ -1,7 +1,9 @@
-// A customer: `node client.ts NAME FILE ADDRESS...` orders from each stack, by port and by domain, until it is killed.
+// A customer: `node client.ts NAME FILE NAME-SERVER ADDRESS...` orders from each stack, by port and by domain, until it is killed.
 // Each order takes a new connection and is never repeated. Its outcome becomes a line of FILE.
+// With a name server, an order by domain goes to the first address that it gives.
 import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
+import { firstAddress } from '../hosts/public/bind.ts';
 import { visit } from '../hosts/public/visitor.ts';
 import { messageOf } from '../hosts/run.ts';
 import { type Order, PORTS, STACKS } from './history.ts';
@@ -10,15 +12,16 @@ const EVERY_MS = 500;
 const PATIENCE_MS = 10_000;
 const WAYS = STACKS.flatMap((stack) => (['port', 'domain'] as const).map((way) => ({ stack, way })));
 
-const [client = '', file = '', ...addresses] = process.argv.slice(2);
+const [client = '', file = '', server = '', ...addresses] = process.argv.slice(2);
+const resolvers = new Map(STACKS.map((stack) => [stack, firstAddress(server, `${stack}.test`)]));
 
 async function outcomeOf(
-  address: string,
+  resolve: () => Promise<string>,
   url: string,
 ): Promise<Pick<Order, 'outcome' | 'signers'> & Partial<Order>> {
   try {
     const signal = AbortSignal.timeout(PATIENCE_MS);
-    const { status, headers, text } = await visit(address, url, { body: '', signal });
+    const { status, headers, text } = await visit(await resolve(), url, { body: '', signal });
     const signers = [headers['x-web'], headers['x-app']].flatMap((name) => name ?? []);
     if (status !== 201) return { outcome: 'unknown', signers, error: `status ${status}` };
     const { db, copy } = JSON.parse(text);
@@ -34,7 +37,7 @@ async function order(turn: number): Promise<void> {
   const address = addresses[Math.floor(turn / WAYS.length) % addresses.length]!;
   const [item, at] = [randomUUID().slice(0, 13), Date.now()];
   const outcome = await outcomeOf(
-    address,
+    server && way === 'domain' ? resolvers.get(stack)! : async () => address,
     `http://${stack}.test:${way === 'port' ? PORTS[stack] : 80}/orders/${item}`,
   );
   const done: Order = { ...outcome, item, stack, client, way, at, end: Date.now() };

@@ -29,6 +29,7 @@ async function engineOf({ bed }: World, { index, name: host }: Host) {
   const status = readFileSync(`/proc/${bed.agentPid(index)}/status`, 'utf8');
   return {
     containers,
+    proxy: (await lines('ps', '--filter', 'label=shoal.proxy', '--format', '{{.Image}}')).join(),
     volumes: (await lines('volume', 'ls', '--quiet')).map((name) => ({ host, name })),
     agent: { host, megabytes: Math.round(Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) / 1024) },
   };
@@ -58,7 +59,8 @@ async function factsAt(host: Host, stacks: string[]): Promise<Look['facts']> {
     facts[`www:${stack}`] = second?.headers['x-web'] ? 'yes' : 'no';
   }
   const [network] = (await dataOf(host, 'network', 'ls')) ?? [];
-  return { ...facts, traffic: network?.traffic ?? 'unknown' };
+  const zones = (await dataOf(host, 'domains', 'zone', 'ls')) ?? [];
+  return { ...facts, traffic: network?.traffic ?? 'unknown', zone: zones.length > 0 ? 'yes' : 'no' };
 }
 
 async function meshFacts(hosts: Host[], stacks: string[]): Promise<Look['facts']> {
@@ -99,6 +101,7 @@ export async function lookAt(world: World, host: Host, calmAt: number): Promise<
   const status = await dataOf(host, 'status');
   const [facts, items] = [{} as Look['facts'], {} as Look['items']];
   const meant: string[] = [];
+  facts.proxy = [...new Set(engines.map(({ proxy }) => proxy))].join(' and ');
   for (const stack of STACKS) {
     const tasksOf = (service: string) =>
       containers.filter(({ task }) => task.startsWith(`${stack}_${service}`));

@@ -35,11 +35,13 @@ export interface Watch {
   stop(): void;
 }
 
-export function startWatch({ bed, history, folder, receiver }: World): Watch {
+export function startWatch({ bed, bind, history, folder, receiver }: World): Watch {
   const file = join(folder, 'orders.jsonl');
   writeFileSync(file, '');
   const addresses = bed.hosts().map(({ address }) => address);
-  const outside = spawn(process.execPath, [CLIENT, 'outside', file, ...addresses], { stdio: 'ignore' });
+  const outside = spawn(process.execPath, [CLIENT, 'outside', file, bind.server, ...addresses], {
+    stdio: 'ignore',
+  });
   let isOver = false;
   /** An action fails while its host is off. */
   const repeat = async (pauseMs: number, action: () => Promise<unknown>): Promise<void> => {
@@ -51,7 +53,7 @@ export function startWatch({ bed, history, folder, receiver }: World): Watch {
     history.verdicts.push({ host: host.name, at, end: Date.now(), code });
   };
   for (const host of bed.hosts()) {
-    const argv = [process.execPath, CLIENT, host.name, file, host.address];
+    const argv = [process.execPath, CLIENT, host.name, file, '', host.address];
     void repeat(1_000, async () => bed.exec(host.index, argv, { timeoutMs: DAY_MS }));
     void repeat(STATUS_EVERY_MS, () => ask(host));
   }

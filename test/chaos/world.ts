@@ -1,11 +1,13 @@
-// Four hosts in one mesh, with a registry, a store for backups and a receiver of alerts around them.
+// Four hosts in one mesh, with a registry, a name server, a store for backups and a receiver of alerts around them.
 import { cpSync, existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startS3 } from '../hosts/backup-servers.ts';
 import { type Bed, type Host, ok, raiseBed } from '../hosts/bed.ts';
 import { formMesh, tell } from '../hosts/mesh.ts';
+import { BIND_TOOLS, type Bind, startBind } from '../hosts/public/bind.ts';
 import { outsideOf } from '../hosts/public/dns.ts';
+import { addZone } from '../hosts/public/first-address.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../hosts/public/images.ts';
 import { type Registry, registryOf } from '../hosts/registry.ts';
 import { prepareResticImage } from '../hosts/restic.ts';
@@ -14,7 +16,7 @@ import { setUp } from '../hosts/setup.ts';
 import { BEDS_DIR } from '../hosts/state.ts';
 import { prepareRelease, treeOf } from '../long/upgrade/released.ts';
 import { type Receiver, startReceiver } from '../receivers.ts';
-import { emptyHistory, type History } from './history.ts';
+import { emptyHistory, type History, STACKS } from './history.ts';
 
 const APPS = ['nginx', 'python', 'postgres'] as const;
 /** The hosts whose volumes lie on a disk of their own, which can fill up. */
@@ -23,6 +25,7 @@ export const ON_XFS = [1, 2, 3];
 export interface World {
   bed: Bed;
   registry: Registry;
+  bind: Bind;
   store: Awaited<ReturnType<typeof startS3>>;
   receiver: Receiver;
   history: History;
@@ -57,7 +60,7 @@ async function publishImages(bed: Bed, { address, store }: Registry): Promise<vo
   }
   await Promise.all([prepareCaddyImage(bed), prepareResticImage(bed)]);
   await Promise.all([
-    push('caddy', CADDY_IMAGE),
+    push('caddy', CADDY_IMAGE).then(() => push('caddy:next', CADDY_IMAGE)),
     push('restic', await docker('images', '--quiet', 'restic/restic')),
   ]);
 }
@@ -69,7 +72,7 @@ export async function withWorld<T>(
   use: (world: World) => Promise<T>,
 ): Promise<T> {
   for (const ready of [
-    await setUp(console.warn, { 'docker-registry': 'docker-registry' }),
+    await setUp(console.warn, { 'docker-registry': 'docker-registry', ...BIND_TOOLS }),
     ...(isOlder ? [await prepareRelease('0.3.0')] : []),
   ])
     if (!ready.ok) throw new Error(ready.why);
@@ -78,11 +81,16 @@ export async function withWorld<T>(
   stack.defer(() => bed.down());
   const receiver = await startReceiver(outsideOf(bed));
   stack.defer(() => receiver.close());
+  // Users of release 0.3.0 have made their records by hand.
+  const byHand = STACKS.flatMap((name) => bed.hosts().map(({ address }) => `${name} A ${address}`));
+  const bind = await startBind(bed.host(1).dir, outsideOf(bed), 53, 'test', isOlder ? byHand : []);
+  stack.defer(() => bind.close());
   const registry = registryOf(bed, 5000);
   const older = new Set(isOlder ? bed.hosts().map(({ name }) => name) : []);
   const world = {
     bed,
     registry,
+    bind,
     receiver,
     folder,
     older,
@@ -98,5 +106,6 @@ export async function withWorld<T>(
   await untilAllAlive(bed);
   await tell(bed.host(1), 'domains', 'set', '--image', `${registry.address}/caddy`);
   await tell(bed.host(1), 'notify', 'add', '--kind', 'webhook', `${receiver.url}/alerts`);
+  if (!isOlder) await addZone(bed, bind, 'test', '--private');
   return await use(world);
 }

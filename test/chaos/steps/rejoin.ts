@@ -21,10 +21,11 @@ export default {
       return shoal(`host activate ${host.name}`, { on });
     const invite = /shoal1:\S+/.exec((await shoal('invite', { on })).output)?.[0];
     // The host leaves by itself once it hears of its removal, and asks to try again until then.
-    return until(
+    await until(
       `${host.name} joins again`,
       HEAL_MS,
       async () => (await shoal(`join ${invite}`, { on: host })).code === 0,
     );
+    return shoal(`host label ${host.name} shoal.public-address=${host.address}`, { on: host });
   },
 } satisfies Step;

@@ -1,0 +1,16 @@
+// An operator removes the key of the DNS zone, or adds it and takes the names of both stacks.
+import { STACKS } from '../history.ts';
+import type { Step } from '../step.ts';
+
+export default {
+  by: 'operator',
+  on: 'mesh',
+  may: ({ older }) => older.size === 0,
+  async play({ shoal, facts, bed, bind }) {
+    if (facts.zone === 'yes') return shoal('domains zone rm test', { claims: { zone: 'no' } });
+    for (const { name, address } of bed.hosts())
+      await shoal(`host label ${name} shoal.public-address=${address}`);
+    await shoal(`domains zone add test --private ${bind.flags.join(' ')}`, { claims: { zone: 'yes' } });
+    return Promise.all(STACKS.map((stack) => shoal(`domains zone take --yes ${stack}.test`)));
+  },
+} satisfies Step;
