@@ -128,7 +128,7 @@ it('a wrong label is refused with its line in the compose file', async () => {
   );
 });
 
-it('a zone takes a token from a file of Windows, shows it nowhere, and is forgotten again', async () => {
+it('a zone takes a token from a file of Windows, shows it nowhere, comes back from a backup, and is forgotten again', async () => {
   const cloudflare = await startCloudflare('z.test');
   onTestFinished(cloudflare.close);
   const add = (token: string) =>
@@ -157,6 +157,12 @@ it('a zone takes a token from a file of Windows, shows it nowhere, and is forgot
   const zones = await dataOf(host, 'domains', 'zone', 'ls');
   expect(zones).toMatchObject([{ name: 'z.test', provider: 'cloudflare' }]);
   expect(JSON.stringify(zones)).not.toContain(TOKENS.edit);
+  const [backup, next] = [join(host.dir, 'zone.json'), await newMesh('zone')];
+  await on(host, 'backup', '--keys', backup);
+  expect((await on(next, 'restore', backup)).code).toBe(0);
+  expect(await dataOf(next, 'domains', 'zone', 'ls')).toMatchObject([
+    { name: 'z.test', provider: 'cloudflare' },
+  ]);
   await on(host, 'domains', 'zone', 'rm', 'z.test');
   expect(await dataOf(host, 'domains', 'zone', 'ls')).toEqual([]);
 });

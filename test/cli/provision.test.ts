@@ -7,6 +7,7 @@ import type { Facts } from '../../cli/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/provision/flags.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/provision/needs.ts';
 import { showProgress } from '../../cli/provision/progress.ts';
+import { labelPublicAddress } from '../../cli/provision/public-address.ts';
 import { quote } from '../../cli/provision/shell.ts';
 import { shoal } from './run.ts';
 
@@ -174,4 +175,16 @@ it('a long step and many short ones are never silent for ten seconds', () => {
   doing(null);
   vi.advanceTimersByTime(60_000);
   expect(lines).toEqual(['unpacking (3 s)', 'starting (6 s)', 'starting (14 s)']);
+});
+
+it.each([
+  ['its own public address', ['10.0.0.5', '203.0.113.7'], undefined, [], '203.0.113.7'],
+  ['the address of its NAT', ['10.0.0.5'], '203.0.113.9', [], '203.0.113.9'],
+  ['no private address', ['10.0.0.5'], '192.168.0.1', [], undefined],
+  ['what the operator has given', ['203.0.113.7'], undefined, ['shoal.public-address=192.0.2.1'], undefined],
+])('a new host is labelled with %s', async (_, addresses, outer, given, wanted) => {
+  const call = vi.fn(async (_route: string, _request: { body: { set: Record<string, string> } }) => ({}));
+  const host = { context: { call }, facts: facts({ addresses }), given };
+  await labelPublicAddress(host as never, outer, false);
+  expect(call.mock.calls[0]?.[1].body.set['shoal.public-address']).toBe(wanted);
 });

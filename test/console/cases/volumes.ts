@@ -1,9 +1,10 @@
 /** The screens of volumes, and of domains, secrets and configs. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
 import { volumeFolder } from '../../cli/hosts.ts';
+import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 
 const PASSWORD = 'hush-hush';
@@ -58,6 +59,24 @@ export function cases(bed: () => Bed): void {
     const page = await bed().open('#/volumes?name=store_rows');
     await page.getByRole('cell', { name: /^standby, \d+ s old$/ }).waitFor();
     expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  it('shows where a name of a zone points, and why a host is left out', async () => {
+    const cloudflare = await startCloudflare('store.test', [
+      { name: 'store.test', type: 'A', content: '192.0.2.9' },
+    ]);
+    onTestFinished(cloudflare.close);
+    const token = join(bed().hosts[0]!.dir, 'token.txt');
+    writeFileSync(token, TOKENS.edit);
+    const flags = ['--private', '--api-url', cloudflare.url, '--cloudflare', token];
+    await bed().shoal('domains', 'zone', 'add', 'store.test', ...flags);
+    const page = await bed().open('#/domains');
+    await page.getByRole('row', { name: /store\.test.*192\.0\.2\.9/ }).waitFor();
+    await page.getByText('shoal domains zone take store.test').waitFor();
+    await bed().shoal('expose', '--detach', 'store_site', 'http://new.store.test');
+    await page.getByText('DNS leaves out h2: it has no public address').waitFor();
+    await bed().shoal('unexpose', 'new.store.test');
+    await bed().shoal('domains', 'zone', 'rm', 'store.test');
   });
 
   it('lists a domain with its fault and a secret without its value, and keeps markup as text', async () => {

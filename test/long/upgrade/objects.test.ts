@@ -177,6 +177,14 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.2', () => {
     });
   });
 
+  it('refuses a DNS zone by the level', async () => {
+    const words = ['shoal', 'domains', 'zone', 'add', 'z.test', '--rfc2136', '127.0.0.1:1', '--key', '-'];
+    expect(await bed.exec(TODAY, words, { input: 'shoal:c2VjcmV0' })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('shoal host upgrade h2'),
+    });
+  });
+
   it('has an object of a new type passed on and ended by the host of 0.2, and restores it from a backup', async () => {
     const put = (index: number, url: string) =>
       api(index).call('POST /objects', {

@@ -4,6 +4,8 @@ import { changingSettings } from '../../../protocol/domains/documents.ts';
 import { dueNames } from '../../../protocol/domains/orders.ts';
 import { proxyPlan } from '../../../protocol/domains/proxy.ts';
 import { answerFrom, type DnsRecord } from '../../../protocol/domains/zones/records.ts';
+import { hostBody } from '../../../protocol/membership/view.ts';
+import { exposureLines } from '../../../protocol/queries/exposed.ts';
 import { listZones } from '../../../protocol/queries/zones.ts';
 import { DOMAINS_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/shared/labels.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
@@ -259,4 +261,44 @@ it('a domain without records, since no host has a public address, is a trouble',
   expect(troubles).toContainEqual(
     expect.objectContaining({ text: 'domains in the zone z.test have no records' }),
   );
+});
+
+it('new records are proxied if the name has a proxied one, and all with Cloudflare as the trusted proxy', () => {
+  const { mesh, zone, tell, expose, lose, raise, until } = withZone('shop.z.test, plain.z.test');
+  const proxied = (name: string) =>
+    zone.records.filter((one) => one.name === name).map(({ isProxied = false }) => isProxied);
+  for (const record of zone.records) record.isProxied = record.name === 'shop.z.test';
+  lose(3);
+  until('12', 30_000);
+  raise(3);
+  until('123', MINUTE);
+  runFor(mesh, 2_000);
+  tell(changingSettings(stateOf(hostOf(mesh, 1)), { trustedProxies: ['cloudflare'] }));
+  expose('shop.z.test, plain.z.test, new.z.test');
+  runFor(mesh, 5_000);
+  expect(['shop', 'plain', 'new'].map((name) => `${proxied(`${name}.z.test`)}`)).toEqual([
+    'true,true,true',
+    'false,false,false',
+    'true,true,true',
+  ]);
+});
+
+it('an older host in its turn as the orderer is a trouble', () => {
+  const { mesh } = withZone('a.z.test, b.z.test, c.z.test, d.z.test, e.z.test, f.z.test');
+  const state = stateOf(hostOf(mesh, 1));
+  Object.assign(hostBody(state, hostOf(mesh, 2).id)!, { level: undefined });
+  expect(listTroubles(state)).toContainEqual(
+    expect.objectContaining({ cause: expect.stringContaining('h2 orders certificates, and is too old') }),
+  );
+});
+
+it('a removed host leaves DNS, and the key that it could read is named', () => {
+  const { mesh, tell, lose, until } = withZone();
+  lose(3);
+  runFor(mesh, 6_000);
+  tell({ command: 'removeHost', host: 'h3' });
+  until('12', 3_000);
+  expect(exposureLines(stateOf(hostOf(mesh, 1)))).toEqual([
+    expect.stringContaining('h3 could read the key of the zone z.test'),
+  ]);
 });
