@@ -132,4 +132,22 @@ describe.skipIf(!installed.ok)('a zone', () => {
     await shoal('domains', 'zone', 'rm', 'z.test');
     expect(await bind.transfer()).toEqual(after);
   });
+
+  it('is left alone by a second mesh with the same file', async () => {
+    const [records, { index, name, address }] = [await bind.transfer(), live(bed)[0]!];
+    await shoal('leave', '--force');
+    await shoal('init');
+    await shoal('domains', 'set', '--image', CADDY_IMAGE);
+    await shoal('host', 'label', name, `shoal.public-address=${address}`);
+    await shoal('domains', 'zone', 'add', 'z.test', ...bind.flags);
+    const input = shop(`http://${NAME}`);
+    expect(
+      await bed.exec(index, ['shoal', 'deploy', '-f', '-', 'shop'], { input, timeoutMs: HEAL_MS }),
+    ).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(`\`shoal domains zone take ${NAME}\``),
+    });
+    await until('the proxy answers', HEAL_MS, () => visit(address, `http://${NAME}/`).catch(() => null));
+    expect([(await zone()).names, await bind.transfer()]).toMatchObject([[{ state: 'foreign' }], records]);
+  });
 });
