@@ -57,7 +57,7 @@ export function hear(state: State, input: Heard): void {
     case 'network':
       return onNetwork(state, input);
     case 'proxy':
-      return takeLocal(state, { proxyFault: input.fault, proxyImage: input.image });
+      return takeLocal(state, { proxyFault: input.fault, proxyImage: input.image, locks: input.locks });
     case 'missing':
       return takeLocal(state, { missingVolumes: input.names });
     case 'requests':

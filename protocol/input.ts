@@ -117,7 +117,7 @@ type Order =
   | { command: 'runJob'; service: string }
   | { command: 'removeServices'; services: string[] }
   | { command: 'removeStack'; stack: string }
-  | { command: 'expose'; service: string; routes: Route[] }
+  | { command: 'expose'; service: string; routes: Route[]; access?: string; options?: string[] }
   | { command: 'unexpose'; routes: Route[] }
   | { command: 'setAvailability'; host: string; availability: Availability }
   | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
@@ -182,7 +182,7 @@ export type Event =
   /** `up`: the network to which containers can be attached; `failure`: why there is none */
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
   | { kind: 'duty'; token: number; outcome: Outcome }
-  | { kind: 'proxy'; fault: string | null; image?: string | null }
+  | { kind: 'proxy'; fault: string | null; image?: string | null; locks?: number[] }
   /** the volumes of stopped services that this host lacks */
   | { kind: 'missing'; names: string[] }
   /** the requests at this host's proxy since the last such input, by domain */

@@ -4,6 +4,7 @@
  */
 
 import { carryOut } from './commands/execute.ts';
+import { hideLockedRoutes } from './commands/locks.ts';
 import { advanceReleases } from './commands/release.ts';
 import { keepFences } from './data/standby/fence.ts';
 import { reviewStandbys } from './data/standby/review.ts';
@@ -336,6 +337,7 @@ function review(state: State): void {
   revokeRemoved(state);
   confirmBesideOlder(state);
   shareKeys(state);
+  hideLockedRoutes(state);
   noteAbsence(state);
   endQuarantines(state);
   seekMissing(state);

@@ -1,6 +1,7 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
 
 import type { StandbyAction } from '../../protocol/contract/standby.ts';
+import { withLinks } from '../../protocol/domains/access/console.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { BackupAction } from '../../protocol/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
@@ -25,8 +26,12 @@ type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<Outcom
 const ACTS: Record<string, Act> = {
   backup: async (member, action: BackupAction, signal) =>
     (await import('../data/backups/act.ts')).actOnBackup(member, action, signal),
-  delivery: async (_, { target, message }: Parcel, signal) =>
-    (await import('../drivers/notify/deliver.ts')).deliver(target, message, signal),
+  delivery: async ({ loop }, { target, message }: Parcel, signal) =>
+    (await import('../drivers/notify/deliver.ts')).deliver(
+      target,
+      loop.read((state) => withLinks(state, message)),
+      signal,
+    ),
   drill: async (member, action: DrillAction, signal) =>
     (await import('../data/clone/drill.ts')).actOnDrill(member, action, signal),
   'drill-remains': async (member, action: DrillAction) =>

@@ -148,7 +148,7 @@ async function assemble(parts: Parts): Promise<Member> {
   parts.inbox.command = loop.command;
   parts.inbox.fetchImage = (image, count) => fetchImage({ mesh, loop, engine, images }, image, count);
   closers.push(() => mesh.close());
-  const domains: Domains = openDomains({ loop, mesh, identity, images }, docker, settings.dataDir, log);
+  const domains: Domains = openDomains({ loop, mesh, identity, images }, docker, settings, log);
   closers.push(async () => domains.close());
   const stopTrimming = await keepMemorySmall();
   closers.push(async () => stopTrimming());

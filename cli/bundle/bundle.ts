@@ -13,6 +13,7 @@ const ROOT = join(import.meta.dirname, '../..');
 /** Each file that is started as a process or thread. Its bundle has the same path, with `.js`. */
 export const PROGRAMS = [
   'cli/main',
+  'cli/console/server/published',
   'agent/main',
   'agent/between/bulk/client-carrier',
   'agent/features/copy/carrier',

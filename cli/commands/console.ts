@@ -1,8 +1,12 @@
-/** `shoal console`: serves the web console on this machine until Ctrl-C. */
+/** `shoal console`: serves the web console on this machine until Ctrl-C, or publishes it under a domain. */
+
 import { InvalidArgumentError } from 'commander';
 import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
 import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
-import { type Context, sayJson, userOf } from '../context.ts';
+import { type Context, sayJson, show, userOf } from '../context.ts';
+import { untilLocked } from '../domains/locks.ts';
+import { untilServed } from '../domains/wait.ts';
+import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {
@@ -35,10 +39,33 @@ async function serve(context: Context, named: Named, { port, readOnly = false }:
   close();
 }
 
+async function publish(
+  context: Context,
+  name: string,
+  options: WaitOptions & { access: string },
+): Promise<number> {
+  const answer = await context.call('POST /console', { body: { domain: name, rule: options.access } });
+  const { domain, rule } = answer.data;
+  context.tell(
+    `note: everybody whom the rule ${rule} admits can read the mesh, and the logs of all services`,
+  );
+  const text = `the console is at https://${domain}, read-only`;
+  const served = await untilServed(context, { answer, text }, [domain], options);
+  return (await untilLocked(context, ({ isConsole }) => isConsole)) || served;
+}
+
+const unpublish = async (context: Context): Promise<void> =>
+  show(
+    context,
+    await context.call('DELETE /console', {}),
+    ({ removed }) => `${removed} no longer has the console`,
+  );
+
 export const examples: CommandModule['examples'] = [
   ['shoal console', 'use the agent of this host, or the hosts of the context'],
   ['shoal console -H ssh://root@h1 -H ssh://root@h2', 'change to h2 if h1 fails'],
   ['shoal console --read-only', 'refuse changes and shells'],
+  ['shoal console publish ops.example.com --access staff', 'serve it read-only under a domain'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -55,4 +82,16 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option('--read-only', 'refuse changes and shells, and hide the values of all variables')
     .action((options: Options) => act((context) => serve(context, named, options)));
+  withWaitOptions(
+    command.command('publish').description('let the operator hosts serve the console, read-only'),
+  )
+    .argument('<domain>', 'a name that no service has')
+    .requiredOption('--access <rule>', 'an access rule that signs people in')
+    .action((name: string, options: WaitOptions & { access: string }) =>
+      act((context) => publish(context, name, options)),
+    );
+  command
+    .command('unpublish')
+    .description('take the console off its domain')
+    .action(() => act(unpublish));
 };

@@ -3,6 +3,7 @@
 import { Option } from 'commander';
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
+import { lockText } from '../../protocol/shared/access.ts';
 import { ENCRYPTED_LABEL } from '../../protocol/shared/labels.ts';
 import { stackFault } from '../../protocol/shared/stack-name.ts';
 import { wantedOf } from '../../protocol/shared/standing.ts';
@@ -21,6 +22,7 @@ import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
 import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
+import { untilLocked } from '../domains/locks.ts';
 import { recordNotes } from '../domains/records.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
@@ -139,13 +141,16 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   const body = { ...rest, services, ...(pull && { pull }) };
   const store = async () =>
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
+  const locked = services.flatMap((spec) => (lockText(spec) === undefined ? [] : spec.Name));
+  const confirm = () =>
+    locked.length > 0 ? untilLocked(context, ({ name }) => locked.includes(name)) : EXIT.done;
   if (options.replaceCompose) {
     const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
     const code = await replaceCompose(context, request, options.detach ?? false, (results) =>
       resultTable(context, results),
     );
     if (!options.dryRun && !options.detach) await store();
-    return code;
+    return code || (options.dryRun ? EXIT.done : confirm());
   }
   if (options.dryRun) return showPlan(context, body);
   const unnamed = options.detach ? null : await listUnnamed(context);
@@ -163,7 +168,7 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);
-  return code;
+  return (await confirm()) || code;
 };
 
 export const examples: CommandModule['examples'] = [

@@ -1,12 +1,18 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
+
+import { readLock } from '../../protocol/shared/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/shared/route.ts';
-import type { Context } from '../context.ts';
+import { type Context, show } from '../context.ts';
+import { untilLocked } from '../domains/locks.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, collect } from './command.ts';
 
-type Options = { port?: string; path?: string; http?: boolean; www?: boolean } & WaitOptions;
+type Options = { port?: string; path?: string; access?: string; except?: string[] } & Partial<
+  Record<'http' | 'www' | 'sticky' | 'stripPath' | 'httpsTask', boolean>
+> &
+  WaitOptions;
 
 const routesIn = (words: readonly string[]): Route[] => {
   const routes = readRoutes(words.join(' '));
@@ -39,14 +45,32 @@ const expose = async (
   options: Options,
 ): Promise<number> => {
   const routes = routesIn(words).flatMap((route) => withFlags(route, options));
-  const body = { routes: [...new Set(routes.map(routeText))].join() };
+  const { sticky, stripPath, httpsTask, except = [] } = options;
+  const access = options.access === undefined ? undefined : [options.access, ...except].join(', except ');
+  const lock = readLock(access ?? '');
+  if ('why' in lock && (access !== undefined || except.length > 0))
+    throw new UsageError(`--access: ${lock.why}`);
+  const chosen = Object.entries({ sticky, 'strip-path': stripPath, 'https-task': httpsTask }).flatMap(
+    ([name, isOn]) => (isOn ? name : []),
+  );
+  if (routes.length === 0 && (access === undefined || chosen.length > 0))
+    throw new UsageError('name a domain, such as shop.example.com');
+  if (stripPath && routes.every(({ path }) => path === ''))
+    throw new UsageError('--strip-path needs a path, as in example.com/api');
+  const body = {
+    routes: [...new Set(routes.map(routeText))].join(),
+    access,
+    ...(chosen.length > 0 && { options: chosen }),
+  };
   const answer = await context.call('POST /services/:service/expose', { params: { service }, body });
-  const text = `${answer.data.service} has ${answer.data.routes.join(', ')}`;
-  return untilServed(
-    context,
-    { answer, text },
-    routes.map(({ name }) => name),
-    options,
+  for (const note of answer.data.notes ?? []) context.tell(`note: ${note}`);
+  const has = [...answer.data.routes, ...(access === undefined ? [] : [`the access ${access}`])];
+  const [text, names] = [`${answer.data.service} has ${has.join(', ')}`, routes.map(({ name }) => name)];
+  if (names.length === 0) show(context, answer, () => text);
+  const served = names.length === 0 ? 0 : await untilServed(context, { answer, text }, names, options);
+  return (
+    (access === undefined ? 0 : await untilLocked(context, ({ name }) => name === answer.data.service)) ||
+    served
   );
 };
 
@@ -60,7 +84,7 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   withWaitOptions(command)
     .argument('<service>', 'name or id of the service')
-    .argument('<domains...>', "[http://]NAME[:PORT][/PATH], or 'FROM -> TO' for a redirect")
+    .argument('[domains...]', "[http://]NAME[:PORT][/PATH], or 'FROM -> TO' for a redirect")
     .option(
       '--port <port>',
       'port of the containers (default: the first one in `ports`, else that of `expose`, else 80)',
@@ -68,6 +92,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--path <path>', 'only requests for this path and those below it')
     .option('--www', 'redirect www.NAME to NAME')
     .option('--http', 'no HTTPS, and no certificate')
+    .option('--access <rule>', 'the access rule for all domains of the service; public for none')
+    .option('--except <path>', 'leave this path open; /hooks/* for all below it (repeatable)', collect)
+    .option('--sticky', 'keep each visitor with one replica, by a cookie')
+    .option('--strip-path', 'take the path away before a task gets the request')
+    .option('--https-task', 'speak HTTPS to the tasks, whatever their certificate')
     .action((service: string, words: string[], options: Options) =>
       act((context) => expose(context, service, words, options)),
     );

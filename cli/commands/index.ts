@@ -83,6 +83,11 @@ export const COMMANDS = {
   job: { summary: 'list the scheduled jobs, or run one now', shown: 'kind', load: () => import('./job.ts') },
   expose: { summary: 'give a service a domain with HTTPS', load: () => import('./expose.ts') },
   unexpose: { summary: 'remove a domain from its service', load: () => import('./unexpose.ts') },
+  access: {
+    summary: 'list, set or remove the rules for who may visit a domain',
+    shown: 'kind',
+    load: () => import('./access.ts'),
+  },
   domain: {
     summary: 'list, add or remove the domains of services, with HTTPS',
     shown: 'kind',

@@ -1,11 +1,13 @@
-/** Refuses to give a check, a schedule, automatic updates, backups or drills to an older agent. That agent would run the job at once, and ignore the rest. */
+/** Refuses to give an access rule, a check, a schedule, automatic updates, backups or drills to an older agent. That agent would run the job at once, and ignore the rest. */
 
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { lockText, writtenLabel } from '../../protocol/shared/access.ts';
 import { STAYS_OUT } from '../../protocol/shared/auto-update.ts';
 import {
   BACKUP_LABEL,
   CHECK_LABEL,
   DRILL_LABEL,
+  OPTIONS_LABEL,
   SCHEDULE_LABEL,
   UPDATE_LABEL,
 } from '../../protocol/shared/labels.ts';
@@ -14,6 +16,11 @@ import { CommandError } from '../failure.ts';
 
 /** Each feature with a route that came with it, the newest first. */
 const DUTIES = [
+  [
+    'GET /access',
+    'has an access rule or a proxy option',
+    (spec: ServiceSpec) => (lockText(spec) ?? writtenLabel(spec, OPTIONS_LABEL)) !== undefined,
+  ],
   [
     'GET /status',
     'has a check',

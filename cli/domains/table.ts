@@ -4,7 +4,7 @@ import { faultLines } from '../../protocol/shared/domains.ts';
 import { count, oneLine, type Style } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 
-const HEAD = ['name', 'leads to', 'state', 'hosts', 'certificate'];
+const HEAD = ['name', 'leads to', 'state', 'hosts', 'certificate', 'access'];
 
 export const certificateText = ({ issuer, until, isOwn }: CertificateInfo): string =>
   `${isOwn ? 'your own, ' : ''}from ${oneLine(issuer)}, until ${until.slice(0, 10)}`;
@@ -15,14 +15,19 @@ const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
 const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
   domain.routes
     .toReversed()
-    .map(({ path, service, port, redirect, tasks }) => [
+    .map(({ path, service, port, redirect, tasks, access = 'public' }) => [
       `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
-      redirect === null ? `${service}:${port} (${count(tasks, 'task')})` : `redirect to ${redirect}`,
+      service === ''
+        ? 'the console'
+        : redirect === null
+          ? `${service}:${port} (${count(tasks, 'task')})`
+          : `redirect to ${redirect}`,
       domain.state === 'waiting'
         ? domain.state
         : { text: domain.state, paint: domain.state === 'ready' ? style.good : style.bad },
       String(domain.hosts.length),
       certificateCell(domain),
+      oneLine(access),
     ]);
 
 export const domainTable = (domains: readonly DomainInfo[], style: Style): string =>

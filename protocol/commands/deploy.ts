@@ -7,6 +7,7 @@ import { volumeNotes } from '../data/volumes/notes.ts';
 import { replicaNotes } from '../data/volumes/replicas.ts';
 import { silenceNotes, type VolumeFindings } from '../data/volumes/search.ts';
 import { noteShares } from '../data/volumes/strangers.ts';
+import { bypassOf } from '../domains/access/guards.ts';
 import type { Command } from '../input.ts';
 import { encryptedOf } from '../network/needs-encryption.ts';
 import { isOneOff } from '../placement/one-off.ts';
@@ -30,6 +31,7 @@ import {
   writeGroup,
   writePin,
 } from '../services/write.ts';
+import { lockText } from '../shared/access.ts';
 import { failure } from '../shared/errors.ts';
 import { STACK_LABEL } from '../shared/spec.ts';
 import { makesVersion } from '../shared/standing.ts';
@@ -44,6 +46,7 @@ import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
 import { folderNotes, refuseFolders, withFolders } from './folders.ts';
+import { lockNotes, refuseLocks, withLock, withLockOf } from './locks.ts';
 import { withoutDeclared } from './networks.ts';
 import { type Prepared, prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
@@ -87,7 +90,8 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
       refuseFolders(state, command, checked) ??
       refuseBackups(state, checked, prepared) ??
       refuseProcessors(state, checked, command.platforms) ??
-      refuseNames(state, specs, prune ? stack : null));
+      refuseNames(state, specs, prune ? stack : null) ??
+      refuseLocks(state, specs));
   const refusal =
     fault ??
     refuseStopped(state, specs) ??
@@ -152,7 +156,7 @@ function checkAll(state: State, command: Deploy, ids: Prepared['ids']): Checked[
       otherStack(wanted, command) ??
       checkImage(given) ??
       scheduleFault(state.calendar, given) ??
-      (exact ? null : socketFault(given)) ??
+      (exact ? bypassOf(wanted.spec) : socketFault(given)) ??
       misfitOf(state, wanted.spec) ??
       misfitOfRelease(state, wanted);
     if (misfit) return failure('BAD_SPEC', misfit);
@@ -201,9 +205,10 @@ function asStored(state: State, given: ServiceSpec, command: Deploy): Checked {
   const { exact, edit, tags = {} } = command;
   const held = serviceNamed(state, given.Name);
   const isRollback = typeof edit === 'object' && edit.isRollback;
+  const said = withLock(held?.spec, held ? withUnsaid(held, given) : given, isRollback);
   const whole = exact
-    ? given
-    : withDefaultPort(held?.spec, withoutDeclared(state, held ? withUnsaid(held, given) : given));
+    ? withLockOf(lockText(given) === undefined ? held?.spec : undefined, given)
+    : withDefaultPort(held?.spec, withoutDeclared(state, said));
   const former = exact || isRollback ? undefined : held?.spec;
   const ports = former && withHeldPorts(former, whole, edit !== undefined);
   const wanted = ports ? withHeldForms(former, ports.spec) : whole;
@@ -234,6 +239,7 @@ function deployOne(
     ...placementNotes(state, spec),
     ...(held ? routeNotes(held.spec, spec) : []),
     ...defaultPortNotes(spec),
+    ...lockNotes(spec),
   ];
   const about = { service: spec.Name, notes };
   const ofVolumes = volumeNotes(state, held?.spec, spec);

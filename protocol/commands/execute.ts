@@ -192,7 +192,7 @@ function execute(state: State, command: Decision): unknown | Failure {
     case 'removeInvites':
       return executeOnInvites(state, command);
     case 'expose':
-      return expose(state, command.service, command.routes);
+      return expose(state, command);
     case 'unexpose':
       return unexpose(state, command.routes);
     case 'setAvailability':

@@ -2,8 +2,10 @@
 
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { portsFault, proxyPortOf } from '../domains/ports.ts';
 import {
   clash,
+  consoleOf,
   defaultPort,
   domainsOf,
   exposedRoutes,
@@ -12,28 +14,55 @@ import {
   writtenLabels,
   writtenRoutes,
 } from '../domains/routes.ts';
+import type { Command } from '../input.ts';
 import { checkStored } from '../services/check.ts';
 import { findService, isFailure, notFound } from '../services/find.ts';
 import { hasNoNetwork } from '../services/options/network-mode.ts';
-import { type Service, sharedPortsOf } from '../services/read.ts';
-import { writeLabel } from '../services/write.ts';
+import type { Service } from '../services/read.ts';
+import { withLabels, writeLabels } from '../services/write.ts';
+import { readOptions, unlessPublic, writtenLabel } from '../shared/access.ts';
 import { failure } from '../shared/errors.ts';
-import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../shared/labels.ts';
+import {
+  ACCESS_LABEL,
+  DEFAULT_PORT_LABEL,
+  DOMAINS_LABEL,
+  EXPOSED_LABEL,
+  EXPOSED_OPTIONS_LABEL,
+  LOCK_LABEL,
+} from '../shared/labels.ts';
 import { type Route, readRoutes, routeKey, routeText } from '../shared/route.ts';
 import type { State } from '../state.ts';
 import { withDefaultPort } from './default-port.ts';
+import { refuseLocks } from './locks.ts';
 
-const labelOf = (routes: readonly Route[]): string => routes.map(routeText).join(', ');
+/** Replaces the routes of `shoal expose` that `isGone` names by `added`, with these options. */
+function withRoutes(
+  spec: ServiceSpec,
+  isGone: (route: Route) => boolean,
+  added: Route[] = [],
+  options: string[] = [],
+): ServiceSpec {
+  const kept = exposedRoutes(spec).filter((route) => !isGone(route));
+  const all = [
+    ...readOptions(spec.Labels?.[EXPOSED_OPTIONS_LABEL]).filter(({ route }) =>
+      kept.some((one) => routeKey(one) === route),
+    ),
+    ...added.flatMap((one) =>
+      one.redirect ? [] : options.map((option) => ({ option, route: routeKey(one) })),
+    ),
+  ];
+  return withLabels(spec, {
+    [EXPOSED_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
+    [EXPOSED_OPTIONS_LABEL]: all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined,
+  });
+}
 
-const withLabel = (spec: ServiceSpec, label: string): ServiceSpec => ({
-  ...spec,
-  Labels: { ...spec.Labels, [EXPOSED_LABEL]: label },
-});
-
-/** Keeps the domains of `shoal expose` in a specification that comes from a file. */
-export function withExposed(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const label = held.Labels?.[EXPOSED_LABEL];
-  return label === undefined ? given : withLabel(given, label);
+/** Keeps what `shoal expose` has set in a specification that comes from a file. */
+export function withExposed({ Labels = {} }: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const keys = [EXPOSED_LABEL, EXPOSED_OPTIONS_LABEL].filter((key) => key in Labels);
+  return keys.length === 0
+    ? given
+    : withLabels(given, Object.fromEntries(keys.map((key) => [key, Labels[key]])));
 }
 
 /** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
@@ -58,31 +87,37 @@ const inFile = (route: Route, { name }: Service): Failure =>
 
 export function expose(
   state: State,
-  name: string,
-  routes: Route[],
-): { service: string; routes: string[] } | Failure {
+  { service: name, routes, access, options }: Extract<Command, { command: 'expose' }>,
+): { service: string; routes: string[]; notes?: string[] } | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
   const keys = new Set(routes.map(routeKey));
   const written = writtenRoutes(service.spec).find((route) => keys.has(routeKey(route)));
   if (written) return inFile(written, service);
-  const label = labelOf([
-    ...exposedRoutes(service.spec).filter((one) => !keys.has(routeKey(one))),
-    ...routes,
-  ]);
-  const spec = withDefaultPort(service.spec, withLabel(service.spec, label));
+  const isInFile =
+    writtenLabel(service.spec, ACCESS_LABEL) ??
+    service.spec.TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL];
+  if (access !== undefined && isInFile !== undefined)
+    return failure(
+      'BAD_REQUEST',
+      `the compose file decides who reaches ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there, and deploy again`,
+    );
+  const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
+  const spec = withDefaultPort(
+    service.spec,
+    access === undefined ? routed : withLabels(routed, { [LOCK_LABEL]: unlessPublic(access) }),
+  );
   if ('why' in checkStored(spec))
     return failure(
       'BAD_REQUEST',
       `the domains of ${service.name} would have over 4096 characters together: use a wildcard`,
     );
-  const refusal = refuseNames(state, [spec]);
+  const refusal = refuseNames(state, [spec]) ?? refuseLocks(state, [spec], access !== undefined);
   if (refusal) return refusal;
-  writeLabel(state, service.id, EXPOSED_LABEL, label);
-  const port = spec.Labels?.[DEFAULT_PORT_LABEL];
-  if (port !== service.spec.Labels?.[DEFAULT_PORT_LABEL])
-    writeLabel(state, service.id, DEFAULT_PORT_LABEL, port ?? null);
-  return { service: service.name, routes: routes.map(routeText) };
+  writeLabels(state, service.id, spec);
+  const note = `the compose file has a domain of ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or a deploy after \`shoal rm\` leaves it open`;
+  const isOfFile = unlessPublic(access) !== undefined && writtenRoutes(spec).length > 0;
+  return { service: service.name, routes: routes.map(routeText), ...(isOfFile && { notes: [note] }) };
 }
 
 /** A domain without a path stands for all its paths, and for the redirects to it. */
@@ -100,10 +135,9 @@ export function unexpose(state: State, named: Route[]): { removed: string[] } | 
     return notFound('domain', routeKey(one), new Set(known));
   }
   const removed = services.flatMap(({ id, spec }) => {
-    const { gone = [], kept = [] } = Object.groupBy(exposedRoutes(spec), (route) =>
-      named.some((one) => covers(one, route)) ? 'gone' : 'kept',
-    );
-    if (gone.length > 0) writeLabel(state, id, EXPOSED_LABEL, labelOf(kept) || null);
+    const isGone = (route: Route): boolean => named.some((one) => covers(one, route));
+    const gone = exposedRoutes(spec).filter(isGone);
+    if (gone.length > 0) writeLabels(state, id, withRoutes(spec, isGone));
     return gone.map(routeText);
   });
   return { removed };
@@ -121,7 +155,7 @@ export function refuseNames(
     .map(({ spec }) => spec);
   const all = [...others, ...specs];
   for (const spec of specs) {
-    const fault = labelFault(spec) ?? takenName(spec, all) ?? takenPort(spec, all);
+    const fault = labelFault(spec) ?? takenName(spec, all) ?? takenPort(state, spec, all);
     if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}: ${fault}`);
   }
   return null;
@@ -153,19 +187,10 @@ function takenName(spec: ServiceSpec, all: readonly ServiceSpec[]): string | nul
   return null;
 }
 
-const proxyPortOf = (spec: ServiceSpec): number | undefined =>
-  sharedPortsOf(spec).find(
-    ({ PublishedPort, Protocol }) => PublishedPort === 443 || (PublishedPort === 80 && Protocol !== 'udp'),
-  )?.PublishedPort;
-
-/** The proxies need ports 80 and 443, so no service can have them on every host while there are domains. */
-function takenPort(spec: ServiceSpec, all: readonly ServiceSpec[]): string | null {
+function takenPort(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): string | null {
   const port = proxyPortOf(spec);
-  const [named] = port === undefined ? [] : all.flatMap(routesOf);
+  const named = port !== undefined && (all.flatMap(routesOf)[0]?.name ?? consoleOf(state)?.domain);
   if (named)
-    return `port ${port} is needed for domains such as ${named.name}: remove it from \`ports\`, since a domain needs no published port`;
-  const holder = routesOf(spec).length > 0 && all.find((one) => proxyPortOf(one) !== undefined);
-  return holder
-    ? `domains need port ${proxyPortOf(holder)}, which belongs to service ${holder.Name}: deploy that with another port first`
-    : null;
+    return `port ${port} is needed for domains such as ${named}: remove it from \`ports\`, since a domain needs no published port`;
+  return routesOf(spec).length > 0 ? portsFault(all) : null;
 }

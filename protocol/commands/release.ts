@@ -17,7 +17,14 @@ import { rowMisfit, writingAsOf } from '../records/write.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease, type NextValue } from '../services/next-release.ts';
 import { modeOf } from '../services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
-import { beginCommand, groupsToWrite, writeChanges, writeGroup, writeMode } from '../services/write.ts';
+import {
+  beginCommand,
+  groupsToWrite,
+  writeChanges,
+  writeGroup,
+  writeLabels,
+  writeMode,
+} from '../services/write.ts';
 import { readDependsOn } from '../shared/depends-on.ts';
 import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../shared/labels.ts';
 import { makesVersion } from '../shared/standing.ts';
@@ -26,6 +33,7 @@ import { type Hlc, stampedAt } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 import { withExposed } from './expose.ts';
 import { chooseHomes } from './homes.ts';
+import { withLockOf } from './locks.ts';
 
 /** The services whose containers one deploy renews, by name, and the stamp at which it began. */
 export interface Renewal {
@@ -85,7 +93,8 @@ export function writeRelease(
     found: Object.fromEntries(own),
     ...callerOf(state),
   } satisfies NextValue);
-  // Scaling waits for nothing: further tasks start in the present release.
+  writeLabels(state, held.id, withLockOf(spec, held.spec));
+  // Like an access rule, scaling waits for nothing: further tasks start in the present release.
   if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
     writeMode(state, held.id, spec.Mode);
   return groups;
@@ -97,7 +106,7 @@ export function amendRelease(state: State, { id, spec: held, next }: Service, sp
   const Mode = modeOf(spec) === modeOf(held) ? held.Mode : spec.Mode;
   const stop = held.Labels?.[STOPPED_LABEL];
   const Labels = { ...spec.Labels, ...(stop !== undefined && { [STOPPED_LABEL]: stop }) };
-  const amended = { ...withExposed(held, { ...spec, Labels }), ...(Mode && { Mode }) };
+  const amended = { ...withLockOf(held, withExposed(held, { ...spec, Labels })), ...(Mode && { Mode }) };
   writeGroup(state, id, NEXT_GROUP, {
     awaits: next.awaits,
     spec: amended,

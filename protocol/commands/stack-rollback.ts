@@ -7,6 +7,7 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import type { StackRollback } from '../contract/stacks.ts';
 import { writesData } from '../data/volumes/of-slot.ts';
 import { unnamedOf } from '../data/volumes/unnamed.ts';
+import { bypassOf } from '../domains/access/guards.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { read } from '../objects/store.ts';
@@ -162,6 +163,8 @@ export function rollbackStack(
       'NOT_ALLOWED',
       `${plan.asks.join(', ')} would get another image or other mounts for the same data: confirm that with force`,
     );
+  const open = steps.find(({ spec }) => spec && bypassOf(spec))?.spec;
+  if (open) return failure('BAD_SPEC', `the former version of ${open.Name}: ${bypassOf(open)}`);
   const results = steps.map((step, at): DeployResult => {
     const { service, spec } = step;
     const { id, name } = service;

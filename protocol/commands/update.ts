@@ -5,6 +5,7 @@ import type { Failure } from '../contract/errors.ts';
 import type { ContainerTemplate, ServiceChange, ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import { replicaNotes } from '../data/volumes/replicas.ts';
 import { silenceNotes } from '../data/volumes/search.ts';
+import { bypassOf } from '../domains/access/guards.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { changesOf } from '../services/changes.ts';
@@ -106,7 +107,7 @@ function missing(state: State, { id }: Service, to: number | undefined): string 
 function write(state: State, service: Service, spec: ServiceSpec): DeployResult | Failure {
   const checked = checkStored({ ...spec, Name: service.ownName });
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
-  const misfit = scheduleFault(state.calendar, spec) ?? misfitOf(state, spec);
+  const misfit = scheduleFault(state.calendar, spec) ?? misfitOf(state, spec) ?? bypassOf(spec);
   if (misfit) return failure('BAD_SPEC', misfit);
   const changes = changesOf(service.spec, spec);
   const changed = writeChanges(state, service.id, spec);

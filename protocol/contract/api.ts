@@ -55,6 +55,7 @@ export type {
   VolumeMoveRequest,
 } from './sessions.ts';
 
+import type { AccessRoutes } from './access.ts';
 import type { BackupRoutes } from './backups.ts';
 import type { CloneRoutes } from './clones.ts';
 import type { ZoneRoutes } from './zones.ts';
@@ -75,6 +76,7 @@ export interface Routes
     StackRoutes,
     DomainRoutes,
     ZoneRoutes,
+    AccessRoutes,
     BackupRoutes,
     CloneRoutes,
     HistoryRoutes,

@@ -4,8 +4,11 @@ import type { Pointing } from './zones.ts';
 export interface DomainRoutes {
   /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
   'GET /domains': { out: DomainInfo[] };
-  /** Gives a service domains. `routes` is written as in the label `shoal.host`. */
-  'POST /services/:service/expose': { body: { routes: string }; out: { service: string; routes: string[] } };
+  /** Gives a service domains. `routes` is written as in the label `shoal.host`, and `access` as in `shoal.access`. `options` are those of `shoal.proxy-options`. */
+  'POST /services/:service/expose': {
+    body: { routes: string; access?: string; options?: string[] };
+    out: { service: string; routes: string[]; notes?: string[] };
+  };
   /** Takes domains away. A name without a path stands for all its paths, and for the redirects to it. */
   'POST /unexpose': { body: { routes: string }; out: { removed: string[] } };
   /** Stores the operator's own certificate. Both texts are in PEM. */
@@ -47,8 +50,15 @@ export interface DomainInfo {
   /** ready: proxies serve the name; waiting: for proxies or the certificate; failed: `faults` says why */
   state: 'ready' | 'waiting' | 'failed';
   isPlain: boolean;
-  /** tasks: how many take requests now */
-  routes: { path: string; service: string; port: number; redirect: string | null; tasks: number }[];
+  /** tasks: how many take requests now; access: as in the label `shoal.access`, and absent for a public route. The console has one route, whose service is empty. */
+  routes: {
+    path: string;
+    service: string;
+    port: number;
+    redirect: string | null;
+    tasks: number;
+    access?: string;
+  }[];
   certificate: CertificateInfo | null;
   /** host that orders the next certificate; null: none is ordered for this name */
   orderedBy: string | null;

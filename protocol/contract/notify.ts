@@ -21,6 +21,8 @@ export interface AlertItem extends Omit<Trouble, 'kind' | 'severity' | 'subject'
   kind: TroubleKind | 'test';
   severity?: Trouble['severity'];
   subject?: Trouble['subject'];
+  /** the screen of the subject, if the console is published */
+  link?: string;
 }
 
 export interface AlertMessage {

@@ -134,6 +134,11 @@ export const ROUTE_TABLE = {
   'POST /zones': { needs: 'admin', kind: 'json' },
   'DELETE /zones/:zone': { needs: 'admin', kind: 'json' },
   'POST /domains/:name/take': { needs: 'admin', kind: 'json' },
+  'GET /access': { needs: 'read', kind: 'json' },
+  'POST /access': { needs: 'admin', kind: 'json' },
+  'DELETE /access/:name': { needs: 'admin', kind: 'json' },
+  'POST /console': { needs: 'admin', kind: 'json' },
+  'DELETE /console': { needs: 'admin', kind: 'json' },
 
   // # Alerts
   'GET /status': { needs: 'read', kind: 'json', inConsole: true },

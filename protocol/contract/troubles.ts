@@ -38,6 +38,7 @@ export type TroubleKind =
   | 'certificate'
   | 'domain-fault'
   | 'public-dns'
+  | 'access'
   | 'requests-fail';
 
 export interface Trouble {

@@ -2,17 +2,31 @@
 
 import { hasProxy } from '../membership/proxies.ts';
 import { backendKey, backendOf, localBackends } from '../network/backends.ts';
+import { type Rule, signsIn } from '../objects/types/access.ts';
+import { idOfName } from '../services/read.ts';
+import { type Lock, lockOf, type ProxyOption } from '../shared/access.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
+import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
-import { domainsOf, type ServiceRoute } from './routes.ts';
+import { domainsOf, optionsOf, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
 import { cachedMs, fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
 import { memoryOfZone, zonesOf } from './zones/zone.ts';
 
-/** The destination of requests: another name, a backend of the kernel, or the `address:port` of tasks. */
-export type Destination = { redirect: string } | { prefix: string } | { endpoints: string[] };
+/** A backend of the kernel, one for each slot, or the `address:port` of tasks. */
+export type Tasks = { prefix: string } | { slots: string[] } | { endpoints: string[] };
+
+export interface SiteRoute {
+  path: string;
+  to: Tasks | { redirect: string } | { isConsole: true };
+  lock?: Lock;
+  options?: ProxyOption[];
+}
+
+/** `asked`: the tasks of the service that the rule asks */
+export type ProxyRule = Rule & { asked?: Tasks };
 
 export interface Site {
   name: string;
@@ -21,7 +35,7 @@ export interface Site {
   isOrdered: boolean;
   certificate: Certificate | null;
   /** the longest path first */
-  routes: { path: string; to: Destination }[];
+  routes: SiteRoute[];
 }
 
 export interface ProxyPlan {
@@ -36,6 +50,10 @@ export interface ProxyPlan {
   thumbprint: string | null;
   /** empty: this host runs no proxy */
   sites: Site[];
+  /** the access rules in use that this host can apply, by name */
+  rules: Map<string, ProxyRule>;
+  /** the marks that this host confirms once its proxy has this plan (rule E18) */
+  locks: number[];
 }
 
 /** A provider that is down delays a new image by this time and the TTL. */
@@ -51,19 +69,47 @@ function patienceOf(state: State): Millis | null {
   return Math.max(0, ...naming.map(({ ttl }) => ttl * 1000 + REMOVAL_MS));
 }
 
+/** A rule may have lost its sign-in on the other side of a partition. */
+function consoleRoutes(state: State): SiteRoute[] {
+  const { rule = '', value } = consoleGuard(state) ?? {};
+  const isServed = servesConsole(state, state.self) && (!value || signsIn(value));
+  return isServed ? [{ path: '', to: { isConsole: true }, lock: { rule, except: [] } }] : [];
+}
+
 /** Returns null until this host knows the tasks. A running proxy then keeps its present configuration. */
 export function proxyPlan(state: State): ProxyPlan | null {
   if (state.zone.serial === 0) return null;
   const domains = hasProxy(state, state.self) ? domainsOf(state) : [];
   const local = localBackends(state);
-  const destinationOf = ({ redirect, isPlain, service, port }: ServiceRoute): Destination => {
+  const tasksOf = (id: string, port: number, isSticky = false): Tasks => {
+    const { to = [], slots = {} } = backendOf(state, id, port) ?? {};
+    const prefixes = (isSticky ? Object.keys(slots) : ['']).flatMap(
+      (slot) => local.get(backendKey(id, port, slot))?.prefix ?? [],
+    );
+    if (prefixes[0] === undefined) return { endpoints: to };
+    return isSticky ? { slots: prefixes } : { prefix: prefixes[0] };
+  };
+  const routeOf = (route: ServiceRoute): SiteRoute => {
+    const { path, redirect, isPlain, service, port } = route;
     if (redirect !== null) {
       const isToPlain = domains.find(({ name }) => name === redirect)?.isPlain ?? isPlain;
-      return { redirect: `${isToPlain ? 'http' : 'https'}://${redirect}` };
+      return { path, to: { redirect: `${isToPlain ? 'http' : 'https'}://${redirect}` } };
     }
-    const prefix = local.get(backendKey(service.id, port))?.prefix;
-    return prefix ? { prefix } : { endpoints: backendOf(state, service.id, port)?.to ?? [] };
+    const options = optionsOf(service.spec, route);
+    return {
+      path,
+      to: tasksOf(service.id, port, options.includes('sticky')),
+      lock: lockOf(service.spec),
+      options,
+    };
   };
+  const guards = guardsOf(state);
+  const rules = new Map<string, ProxyRule>();
+  for (const { rule, value } of guards) {
+    const asked = value?.ask && idOfName(state.table, value.ask.service);
+    if (value && !value.ask) rules.set(rule, value);
+    else if (value?.ask && asked) rules.set(rule, { ...value, asked: tasksOf(asked, value.ask.port) });
+  }
   const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
   const { image, trustedProxies } = settingsOf(state);
   return {
@@ -78,7 +124,9 @@ export function proxyPlan(state: State): ProxyPlan | null {
       isPlain: domain.isPlain,
       isOrdered: isOrdered(state, domain),
       certificate: domain.isPlain ? null : certificateOf(state, domain.name),
-      routes: domain.routes.map((route) => ({ path: route.path, to: destinationOf(route) })),
+      routes: domain.consoleRule === undefined ? domain.routes.map(routeOf) : consoleRoutes(state),
     })),
+    rules,
+    locks: guards.flatMap(({ rule, mark }) => (rules.has(rule) ? mark : [])),
   };
 }

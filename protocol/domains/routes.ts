@@ -4,8 +4,18 @@
  */
 
 import type { ServiceSpec } from '../contract/spec.ts';
+import { read } from '../objects/store.ts';
+import { CONSOLE, publishedConsole } from '../objects/types/access.ts';
 import { portsOf, type Service } from '../services/read.ts';
-import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
+import { PROXY_OPTIONS, type ProxyOption, readOptions, writtenLabel } from '../shared/access.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  DOMAINS_LABEL,
+  EXPOSED_LABEL,
+  EXPOSED_OPTIONS_LABEL,
+  ONE_OFF_LABEL,
+  OPTIONS_LABEL,
+} from '../shared/labels.ts';
 import { HTTP_PORT, isPortText, type Route, readRoutes, routeKey } from '../shared/route.ts';
 import { mayServeHttp } from '../shared/web-port.ts';
 import type { State } from '../state.ts';
@@ -23,6 +33,8 @@ export interface Domain {
   routes: ServiceRoute[];
   /** routes that an older service has taken on the other side of a partition */
   lost: ServiceRoute[];
+  /** the access rule, if this is the domain of the console, which has no routes */
+  consoleRule?: string;
 }
 
 /** The labels with routes that a compose file can write. */
@@ -61,15 +73,29 @@ export const routedPorts = (spec: ServiceSpec): number[] => [
   ...new Set(routesOf(spec).flatMap(({ port, redirect }) => (redirect === null ? port : []))),
 ];
 
+export const givenOptions = (spec: ServiceSpec) =>
+  [writtenLabel(spec, OPTIONS_LABEL), spec.Labels?.[EXPOSED_OPTIONS_LABEL]].flatMap((text) =>
+    readOptions(text),
+  );
+
+export function optionsOf(spec: ServiceSpec, route: Route): ProxyOption[] {
+  const own = givenOptions(spec).filter((one) => (one.route ?? routeKey(route)) === routeKey(route));
+  return PROXY_OPTIONS.filter((option) => own.some((one) => one.option === option));
+}
+
+export const consoleOf = (state: State) => read(state, publishedConsole, CONSOLE);
+
 /** All domains, sorted. */
-export function domainsOf({ services }: State): Domain[] {
+export function domainsOf(state: State): Domain[] {
   const domains = new Map<string, Domain>();
-  for (const service of [...services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)))
+  const { domain: name, rule: consoleRule } = consoleOf(state) ?? {};
+  if (name) domains.set(name, { name, isPlain: false, routes: [], lost: [], consoleRule });
+  for (const service of [...state.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)))
     for (const route of routesOf(service.spec)) {
       const { name, isPlain } = route;
       const domain = domains.get(name) ?? { name, isPlain, routes: [], lost: [] };
       domains.set(name, domain);
-      const isLost = domain.routes.some((older) => clash(older, route));
+      const isLost = 'consoleRule' in domain || domain.routes.some((older) => clash(older, route));
       (isLost ? domain.lost : domain.routes).push({ ...route, service });
     }
   for (const { routes } of domains.values()) routes.sort((a, b) => b.path.length - a.path.length);

@@ -12,8 +12,9 @@ import { detailsOf } from '../objects/files/details.ts';
 import { newestOf, readVersion } from '../objects/files/versions.ts';
 import { headerOf } from '../objects/headers.ts';
 import { namesakesOf, open } from '../objects/store.ts';
+import { access } from '../objects/types/access.ts';
 import { network } from '../objects/types/network.ts';
-import { FILE_GROUPS, NETWORK_GROUP } from '../records/object.ts';
+import { FILE_GROUPS, NETWORK_GROUP, OBJECT_GROUP } from '../records/object.ts';
 import type { Row } from '../records/row.ts';
 import { entryOf } from '../records/table.ts';
 import { isOfThePast } from '../services/history.ts';
@@ -45,6 +46,7 @@ function lossOf(state: State, row: Row): Happening | undefined {
   if (group === RUN_NOW_GROUP) return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
+  if (group === OBJECT_GROUP) return ruleLoss(state, row);
   const service = losesToOwn(state, row) ? serviceName(state, id) : undefined;
   if (service === undefined) return undefined;
   return { kind: 'service.overwritten', service, serviceId: id, detail: groupName(group) };
@@ -87,4 +89,12 @@ function networkLoss(state: State, { id }: Row): Happening | undefined {
   if (!lost || kept?.row.origin !== state.self) return undefined;
   const isSame = sameValue(open(state, network, kept), open(state, network, lost));
   return isSame ? undefined : { kind: 'network.conflict', detail: kept.name };
+}
+
+function ruleLoss(state: State, { id }: Row): Happening | undefined {
+  const lost = headerOf(state.table, id);
+  const [kept] = lost?.type === access.type ? namesakesOf(state, access, lost.name) : [];
+  return kept?.row.origin === state.self
+    ? { kind: 'mesh.overwritten', detail: `access rule ${kept.name}` }
+    : undefined;
 }

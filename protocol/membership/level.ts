@@ -43,6 +43,10 @@ const FEATURES = {
   stops: { level: 6, title: 'stopping a service' },
   /** rule E12 */
   zones: { level: 7, title: 'a DNS zone' },
+  /** rule E17 */
+  access: { level: 8, title: 'an access rule' },
+  /** rule E20 */
+  proxyOptions: { level: 8, title: 'a proxy option' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

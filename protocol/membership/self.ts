@@ -80,6 +80,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     proxyFault: state.local.proxyFault?.slice(0, 300),
     proxyImage:
       state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
+    locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
     failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
     missingVolumes: missingOf(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,

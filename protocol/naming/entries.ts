@@ -1,10 +1,14 @@
 /** Derives where the ports on every host and the domains lead: to the same tasks that DNS answers with. */
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
-import { routedPorts } from '../domains/routes.ts';
+import { optionsOf, routedPorts, routesOf } from '../domains/routes.ts';
 import type { Backend } from '../network/backends.ts';
 import type { Entry } from '../network/entries.ts';
+import { list } from '../objects/store.ts';
+import { access } from '../objects/types/access.ts';
 import { isOnHostNetwork, isOnMeshNetwork } from '../services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../services/read.ts';
+import { lockText } from '../shared/access.ts';
+import { slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import type { ZoneService, ZoneTask } from './zone-view.ts';
 
@@ -30,9 +34,12 @@ export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
   );
 }
 
-export function backendsIn(state: State, { spec }: Service, zone: ZoneService): Backend[] {
+export function backendsIn(state: State, { name, spec, slots }: Service, zone: ZoneService): Backend[] {
   const isHostFlat = Boolean(state.config.network) && state.network.failure === null;
-  return routedPorts(spec).map((port) => {
+  const asked = list(state, access).flatMap(({ value }) =>
+    value?.ask?.service === name ? value.ask.port : [],
+  );
+  return [...new Set([...routedPorts(spec), ...asked])].map((port) => {
     const tasks = servingTasks(zone);
     const endpointOf = (task: ZoneTask): string[] => {
       if (isOnHostNetwork(spec)) return endpoint(task.hostAddress, port);
@@ -43,7 +50,20 @@ export function backendsIn(state: State, { spec }: Service, zone: ZoneService): 
       return open?.published ? endpoint(task.hostAddress, open.published) : [];
     };
     const isFlat = isHostFlat && isOnMeshNetwork(spec) && tasks.every(({ flat }) => flat);
-    return { port, isFlat, to: tasks.flatMap(endpointOf).sort() };
+    const isSticky = routesOf(spec).some(
+      (one) => one.port === port && optionsOf(spec, one).includes('sticky'),
+    );
+    const bySlot = (slot: string) => {
+      const task = tasks.find((one) => one.slot === slot) ?? tasks.find((one) => one.slot > slot) ?? tasks[0];
+      return [slot, task ? endpointOf(task) : []];
+    };
+    return {
+      ...{ port, isFlat, to: tasks.flatMap(endpointOf).sort() },
+      ...(isSticky && {
+        slots: Object.fromEntries([...slots.map(slotIndex), ...tasks.map(({ slot }) => slot)].map(bySlot)),
+      }),
+      ...(lockText(spec) !== undefined && { isLocked: true }),
+    };
   });
 }
 

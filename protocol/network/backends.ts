@@ -13,6 +13,10 @@ export interface Backend {
   to: string[];
   /** the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the overlay network */
   isFlat: boolean;
+  /** the task of each slot, or while it has none that of the next, for sticky sessions (rule E20) */
+  slots?: Record<string, string[]>;
+  /** the service has an access rule */
+  isLocked?: true;
 }
 
 /** A backend as the kernel has it. */
@@ -22,6 +26,8 @@ export interface LocalBackend {
   /** port of the containers, and their addresses */
   target: number;
   to: string[];
+  /** the addresses that a service had without its access rule. Connections to them are ended (rule E18). */
+  isShut?: true;
 }
 
 /** All local addresses of backends are in this range. */
@@ -39,20 +45,27 @@ export function noteBackends({ network }: State, id: string, backends: Backend[]
 export const backendOf = ({ network }: State, id: string, port: number): Backend | undefined =>
   network.backends.get(id)?.find((backend) => backend.port === port);
 
-export const backendKey = (id: string, port: number): string => `${id}:${port}`;
+export const backendKey = (id: string, port: number, slot = ''): string =>
+  `${id}:${port}${slot && `:${slot}`}`;
 
 /** The backends that the kernel leads to, by their keys. Addresses come from a hash, so they stay when the agent restarts. */
 export function localBackends({ network }: State): Map<string, LocalBackend> {
   const local = new Map<string, LocalBackend>();
   const taken = new Set<string>();
+  const add = (key: string, seed: string, backend: Omit<LocalBackend, 'prefix'>): void => {
+    let number = hash32(seed);
+    while (taken.has(prefixOf(number))) number += 1;
+    taken.add(prefixOf(number));
+    local.set(key, { prefix: prefixOf(number), ...backend });
+  };
   for (const [id, backends] of [...network.backends].sort(([a], [b]) => (a < b ? -1 : 1)))
-    for (const { port, to } of backends.filter(({ isFlat }) => isFlat)) {
-      let number = hash32(backendKey(id, port));
-      while (taken.has(prefixOf(number))) number += 1;
-      taken.add(prefixOf(number));
-      const addresses = to.map((endpoint) => endpoint.slice(0, endpoint.indexOf(':')));
-      local.set(backendKey(id, port), { prefix: prefixOf(number), target: port, to: addresses });
-    }
+    for (const { port, to: all, slots, isLocked } of backends.filter(({ isFlat }) => isFlat))
+      for (const [slot, endpoints] of Object.entries({ '': all, ...slots })) {
+        const key = backendKey(id, port, slot);
+        const to = endpoints.map((endpoint) => endpoint.slice(0, endpoint.indexOf(':')));
+        if (isLocked) add(`${key} shut`, key, { target: port, to: [], isShut: true });
+        add(key, isLocked ? `${key} locked` : key, { target: port, to });
+      }
   return local;
 }
 

@@ -2,6 +2,7 @@
 
 import type { FileKind } from '../contract/files.ts';
 import type { ObjectType } from './type.ts';
+import { access, publishedConsole } from './types/access.ts';
 import { account } from './types/account.ts';
 import { alertPause } from './types/alert-pause.ts';
 import { backupRequest } from './types/backup-request.ts';
@@ -54,6 +55,8 @@ export const TYPES: ObjectType[] = [
   stackFile,
   dnsZone,
   zoneCheck,
+  access,
+  publishedConsole,
 ];
 
 /** Undefined for a type that only a later version knows. */

@@ -2,14 +2,16 @@
 
 import type { CertificateInfo } from '../contract/domains.ts';
 import type { KnownDomain } from '../contract/state.ts';
+import { servesConsole } from '../domains/access/guards.ts';
 import { type Certificate, certificateOf, type Order } from '../domains/documents.ts';
 import { dueAt, isOrdered, orderedName, ordererOf, orderOf, overdueSince } from '../domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts';
 import { zoneOf } from '../domains/zones/zone.ts';
-import { hostName } from '../membership/view.ts';
+import { hostName, liveHosts } from '../membership/view.ts';
 import { backendOf } from '../network/backends.ts';
 import { versions } from '../objects/files/versions.ts';
 import { isAtStop } from '../services/read.ts';
+import { lockText } from '../shared/access.ts';
 import { isWildcard } from '../shared/route.ts';
 import { shellWord } from '../shared/shell-word.ts';
 import { stoppedText } from '../shared/stopped.ts';
@@ -37,8 +39,26 @@ export const certificateInfo = ({ issuer, serial, notAfter, authority }: Certifi
 export const listDomains = (state: State): KnownDomain[] =>
   domainsOf(state).map((one) => describe(state, one));
 
+function routeInfo(state: State, route: ServiceRoute): KnownDomain['routes'][number] {
+  const { path, service, port, redirect } = route;
+  const access = redirect === null && lockText(service.spec);
+  return {
+    path,
+    service: service.name,
+    port,
+    redirect,
+    tasks: tasksOf(state, route),
+    ...(access && { access }),
+  };
+}
+
+function consoleRoute(state: State, access: string): KnownDomain['routes'][number] {
+  const tasks = liveHosts(state).filter((host) => servesConsole(state, host)).length;
+  return { path: '', service: '', port: 0, redirect: null, tasks, access };
+}
+
 function describe(state: State, domain: Domain): KnownDomain {
-  const { name, isPlain, routes } = domain;
+  const { name, isPlain, routes, consoleRule } = domain;
   const certificate = isPlain ? null : certificateOf(state, name);
   const orderer = isOrdered(state, domain) ? ordererOf(state, orderedName(state, name)) : undefined;
   const order = orderOf(state, orderedName(state, name));
@@ -48,10 +68,10 @@ function describe(state: State, domain: Domain): KnownDomain {
   return {
     name,
     isPlain,
-    routes: routes.map((route) => {
-      const { path, service, port, redirect } = route;
-      return { path, service: service.name, port, redirect, tasks: tasksOf(state, route) };
-    }),
+    routes:
+      consoleRule === undefined
+        ? routes.map((route) => routeInfo(state, route))
+        : [consoleRoute(state, consoleRule)],
     certificate: certificate && certificateInfo(certificate),
     orderedBy: orderer === undefined ? null : hostName(state, orderer),
     order: order && isOrdered(state, domain) ? (isRefused ? 'refused' : 'open') : null,

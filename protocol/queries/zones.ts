@@ -1,6 +1,8 @@
 /** Describes the zones: where each name points, and why a host is left out. */
+
 import type { DomainInfo } from '../contract/domains.ts';
 import type { Pointing, ZoneInfo } from '../contract/zones.ts';
+import { mayName } from '../domains/access/console.ts';
 import { ordererOf } from '../domains/orders.ts';
 import { cachedMs, type Fitness, fitnessOf, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
 import {
@@ -57,9 +59,11 @@ const hostsOf = (state: State, memory: ZoneMemory): ZoneInfo['hosts'] =>
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-function pointingOf(memory: ZoneMemory, name: string): Pointing {
+function pointingOf(mesh: State, memory: ZoneMemory, name: string): Pointing {
   const { state = 'unchecked', others = [] } = memory.names.find((one) => one.name === name) ?? {};
-  const inDns = memory.addresses.flatMap(({ address, outSince }) => (outSince === null ? address : []));
+  const inDns = memory.addresses.flatMap(({ address, outSince }) =>
+    outSince === null && mayName(mesh, name, address) ? address : [],
+  );
   const own = state === 'own' || state === 'wildcard' ? inDns.sort() : [];
   return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
 }
@@ -97,7 +101,9 @@ const believedNotes = ({ addresses }: ZoneMemory): string[] =>
 export const listZones = (state: State): ZoneInfo[] =>
   zonesOf(state).map((zone) => {
     const memory = memoryOfZone(state, zone);
-    const names = memory ? namesIn(state, zone).map((name) => ({ name, ...pointingOf(memory, name) })) : [];
+    const names = memory
+      ? namesIn(state, zone).map((name) => ({ name, ...pointingOf(state, memory, name) }))
+      : [];
     const by = memory && standingOfZone(state, zone)?.host;
     return {
       name: zone.name,
@@ -120,7 +126,7 @@ export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records
   const memory = zone && memoryOfZone(state, zone);
   const faults = zone ? zoneFaults(state, zone, memory ?? null) : [];
   if (!memory) return { faults };
-  const records = pointingOf(memory, name);
+  const records = pointingOf(state, memory, name);
   const leftOut = hostsOf(state, memory).flatMap((host) =>
     host.whyOut ? `DNS leaves out ${host.name}: ${host.whyOut}` : [],
   );

@@ -63,6 +63,8 @@ export interface LocalState {
   proxyFault: string | null;
   /** the image of the last proxy that has served; null: this host needs none; absent: not known yet */
   proxyImage?: string | null;
+  /** the marks of the access rules that the proxy obeys; absent: not known yet */
+  locks?: number[];
   /** the volumes of stopped services that this host lacks */
   missingVolumes: string[];
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */

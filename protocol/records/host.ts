@@ -93,6 +93,8 @@ const parse = object({
   proxyFault: optional(text(300)),
   /** the image of the last proxy that has served on this host (rule E16) */
   proxyImage: optional(text(500)),
+  /** the marks of the access rules that the proxy obeys (rule E18) */
+  locks: optional(list(integer(), 5_000)),
   /** the domains whose latest requests at this host have mostly failed */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** volumes of stopped services that this host should have, and lacks */

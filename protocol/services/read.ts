@@ -32,6 +32,7 @@ import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
 import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf, UPDATE_GROUP } from './parts.ts';
 import { platformConstraints } from './platforms.ts';
+import { privateLabels } from './private.ts';
 import { type Schedule, scheduleOf } from './schedule.ts';
 
 export {
@@ -244,7 +245,7 @@ function joinPorts(endpoint: unknown, hostPorts: unknown): Record<string, unknow
 }
 
 function readLabels(table: Table, id: string): Record<string, string> {
-  const labels: Record<string, string> = {};
+  const labels = { ...privateLabels(table, id) };
   const groups = new Set(entriesOf(table, 'service', id).map((entry) => entry.row.group));
   for (const group of [...groups].sort()) {
     if (!isLabelGroup(group)) continue;

@@ -21,6 +21,7 @@ import {
   PREVIOUS_GROUP,
 } from './history.ts';
 import { withNeeds } from './needs.ts';
+import { isPrivateGroup, labelGroups } from './private.ts';
 import {
   GROUPS,
   hostPortsOf,
@@ -120,6 +121,18 @@ export function writeLabel(state: State, id: string, key: string, value: string 
   writeGroup(state, id, labelGroup(key), value);
 }
 
+/** Undefined removes a label. */
+export function withLabels(spec: ServiceSpec, changes: Record<string, string | undefined>): ServiceSpec {
+  const all = Object.entries({ ...spec.Labels, ...changes }).filter(([, value]) => value !== undefined);
+  return { ...spec, Labels: Object.fromEntries(all) as Record<string, string> };
+}
+
+/** Writes the labels that differ, and nothing else of the specification. */
+export function writeLabels(state: State, id: string, spec: ServiceSpec): void {
+  for (const [group, value] of differing(state, id, spec))
+    if (isLabelGroup(group) || isPrivateGroup(group)) writeGroup(state, id, group, value ?? null);
+}
+
 /** Stores which digest the containers already run, without replacing them. */
 export function writePin(state: State, id: string, image: string): void {
   const task = latest(state.table, 'service', id, GROUPS.task);
@@ -163,7 +176,7 @@ function groupsOf(spec: ServiceSpec): Map<string, unknown> {
   const endpointValue = shared.length > 0 ? { ...endpoint, Shared: shared } : endpoint;
   const hostPorts = hostPortsOf(spec);
   const other = otherKeysOf(spec);
-  const groups = new Map<string, unknown>([
+  return new Map<string, unknown>([
     [GROUPS.task, withNeeds(spec.TaskTemplate, spec)],
     [GROUPS.mode, spec.Mode ?? { Replicated: { Replicas: 1 } }],
     [GROUPS.update, spec.UpdateConfig],
@@ -172,7 +185,6 @@ function groupsOf(spec: ServiceSpec): Map<string, unknown> {
     [GROUPS.endpoint, Object.keys(endpointValue).length > 0 ? endpointValue : undefined],
     [GROUPS.hostPorts, hostPorts.length > 0 ? hostPorts : undefined],
     [GROUPS.other, Object.keys(other).length > 0 ? other : undefined],
+    ...labelGroups(spec.Labels ?? {}),
   ]);
-  for (const [key, value] of Object.entries(spec.Labels ?? {})) groups.set(labelGroup(key), value);
-  return groups;
 }

@@ -1,4 +1,5 @@
 /** The certificate authorities and the proxy image that shoal knows, and the faults of domains as lines. */
+import type { LockInfo } from '../contract/access.ts';
 
 /** Directories of the certificate authorities that have a short name. */
 export const AUTHORITIES = {
@@ -21,3 +22,6 @@ export function faultLines(all: readonly { name: string; faults: readonly string
         .join(', ')}: ${fault}`,
   );
 }
+
+export const unconfirmedText = ({ name, unconfirmed }: Pick<LockInfo, 'name' | 'unconfirmed'>): string =>
+  `the access rule of ${name} is not confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;

@@ -19,6 +19,10 @@ export const CONFIRMED_PREFIX = 'shoal.confirmed.';
  * container, or under `labels`. [Domains and HTTPS](../guides/domains-and-https.md#options) has its forms.
  */
 export const DOMAINS_LABEL = 'shoal.host';
+/** the [access rule](../guides/private-domains.md) for all domains of the service, such as `staff, except /api/health`; `public`: none */
+export const ACCESS_LABEL = 'shoal.access';
+/** [`sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#sessions-paths-and-https-tasks), with commas; `sticky=a.example.com/api` is for one route */
+export const OPTIONS_LABEL = 'shoal.proxy-options';
 
 // ## Set by users on hosts
 
@@ -71,6 +75,10 @@ export const ATTACHABLE_LABEL = 'shoal.attachable';
 export const ENCRYPTED_LABEL = 'shoal.encrypted';
 /** the routes of `shoal expose`; a deploy keeps them */
 export const EXPOSED_LABEL = 'shoal.exposed';
+/** the proxy options of `shoal expose`; a deploy keeps them */
+export const EXPOSED_OPTIONS_LABEL = 'shoal.exposed-options';
+/** the access rule in force, from `shoal.access` or `shoal expose --access` */
+export const LOCK_LABEL = 'shoal.locked'; // rule E17
 /** written by `shoal stop`: the service runs no task. A deploy removes it. */
 export const STOPPED_LABEL = 'shoal.stopped'; // rule C50
 /** marks the one-off service of `shoal run`, and names the original service */

@@ -16,6 +16,7 @@ import { isAtStop } from '../services/read.ts';
 import { isDrillStack } from '../shared/clones.ts';
 import { byKey } from '../shared/state.ts';
 import type { State } from '../state.ts';
+import { consoleAccess, serviceAccess } from './access.ts';
 import { backupTrouble } from './backups.ts';
 import { certificate } from './certificate.ts';
 import { crashing } from './crashing.ts';
@@ -70,6 +71,7 @@ const OF_HOSTS = {
   overlay: [overlayFault],
 };
 const OF_SERVICES = {
+  access: [serviceAccess],
   tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
   listening: [notListening],
   crashes: [slowCrashes],
@@ -88,7 +90,11 @@ const OF_STOPPED = {
   emptied: [beganEmpty],
   unsaved: [unsavedData],
 };
-const OF_DOMAINS = { certificate: [certificate], routes: [domainFault, requestsFail] };
+const OF_DOMAINS = {
+  certificate: [certificate],
+  routes: [domainFault, requestsFail],
+  console: [consoleAccess],
+};
 const OF_ZONES = { zone: [publicDnsFault] };
 const OF_BACKUPS = { backup: [backupTrouble] };
 const OF_TAKEOVERS = { takeover: [takenOver] };

@@ -1,12 +1,12 @@
 // A customer: `node client.ts NAME FILE NAME-SERVER ADDRESS...` orders from each stack, by port and by domain, until it is killed.
 // Each order takes a new connection and is never repeated. Its outcome becomes a line of FILE.
-// With a name server, an order by domain goes to the first address that it gives.
+// With a name server, an order by domain goes to the first address that it gives. The client also tries the locked domain.
 import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { firstAddress } from '../hosts/public/bind.ts';
 import { visit } from '../hosts/public/visitor.ts';
 import { messageOf } from '../hosts/run.ts';
-import { type Order, PORTS, STACKS } from './history.ts';
+import { ADMIN, type Order, PORTS, STACKS } from './history.ts';
 
 const EVERY_MS = 500;
 const PATIENCE_MS = 10_000;
@@ -44,5 +44,13 @@ async function order(turn: number): Promise<void> {
   appendFileSync(file, `${JSON.stringify(done)}\n`);
 }
 
+async function tryAdmin(turn: number): Promise<void> {
+  const [at, signal] = [Date.now(), AbortSignal.timeout(PATIENCE_MS)];
+  const answer = await visit(addresses[turn % addresses.length]!, `${ADMIN}/none`, { signal }).catch(
+    () => null,
+  );
+  if (answer?.headers['x-app']) appendFileSync(file, `${JSON.stringify({ client, at, end: Date.now() })}\n`);
+}
+
 let turns = 0;
-setInterval(() => order(turns++), EVERY_MS);
+setInterval(() => Promise.all([order(turns), tryAdmin(turns++)]), EVERY_MS);

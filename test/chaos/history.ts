@@ -4,6 +4,9 @@ export const STACKS = ['production', 'staging'] as const;
 export const volumesOf = (stack: string): string[] => [`${stack}_db`, `${stack}_uploads`];
 export const PORTS: Readonly<Record<string, number>> = { production: 8081, staging: 8082 };
 
+/** The domain of `staging_app`, whose rule admits none of the clients. */
+export const ADMIN = 'http://admin.test';
+
 export interface Span {
   at: number;
   end: number;
@@ -24,6 +27,11 @@ export interface Order extends Span {
   /** the start of the database process that has committed it */
   copy?: string;
   error?: string;
+}
+
+/** A request for the locked domain, by a client that its rule does not admit, which a task has answered. */
+export interface Entry extends Span {
+  client: string;
 }
 
 export interface Played extends Span {
@@ -101,6 +109,7 @@ export interface History {
   steps: Played[];
   commands: Command[];
   orders: Order[];
+  entries: Entry[];
   alerts: Alert[];
   verdicts: Verdict[];
   /** the facts before the first round */
@@ -113,6 +122,7 @@ export const emptyHistory = (): History => ({
   steps: [],
   commands: [],
   orders: [],
+  entries: [],
   alerts: [],
   verdicts: [],
   first: {},

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Host, ok } from '../hosts/bed.ts';
 import { visit } from '../hosts/public/visitor.ts';
 import { cli } from '../hosts/scenario.ts';
-import { type Lasting, type Look, PORTS, STACKS, type Told } from './history.ts';
+import { ADMIN, type Lasting, type Look, PORTS, STACKS, type Told } from './history.ts';
 import { toldOf } from './watch.ts';
 import type { World } from './world.ts';
 
@@ -58,6 +58,7 @@ async function factsAt(host: Host, stacks: string[]): Promise<Look['facts']> {
     const second = await visit(host.address, `http://www.${stack}.test/none`).catch(() => null);
     facts[`www:${stack}`] = second?.headers['x-web'] ? 'yes' : 'no';
   }
+  facts.lock = (await visit(host.address, `${ADMIN}/none`).catch(() => null))?.status === 403 ? 'yes' : 'no';
   const [network] = (await dataOf(host, 'network', 'ls')) ?? [];
   const zones = (await dataOf(host, 'domains', 'zone', 'ls')) ?? [];
   return { ...facts, traffic: network?.traffic ?? 'unknown', zone: zones.length > 0 ? 'yes' : 'no' };

@@ -9,6 +9,7 @@ import { type Operator, operatorOf } from './operator.ts';
 import { chooseRound, chooserOf, type Planned, type Planner, planned, readRounds } from './plan.ts';
 import type { Breach } from './promises/index.ts';
 import { loadSteps, runs } from './step.ts';
+import { lockAdmin } from './steps/lock.ts';
 import { timelineOf } from './timeline.ts';
 import { startWatch } from './watch.ts';
 import { type World, withWorld } from './world.ts';
@@ -113,6 +114,7 @@ export async function runChaos(run: Run): Promise<Outcome> {
     const pick = chooserOf(seed, 'calm');
     const [operator, rounds] = [operatorOf(world, pick), [] as string[]];
     await openShops(operator);
+    if (!isOlder) succeeded(await lockAdmin(operator));
     run.say('both shops are open');
     const watch = startWatch(world);
     const breaches = await playRounds(

@@ -59,8 +59,11 @@ export function startWatch({ bed, bind, history, folder, receiver }: World): Wat
   }
   return {
     read() {
-      const lines = readFileSync(file, 'utf8').split('\n').slice(history.orders.length, -1);
-      for (const line of lines) history.orders.push(JSON.parse(line));
+      const lines = readFileSync(file, 'utf8')
+        .split('\n')
+        .slice(history.orders.length + history.entries.length, -1);
+      for (const one of lines.map((line) => JSON.parse(line)))
+        ('item' in one ? history.orders : history.entries).push(one);
       history.alerts = receiver
         .hooked('/alerts')
         .flatMap(({ alerts, at }) =>

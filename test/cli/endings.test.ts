@@ -35,6 +35,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   job: 'ls',
   expose: '-d test_gone http://web.test',
   unexpose: 'web.test',
+  access: 'ls',
   domain: 'ls',
   domains: '',
   volume: 'ls',

@@ -88,8 +88,11 @@ export async function dryRunFault(
   }
   const mesh = readyMesh(3, { range: parseRange('10.208.0.0/12')!, labels: LABELS });
   storeExternal(mesh, project);
+  const value = { allow: ['192.0.2.1'], users: [], ask: null, headers: [] };
+  commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });
   const agent = await startFakeAgent({
     'GET /services': () => [],
+    'GET /access': () => ({ rules: [], locks: [] }),
     'GET /jobs': () => [],
     'GET /backups': () => [],
     'GET /drills': () => [],

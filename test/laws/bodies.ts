@@ -170,6 +170,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       fullDataDisks: fc.constant(undefined),
       proxyFails: fc.option(fc.boolean(), { nil: undefined }),
       proxyFault: fc.constantFrom(undefined, 'no image'),
+      locks: fc.constantFrom(undefined, [1]),
       proxyImage: fc.constantFrom(undefined, 'no image'),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       failingDomains: fc.constantFrom(undefined, ['a.test']),

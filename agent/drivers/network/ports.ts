@@ -59,7 +59,7 @@ table ip ${PORTS_TABLE} {
   }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
   chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
-  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ct mark ${PORT_MARK} jump refuse_ended; }
+  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}ct mark ${PORT_MARK} jump refuse_ended; }
   chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
   chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_MARK} jump mask; }
   chain mask {
@@ -111,6 +111,14 @@ function chainOf(entry: Entry): string {
   const { protocol, target, to } = entry;
   if (to.length === 0) return `chain ${nameOf(entry)} { }`;
   return `chain ${nameOf(entry)} { ${handOver(protocol, { target, to }, 'random')}; }`;
+}
+
+/** Ends the connections that the proxy has opened before a service got its access rule, such as WebSockets. */
+function endShut({ backends = [] }: NetworkPlan): string {
+  const shut = backends.flatMap(({ prefix, isShut }) => (isShut ? `${prefix}0-${prefix}9` : []));
+  return shut.length === 0
+    ? ''
+    : `ct mark ${PORT_MARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
 }
 
 /** Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. */

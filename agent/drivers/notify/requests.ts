@@ -34,6 +34,7 @@ function ntfy(message: AlertMessage): Outgoing {
       title: /^[ -~]*$/.test(title) ? title : `=?UTF-8?B?${Buffer.from(title).toString('base64')}?=`,
       priority: firing.some(({ severity }) => severity === 'critical') ? 'high' : 'default',
       tags: firing.length > 0 ? 'warning' : 'white_check_mark',
+      ...(message.items[0]?.link && { click: message.items[0].link }),
     },
     body: bodyOf(message, { fits: (text) => Buffer.byteLength(text) <= NTFY_BYTES }),
   };

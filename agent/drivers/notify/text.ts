@@ -15,8 +15,8 @@ function headOf({ state, severity, text }: AlertItem): string {
   return line(`${{ firing, resolved: 'Resolved', test: 'Test' }[state]}: ${text}`);
 }
 
-function detailsOf({ state, cause, done, command }: AlertItem): string[] {
-  const details = { Cause: cause, Done: done, See: state === 'resolved' ? null : command };
+function detailsOf({ state, cause, done, command, link }: AlertItem): string[] {
+  const details = { Cause: cause, Done: done, See: state === 'resolved' ? null : command, Open: link };
   return Object.entries(details).flatMap(([word, text]) => (text ? `${word}: ${line(text)}` : []));
 }
 

@@ -34,7 +34,7 @@ export interface Domains extends HostProxy {
 export function openDomains(
   member: Asking & { loop: Loop; identity: { mesh: MeshId }; images: Images },
   docker: Connection | null,
-  dataDir: string,
+  { dataDir, socket }: { dataDir: string; socket: string },
   log: Log,
 ): Domains {
   const { loop, identity, images } = member;
@@ -46,6 +46,7 @@ export function openDomains(
     logins: loginsFrom(loop),
     watchArrival: images.watch,
     folder: resolve(dataDir, 'proxy'),
+    api: resolve(socket),
   };
   const proxy = openProxy(loop, place, identity.mesh, log);
   const isServing = (): boolean => proxy.status().image !== undefined;

@@ -1,5 +1,6 @@
 /** Checks addresses and CIDR ranges, and finds an address in them. */
 import { BlockList, isIP } from 'node:net';
+import { ipv4Bytes } from '../../../protocol/addresses/subnet.ts';
 
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
@@ -18,6 +19,23 @@ export function rangeFault(range: string): string | null {
   return parsed.bits === 0
     ? `trusted proxy '${range}' would trust every client: write the addresses of your CDN or load balancer`
     : null;
+}
+
+/** Returns why a text cannot stand for the visitors of an access rule, or null. */
+export function allowFault(range: string): string | null {
+  const { address = '', bits } = parse(range) ?? {};
+  if (bits === undefined) return `'${range}': write an address, or a range such as 198.51.100.0/24`;
+  if (bits === 0) return `'${range}' would admit everybody: name the ranges of your visitors`;
+  const number = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+  const first =
+    isIP(address) === 4
+      ? ipv4Bytes(number - (number % 2 ** (32 - bits))).join('.')
+      : bits > 112 || /:0+$/.test(address)
+        ? address
+        : address.replace(/:[\da-f]+$/i, ':').replace(/(?<!:):$/, '::');
+  return first === address
+    ? null
+    : `'${range}' is no whole range: write ${address} for that address, or ${first}/${bits}`;
 }
 
 export function isIn(ranges: readonly string[], address: string): boolean {

@@ -9,9 +9,11 @@ const LOOPBACK = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
 export function refusalOf(
   { headers: { host = '', origin } }: IncomingMessage,
   isSocket: boolean,
+  isPublished: boolean,
 ): string | null {
-  if (!LOOPBACK.test(host)) return 'the console answers only as 127.0.0.1 or localhost';
-  const isOwn = origin === `http://${host}` || (origin === undefined && !isSocket);
+  if (!isPublished && !LOOPBACK.test(host)) return 'the console answers only as 127.0.0.1 or localhost';
+  const isOwn =
+    origin === `${isPublished ? 'https' : 'http'}://${host}` || (origin === undefined && !isSocket);
   return isOwn ? null : 'the console answers only its own page';
 }
 
@@ -22,15 +24,15 @@ export function hasToken({ headers }: IncomingMessage, token: string): boolean {
   return timingSafeEqual(digestOf(offered), digestOf(token));
 }
 
-/** `host` must have passed `refusalOf`. */
-export const headersFor = (host: string): Record<string, string> => ({
+/** `socket`: the origin of the WebSocket, whose host must have passed `refusalOf`. */
+export const headersFor = (socket: string): Record<string, string> => ({
   'content-security-policy': [
     "default-src 'none'",
     "script-src 'self'",
     // xterm.js writes style elements and attributes. No style can load anything from elsewhere.
     "style-src 'self' 'unsafe-inline'",
     "img-src 'self' data:",
-    `connect-src ws://${host}`,
+    `connect-src ${socket}`,
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",

@@ -1,4 +1,4 @@
-/** Serves the page and its WebSockets on 127.0.0.1. */
+/** Serves the page and its WebSockets, on 127.0.0.1 or behind the proxy. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -21,28 +21,34 @@ export interface Served {
   close(): void;
 }
 
-/** Without `port` it takes the usual one, or any if that is in use. Throws CommandError if it cannot listen. */
-export async function serveConsole(settings: Settings, port?: number): Promise<Served> {
-  const files = await pageFiles();
-  const token = randomBytes(24).toString('base64url');
+/** `token`: null behind the proxy, which has signed the visitor in. */
+export async function consoleServer(settings: Settings, token: string | null) {
+  const [files, isPublished] = [await pageFiles(), token === null];
   const uplink = createUplink(settings);
   const sockets = new WebSocketServer({
     noServer: true,
     maxPayload: MOST_MESSAGE_BYTES,
     handleProtocols: () => SUBPROTOCOL,
   });
-  const server = createServer((request, response) => serveFile(files, request, response));
+  const server = createServer((request, response) => serveFile(files, request, response, isPublished));
   server.on('upgrade', (request, connection, head) => {
     connection.on('error', () => {});
-    if (refusalOf(request, true) !== null || request.url !== SOCKET_PATH)
+    if (refusalOf(request, true, isPublished) !== null || request.url !== SOCKET_PATH)
       return void connection.end('HTTP/1.1 403 Forbidden\r\n\r\n', () => connection.destroy());
     sockets.handleUpgrade(request, connection, head, (socket) => {
       // ws closes the socket after an error; an unhandled event would end the process.
       socket.on('error', () => {});
-      if (hasToken(request, token)) serveTab(socket, uplink, settings);
+      if (token === null || hasToken(request, token)) serveTab(socket, uplink, settings);
       else socket.close(WRONG_TOKEN);
     });
   });
+  return { server, sockets };
+}
+
+/** Without `port` it takes the usual one, or any if that is in use. Throws CommandError if it cannot listen. */
+export async function serveConsole(settings: Settings, port?: number): Promise<Served> {
+  const token = randomBytes(24).toString('base64url');
+  const { server, sockets } = await consoleServer(settings, token);
   await (port === undefined
     ? listen(server, USUAL_PORT).catch(() => listen(server, 0))
     : listen(server, port));
@@ -65,15 +71,23 @@ async function listen(server: Server, port: number): Promise<void> {
   }
 }
 
-function serveFile(files: Map<string, string>, request: IncomingMessage, response: ServerResponse): void {
+function serveFile(
+  files: Map<string, string>,
+  request: IncomingMessage,
+  response: ServerResponse,
+  isPublished: boolean,
+): void {
   const refuse = (status: number, line: string): void =>
     void response.writeHead(status, { 'content-type': 'text/plain' }).end(`${line}\n`);
-  const refusal = refusalOf(request, false);
+  const refusal = refusalOf(request, false, isPublished);
   if (refusal !== null) return refuse(403, refusal);
   const [path = ''] = (request.url ?? '').split('?');
   const text = files.get(path);
   if (text === undefined || request.method !== 'GET') return refuse(404, 'the console has no such page');
   response
-    .writeHead(200, { ...headersFor(request.headers.host ?? ''), 'content-type': typeOf(path) })
+    .writeHead(200, {
+      ...headersFor(`${isPublished ? 'wss' : 'ws'}://${request.headers.host}`),
+      'content-type': typeOf(path),
+    })
     .end(text);
 }

@@ -1,8 +1,11 @@
 /** Compares the records of a zone with its hosts and domains, and gives the changes and the new memory (rules E12, E13). */
+
 import { hostState, presentHosts } from '../../membership/view.ts';
 import { isWildcard } from '../../shared/route.ts';
 import type { State } from '../../state.ts';
+import { mayName } from '../access/console.ts';
 import { settingsOf } from '../documents.ts';
+import { consoleOf } from '../routes.ts';
 import { type Evidence, judgeAddresses, type Verdict } from './addresses.ts';
 import { addressRecord, type Change, type Found, isMarked, markOf } from './records.ts';
 import { MOST_NAMES, type NameMemory, namesIn, type Zone, type ZoneMemory } from './zone.ts';
@@ -44,8 +47,11 @@ function stateOf(mesh: string, all: ReadonlyMap<string, Found>, name: string): N
 export const isProxiedFor = (state: State, { records }: Found): boolean =>
   records.some(({ isProxied }) => isProxied) || settingsOf(state).trustedProxies.includes('cloudflare');
 
-function changeOf(state: State, entry: NameMemory, found: Found, verdicts: readonly Verdict[]): Change {
+function changeOf(state: State, entry: NameMemory, found: Found, all: readonly Verdict[]): Change {
   const { name, unusedSince } = entry;
+  const verdicts = all.map((one) =>
+    mayName(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
+  );
   const verdictOn = (value: string) => verdicts.find(({ memory }) => memory.address === value)?.is;
   const records = entry.state === 'own' ? found.records : [];
   // A missing host may have given the name to a service.
@@ -76,7 +82,8 @@ export function planZone(
 ): Plan {
   const [used, at] = [namesIn(state, zone), Math.floor(state.wall)];
   const all = [...found].flatMap(([name, one]) => {
-    const is = stateOf(state.identity.mesh, found, name);
+    const usual = stateOf(state.identity.mesh, found, name);
+    const is = usual === 'wildcard' && name === consoleOf(state)?.domain ? 'empty' : usual;
     const isUsed = used.includes(name) || (is === 'own' && used.some((other) => covers(name, other)));
     const unusedSince = isUsed ? null : (before.names.find((old) => old.name === name)?.unusedSince ?? at);
     const entry: NameMemory = { name, state: is, others: [], unusedSince };

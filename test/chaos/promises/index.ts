@@ -1,9 +1,10 @@
-// The seven promises of docs/operate/failures.md. Each checker returns one sentence for each breach.
+// The eight promises of docs/operate/failures.md. Each checker returns one sentence for each breach.
 import type { History } from '../history.ts';
 import { adviceEndsTrouble, adviceWorks } from './advice.ts';
 import { rightAnswers } from './answers.ts';
 import { commandsEnd, trueExitCodes } from './exit-codes.ts';
 import { troublesEnd, trueGreen } from './green.ts';
+import { locksHold } from './locks.ts';
 import { noSilentLoss } from './losses.ts';
 import { oneWriter } from './one-writer.ts';
 import { nothingPilesUp } from './piles.ts';
@@ -26,6 +27,7 @@ const CHECKERS: readonly Checker[] = [
   { promise: '6. Advice works', check: adviceWorks },
   { promise: '6. Advice works', check: adviceEndsTrouble },
   { promise: '7. Nothing piles up', check: nothingPilesUp },
+  { promise: '8. A lock holds', check: locksHold, isFinal: true },
 ];
 
 export interface Breach extends Omit<Checker, 'check'> {

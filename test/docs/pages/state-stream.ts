@@ -13,6 +13,8 @@ const TROUBLES: Record<TroubleKind, string> = {
     'Within the last hour the kernel has killed a process for memory, and its container ran on.',
   'requests-fail':
     'The latest requests for a domain have mostly hung, or ended with a status of 500 or more.',
+  access:
+    'The access rule of a service or of the console is missing or can be got round, a proxy has not confirmed it, or a host is too old for it.',
   'public-dns':
     'A zone has named a failed host for two minutes, a name has no records since no host has a public address, its provider keeps failing, or a host that is too old orders its certificates.',
   'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',

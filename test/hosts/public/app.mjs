@@ -2,14 +2,16 @@
 import { createHash, hash } from 'node:crypto';
 import { createServer } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
+import { createServer as createHttpsServer } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 process.on('SIGTERM', () => process.exit(0));
-const { SHOAL_TASK: task, SHOAL_HOST: host, COLOUR: colour } = process.env;
+const { SHOAL_TASK: task, SHOAL_HOST: host, COLOUR: colour, PEM: pem } = process.env;
 
 /** `/stream` sends one line and stays open, `/slow` sends a second one after 8 s; all other paths describe the request. */
-const server = createServer(async (request, response) => {
+async function answer(request, response) {
   const { url, headers } = request;
+  if (url.includes('stranger')) console.log(url);
   if (url === '/stream' || url === '/slow') {
     response.write('first\n');
     if (url === '/slow') response.end(await sleep(8_000, 'last\n'));
@@ -20,7 +22,9 @@ const server = createServer(async (request, response) => {
   request.on('end', () =>
     response.end(JSON.stringify({ task, host, colour, url, headers, sum: sum.digest('hex') })),
   );
-});
+}
+const server = createServer(answer);
+if (pem) createHttpsServer({ cert: pem, key: pem }, answer).listen(443);
 
 /** Accepts a WebSocket, and sends each short text back. */
 server.on('upgrade', ({ headers }, socket) => {

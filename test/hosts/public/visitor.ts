@@ -36,7 +36,7 @@ export async function visit(address: string, url: string, options: Options = {})
 /** Opens a WebSocket. `echo` sends a short text, and returns the answer. */
 export async function openWebSocket(address: string, url: string, options: Options) {
   const key = { 'sec-websocket-key': btoa('sixteen letters.'), 'sec-websocket-version': '13' };
-  const headers = { connection: 'Upgrade', upgrade: 'websocket', ...key };
+  const headers = { ...options.headers, connection: 'Upgrade', upgrade: 'websocket', ...key };
   const [, socket] = await once(send(address, url, { ...options, headers, signal: undefined }), 'upgrade');
   const frames = socket.on('error', () => undefined)[Symbol.asyncIterator]();
   return {

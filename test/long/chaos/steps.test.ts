@@ -7,11 +7,11 @@ import { available } from '../../hosts/setup.ts';
 
 const STEPS = [
   'partition:owner+scale:staging',
-  'power-loss:owner+deploy:staging',
+  'power-loss:owner+deploy:staging+lock',
   'restore:production+bad-release:staging',
 ].join(',');
 
-it.skipIf(!available().ok)('the seven promises hold through a bad day', async () => {
+it.skipIf(!available().ok)('the eight promises hold through a bad day', async () => {
   const folder = join(REPO, '.test-runs', 'chaos-steps');
   const outcome = await runChaos({
     // It cuts the owner off alone, and lets both faults last until the takeover.

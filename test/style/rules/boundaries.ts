@@ -39,7 +39,11 @@ const BORDERS: Record<string, Border> = {
     files: (path) => within('cli')(path) || SHARED.test(path) || path === 'agent/base/system/calendar.ts',
     packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
-  agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },
+  // The agent starts the published console as a process of its own.
+  agent: {
+    files: (path) =>
+      within('agent', 'protocol')(path) || [MANIFEST, 'cli/console/server/published.ts'].includes(path),
+  },
   sim: {
     files: (path) =>
       within('sim', 'protocol')(path) ||

@@ -216,3 +216,16 @@ it('the timeline shows what commands have printed as text', () => {
   };
   expect(timelineOf(history, [])).toContain('<pre>&#60;b&#62;</pre>');
 });
+
+it.each([
+  ['after the lock', [command(10, { claims: { lock: 'yes' } })], [8]],
+  ['after a lock that has ended with 1', [command(10, { claims: { lock: 'yes' }, code: 1 })], []],
+  ['before the lock has ended', [command(20, { claims: { lock: 'yes' } })], []],
+  [
+    'after it was opened',
+    [command(10, { claims: { lock: 'yes' } }), command(15, { claims: { lock: 'no' }, code: 1 })],
+    [],
+  ],
+])('a stranger gets in %s', (_, commands, promises) => {
+  expect(broken({ commands, entries: [{ client: 'h1', at: s(20), end: s(21) }] })).toEqual(promises);
+});

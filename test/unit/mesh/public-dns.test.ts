@@ -302,3 +302,16 @@ it('a removed host leaves DNS, and the key that it could read is named', () => {
     expect.stringContaining('h3 could read the key of the zone z.test'),
   ]);
 });
+
+it("the console's name has only the hosts that serve it, also below the mesh's wildcard", () => {
+  const { mesh, tell, at } = withZone('*.z.test');
+  for (const host of mesh.hosts) Object.assign(hostBody(stateOf(host), hostOf(mesh, 2).id)!, { level: 7 });
+  tell({
+    command: 'putObject',
+    type: 'published-console',
+    name: 'console',
+    value: { domain: 'ops.z.test', rule: 'staff' },
+  });
+  runFor(mesh, 10_000);
+  expect([at('ops.z.test'), at('other.z.test')]).toEqual(['13', '123']);
+});

@@ -163,6 +163,7 @@ function host(): Bodies['host'] {
     proxyFails: undefined,
     proxyFault: undefined,
     proxyImage: undefined,
+    locks: undefined,
     missingVolumes: undefined,
     failingDomains: undefined,
     ipv6: undefined,

@@ -7,6 +7,7 @@ import { askHttp } from '../request.ts';
 export const FOLDER_INSIDE = '/shoal';
 export const FIRST_CONFIG = 'start.json';
 const SOCKET = 'admin.sock';
+export const CONSOLE_SOCKET = 'page.sock';
 const ANSWER_MS = 30_000;
 
 const ACCESS = 'http.log.access';

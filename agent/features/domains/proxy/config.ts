@@ -1,8 +1,9 @@
 /** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores no key on disk. */
 
-import type { Destination, ProxyPlan, Site } from '../../../../protocol/domains/proxy.ts';
-import { BACKEND_PORTS } from '../../../../protocol/network/backends.ts';
+import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/domains/proxy.ts';
 import { isWildcard } from '../../../../protocol/shared/route.ts';
+import { lockRoutes } from './access.ts';
+import { answer, type Context, type Setting, upstreamRoutes } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
 export const MESH_PATH = '/.well-known/shoal-mesh';
@@ -11,17 +12,9 @@ export const UNTRUSTED_HEADER = 'shoal-untrusted-proxy';
 /** Every proxy answers this path with 200, whatever the request's host name. */
 const HEALTH_PATH = '/.well-known/shoal-health';
 
-export interface Setting {
-  mesh: string;
-  /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
-  isRecent: boolean;
-}
-
-type Context = Setting & Pick<ProxyPlan, 'trusted'>;
-
 /** The part `apps` of Caddy's configuration. */
-export function appsOf({ sites, thumbprint, trusted }: ProxyPlan, given: Setting): object {
-  const setting = { ...given, trusted };
+export function appsOf({ sites, thumbprint, trusted, rules }: ProxyPlan, given: Setting): object {
+  const setting = { ...given, trusted, rules };
   const sorted = sites.toSorted((a, b) => Number(isWildcard(a.name)) - Number(isWildcard(b.name)));
   const secure = sorted.filter(({ certificate }) => certificate !== null);
   const ordered = sites.filter(({ isOrdered }) => isOrdered).map(({ name }) => name);
@@ -70,13 +63,6 @@ function tlsApps(load_pem: object[], waiting: string[]): object {
     pki: { certificate_authorities: { local: { install_trust: false } } },
   };
 }
-
-const answer = (status_code: number, body: string, headers: object = {}): object => ({
-  handler: 'static_response',
-  status_code,
-  headers: { 'Content-Type': ['text/plain; charset=utf-8'], 'Cache-Control': ['no-store'], ...headers },
-  body,
-});
 
 const SENDER = '{http.request.remote.host}';
 
@@ -152,9 +138,6 @@ const toHttps = ({ certificate }: Site): object => ({
   ],
 });
 
-/** gRPC needs HTTP/2 all the way to the task. gRPC-Web has another content type, and does not. */
-const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+*'] } };
-
 /** Adds to the line of a request what `requests.ts` counts. Only the answer of a task has `waited`. */
 const logged = (domain: string): object[] =>
   Object.entries({
@@ -165,62 +148,25 @@ const logged = (domain: string): object[] =>
 
 const routesOf = (site: Site, setting: Context): object[] => [
   ...(setting.isRecent ? [{ handle: logged(site.name) }] : []),
-  ...pathRoutes(site, setting),
+  ...site.routes.map((route) => pathRoute(route, setting)),
 ];
 
-const pathRoutes = ({ routes }: Site, setting: Context): object[] =>
-  routes.flatMap(({ path, to }) => {
-    const below = path === '' ? {} : { path: [path, `${path}/*`] };
-    if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];
-    return [
-      {
-        match: [{ ...below, ...GRPC }],
-        handle: [proxyTo(upstreamsOf(to, '0'), setting, { versions: ['h2c', '2'] })],
-      },
-      {
-        ...(path !== '' && { match: [below] }),
-        handle: [...('prefix' in to ? [SECOND] : []), proxyTo(upstreamsOf(to, '{second}'), setting)],
-      },
-    ];
-  });
-
-/**
- * Sets `{second}` to the last digit of the Unix time. Requests go to another local address each second, so Caddy
- * opens new connections, which the kernel routes to the current tasks. Otherwise Caddy would keep using its
- * connections to a task that is about to stop (rule E5).
- */
-const SECOND = {
-  handler: 'map',
-  source: '{time.now.unix}',
-  destinations: ['{second}'],
-  mappings: [{ input_regexp: '^\\d*(\\d)$', outputs: ['$1'] }],
-};
-
-/** Each port of a backend has its own connection pool, so even a single client's requests are spread over the tasks. */
-const upstreamsOf = (to: Exclude<Destination, { redirect: string }>, digit: string): string[] =>
-  'prefix' in to ? BACKEND_PORTS.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
-
-/** Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client writes there. */
-function forwarding({ trusted, isRecent }: Context): object {
-  if (trusted.length === 0) return {};
-  const host = { 'X-Forwarded-Host': ['{http.request.hostport}'] };
-  return isRecent
-    ? { headers: { request: { set: { ...host, 'X-Forwarded-For': ['{http.vars.client_ip}'] } } } }
-    : { headers: { request: { set: host } }, trusted_proxies: trusted };
-}
-
-const proxyTo = (upstreams: string[], setting: Context, transport: object = {}): object => ({
-  handler: 'reverse_proxy',
-  upstreams: upstreams.map((dial) => ({ dial })),
-  // A request that reaches no task is retried for as long as the mesh needs to replace a task.
-  load_balancing: { selection_policy: { policy: 'round_robin' }, try_duration: '15s', try_interval: '250ms' },
-  transport: {
-    protocol: 'http',
-    dial_timeout: '2s',
-    // Close idle connections soon, since a task is stopped only when no proxy is connected to it.
-    keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: 256 },
-    ...transport,
-  },
-  ...forwarding(setting),
-  ...(setting.isRecent && { stream_close_delay: '24h' }),
+const stripping = (path: string): object => ({
+  handle: [
+    { handler: 'rewrite', strip_path_prefix: path },
+    { handler: 'headers', request: { set: { 'X-Forwarded-Prefix': [path] } } },
+  ],
 });
+
+function pathRoute({ path, to, lock, options = [] }: SiteRoute, setting: Context): object {
+  if ('redirect' in to) return { handle: [redirect(to.redirect)] };
+  const routes = [
+    ...(lock ? lockRoutes(lock, setting) : []),
+    ...(path !== '' && options.includes('strip-path') ? [stripping(path)] : []),
+    ...upstreamRoutes(to, setting, path, options),
+  ];
+  return {
+    ...(path !== '' && { match: [{ path: [path, `${path}/*`] }] }),
+    handle: [{ handler: 'subroute', routes }],
+  };
+}

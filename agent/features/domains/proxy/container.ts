@@ -22,6 +22,8 @@ export interface Place {
   name: string;
   /** folder of this host with the socket of the admin API */
   folder: string;
+  /** the socket of the agent's own API */
+  api: string;
 }
 
 interface Inspected {

@@ -2,8 +2,9 @@
 
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { type ProxyPlan, proxyPlan } from '../../../../protocol/domains/proxy.ts';
+import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/domains/proxy.ts';
 import type { State } from '../../../../protocol/state.ts';
+import { sameValue } from '../../../../protocol/wire/same.ts';
 import { oneLineOf, textOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
@@ -11,6 +12,7 @@ import type { Loop } from '../../../loop/loop.ts';
 import { isUsable } from '../certificate.ts';
 import { load, loadedId } from './admin.ts';
 import { appsOf } from './config.ts';
+import { consoleSocket } from './console.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
 import { imageFetcher, lastImage } from './image.ts';
 
@@ -20,6 +22,8 @@ const LOOK_MS = 250;
 const CHECK_MS = 2_000;
 /** A running Caddy is replaced after this many unanswered requests. A single request may fail because of the agent. */
 const MOST_SILENCES = 5;
+/** An access rule may be missing for this time while its change arrives (rule O2). */
+const RULE_MS = 5_000;
 
 export interface ProxyStatus {
   /** why the proxy does not run as planned, in one line */
@@ -31,6 +35,11 @@ export interface ProxyStatus {
   /** domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that certificate */
   sites: { name: string; isServed: boolean; serial: string | undefined }[];
 }
+
+const NO_PROXY: ProxyPlan = {
+  ...{ image: '', isImageSet: true, patienceMs: 0, trusted: [], thumbprint: null },
+  ...{ sites: [], rules: new Map(), locks: [] },
+};
 
 export interface HostProxy {
   status(): ProxyStatus;
@@ -45,6 +54,8 @@ interface Caddy {
   mesh: string;
   /** the plan that Caddy has; null: it does not run */
   loaded: ProxyPlan | null;
+  /** the marks of the last plan that nothing on this host contradicts; undefined: not known yet */
+  locks?: number[];
   /** image of the container that runs; undefined: not asked yet */
   image: string | null | undefined;
   /** image that the container is to have; undefined: this host has no domains */
@@ -73,21 +84,26 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
   let fault: string | null = null;
   let work: Promise<void> | null = null;
   let seen = '';
+  const serveConsole = place && consoleSocket(place.folder, place.api, mesh);
+  const withRules = ruleKeeper();
 
   const bringNow = async (plan: ProxyPlan): Promise<void> => {
     try {
       if (caddy) await bring(caddy, plan);
       else if (plan.sites.length > 0)
         throw new Error('a proxy needs a Docker engine on the machine of its agent');
+      serveConsole?.(consoleRuleOf(plan));
       fault = null;
     } catch (error) {
       if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
-    const image = caddy?.served;
+    const [image, locks] = [caddy?.served, caddy ? caddy.locks : plan.locks];
     const isTold = ({ local }: State): boolean =>
-      (local.proxyFault === null) === (fault === null) && local.proxyImage === image;
-    if (!read(isTold)) post({ kind: 'proxy', fault, image });
+      (local.proxyFault === null) === (fault === null) &&
+      local.proxyImage === image &&
+      sameValue(local.locks, locks);
+    if (!read(isTold)) post({ kind: 'proxy', fault, image, locks });
   };
   let often: NodeJS.Timeout | undefined;
   const look = (): void => {
@@ -98,13 +114,14 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     seen = news;
     clearInterval(often);
     if (plan.sites.length > 0) often = setInterval(look, LOOK_MS);
-    work = bringNow(withUsableCertificates(plan)).finally(() => {
+    work = bringNow(withUsableCertificates(withRules(plan))).finally(() => {
       work = null;
     });
   };
   const stopSeconds = everySeconds(1, look);
   const stopLooking = (): void => {
     stopSeconds();
+    serveConsole?.(null);
     clearInterval(often);
   };
   return {
@@ -121,16 +138,23 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     remove: async () => {
       stopLooking();
       await work;
-      await bringNow({
-        image: '',
-        isImageSet: true,
-        patienceMs: 0,
-        trusted: [],
-        thumbprint: null,
-        sites: [],
-      });
+      await bringNow(NO_PROXY);
     },
     close: stopLooking,
+  };
+}
+
+function consoleRuleOf({ sites, rules }: ProxyPlan): string | null {
+  const lock = sites.flatMap(({ routes }) => routes).find(({ to }) => 'isConsole' in to)?.lock;
+  return lock ? JSON.stringify({ ...rules.get(lock.rule), asked: null }) : null;
+}
+
+function ruleKeeper(): (plan: ProxyPlan) => ProxyPlan {
+  const known = new Map<string, { rule: ProxyRule; at: number }>();
+  return (plan) => {
+    for (const [name, rule] of plan.rules) known.set(name, { rule, at: performance.now() });
+    for (const [name, { at }] of known) if (performance.now() - at > RULE_MS) known.delete(name);
+    return { ...plan, rules: new Map([...known].map(([name, { rule }]) => [name, rule])) };
   };
 }
 
@@ -149,6 +173,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
     caddy.wanted = undefined;
     caddy.served = null;
     if (existsSync(place.folder)) await removeCaddy(place);
+    caddy.locks = plan.locks;
     return;
   }
   // An upgrade of shoal replaces no proxy, and a proxy that has stopped returns with its image (rule E9).
@@ -158,6 +183,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   caddy.silences = id === null ? caddy.silences + 1 : 0;
   if (id === null && caddy.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
   if (id === null) caddy.loaded = null;
+  if (id === null && (await runningImage(place)) === null) caddy.locks = plan.locks;
   caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
   // Configure the running Caddy first: the pull of a new image may take long, or fail. One that has never served needs no turn.
   const serves =
@@ -188,8 +214,9 @@ async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null):
   const id = hash('sha256', JSON.stringify(apps));
   if (id !== present)
     await load(place.folder, id, apps).catch((error) => {
-      if (!/stream_close_delay|trusted_proxies|log_append/.test(textOf(error))) throw error;
+      if (!/stream_close_delay|trusted_proxies|log_append|client_ip/.test(textOf(error))) throw error;
       return load(place.folder, id, appsOf(plan, { mesh, isRecent: false }));
     });
   caddy.loaded = plan;
+  caddy.locks = plan.locks;
 }

@@ -6,6 +6,7 @@ import { orderedName } from '../../../../protocol/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
 import { MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
 import { certificateInfo } from '../../../../protocol/queries/domains.ts';
+import { PROXY_OPTIONS } from '../../../../protocol/shared/access.ts';
 import { imageFault } from '../../../../protocol/shared/image-name.ts';
 import { cleanName, nameFault, type Route, readRoutes } from '../../../../protocol/shared/route.ts';
 import { ApiError } from '../../../base/api-error.ts';
@@ -22,6 +23,10 @@ const pem = z
   .string()
   .max(50_000, 'the file has over 50,000 characters: leave out the certificates that are not needed');
 const routesBody = z.strictObject({ routes: z.string().max(4_096) });
+const exposeBody = routesBody.extend({
+  access: z.string().max(4_096).optional(),
+  options: z.array(z.enum(PROXY_OPTIONS)).max(PROXY_OPTIONS.length).optional(),
+});
 const certificateBody = z.strictObject({ chain: pem, key: pem });
 const settingsBody = z.strictObject({
   authority: z
@@ -34,10 +39,11 @@ const settingsBody = z.strictObject({
   trustedProxies: z.array(z.string().max(50)).max(MOST_TRUSTED).optional(),
 });
 
-function routesIn({ body }: Request): Route[] {
-  const routes = readRoutes(readBody(routesBody, body).routes);
+function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): Route[] {
+  const routes = readRoutes(text);
   if ('why' in routes) throw new ApiError('BAD_REQUEST', routes.why);
-  if (routes.length === 0) throw new ApiError('BAD_REQUEST', 'write a name such as shop.example.com');
+  if (routes.length === 0 && access === undefined)
+    throw new ApiError('BAD_REQUEST', 'write a name such as shop.example.com');
   return routes;
 }
 
@@ -64,13 +70,12 @@ function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBo
 
 export const domains = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
-  'POST /services/:service/expose': (request) =>
-    command(request, {
-      command: 'expose',
-      service: request.params['service'] ?? '',
-      routes: routesIn(request),
-    }),
-  'POST /unexpose': (request) => command(request, { command: 'unexpose', routes: routesIn(request) }),
+  'POST /services/:service/expose': (request) => {
+    const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];
+    return command(request, { ...given, command: 'expose', service, routes: routesIn(given) });
+  },
+  'POST /unexpose': (request) =>
+    command(request, { command: 'unexpose', routes: routesIn(readBody(routesBody, request.body)) }),
   'POST /domains/:name/certificate': async (request) => {
     const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
     const certificate = checked(() => readCertificate(name, pair, null));

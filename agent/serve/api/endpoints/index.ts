@@ -12,6 +12,7 @@ import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { beginRun, resumeRun } from '../../../features/run/run.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { type Answering, type Handlers, memberOf, ownRoutes, type Request } from '../../requests/handler.ts';
+import { access } from './access.ts';
 import { backup } from './backup.ts';
 import { backups, planBackupRun } from './backups.ts';
 import { beginClone, beginDrill, clones } from './clones.ts';
@@ -68,6 +69,7 @@ export const HANDLERS = {
   ...files,
   ...domains,
   ...zones,
+  ...access,
   ...entry,
   ...whatif,
   ...notify,

@@ -20,7 +20,12 @@ import { storedToken } from './token.ts';
 const RETRY_MS = 1_000;
 /** The console reports a silent host sooner, so after this time the console itself is silent. */
 const SILENT_MS = 6_000;
-const ENDED = '`shoal console` does not answer: start it again, and open the link that it prints';
+/** A browser needs this time to give up one address of a name and try the next. */
+const CONNECT_MS = 30_000;
+const IS_PUBLISHED = location.protocol === 'https:';
+const ENDED = IS_PUBLISHED
+  ? 'The host does not answer, and the page tries again: reload it if your sign-in has ended'
+  : '`shoal console` does not answer: start it again, and open the link that it prints';
 const REFUSED = 'This tab has no valid token: open the link that `shoal console` has printed';
 
 /** The state of the mesh; null before the first snapshot. The last state stays while the link is down. */
@@ -88,11 +93,17 @@ export function begin(request: Request, receiver: Receiver, isChange: boolean): 
   };
 }
 
-function takeState({ snapshot, change, freshness: fresh }: StateLine): void {
+function expectWithin(ms: number): void {
   clearTimeout(silence);
   silence = setTimeout(() => {
     isSilent.value = true;
-  }, SILENT_MS);
+    // A dead host closes nothing, and a new connection may reach another.
+    if (IS_PUBLISHED) reconnect();
+  }, ms);
+}
+
+function takeState({ snapshot, change, freshness: fresh }: StateLine): void {
+  expectWithin(SILENT_MS);
   batch(() => {
     if (snapshot) mesh.value = snapshot;
     else if (change && mesh.value) mesh.value = applyChange(mesh.value, change);
@@ -121,20 +132,26 @@ function receive(message: ToPage): void {
   else receiver?.fail(errorOf(message.error));
 }
 
+function reconnect(code?: number): void {
+  const reason = code === WRONG_TOKEN ? REFUSED : ENDED;
+  const lost = [...running];
+  clearTimeout(silence);
+  socket.onclose = null;
+  socket.close();
+  early.length = 0;
+  told.value = downLink(code === WRONG_TOKEN ? 'refused' : 'down', reason);
+  for (const [id, { isChange }] of lost) {
+    const message = isChange ? `${reason}. ${IN_DOUBT}` : reason;
+    receive({ type: 'error', id, error: { code: 'UNREACHABLE', message } });
+  }
+  setTimeout(connect, RETRY_MS);
+}
+
 function connect(): void {
-  socket = new WebSocket(`ws://${location.host}${SOCKET_PATH}`, [SUBPROTOCOL, storedToken()]);
+  socket = new WebSocket(location.origin.replace('http', 'ws') + SOCKET_PATH, [SUBPROTOCOL, storedToken()]);
   socket.onmessage = ({ data }) => receive(JSON.parse(data));
-  socket.onclose = ({ code }) => {
-    const reason = code === WRONG_TOKEN ? REFUSED : ENDED;
-    const lost = [...running];
-    early.length = 0;
-    told.value = downLink(code === WRONG_TOKEN ? 'refused' : 'down', reason);
-    for (const [id, { isChange }] of lost) {
-      const message = isChange ? `${reason}. ${IN_DOUBT}` : reason;
-      receive({ type: 'error', id, error: { code: 'UNREACHABLE', message } });
-    }
-    setTimeout(connect, RETRY_MS);
-  };
+  socket.onclose = ({ code }) => reconnect(code);
+  if (IS_PUBLISHED) expectWithin(CONNECT_MS);
 }
 
 connect();

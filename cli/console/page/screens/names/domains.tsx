@@ -61,13 +61,16 @@ const COLUMNS: Column<Row>[] = [
   {
     title: 'Leads to',
     cell: ({ route: { service, port, redirect } }) =>
-      redirect === null ? (
+      service === '' ? (
+        'the console'
+      ) : redirect === null ? (
         <a href={links.service(service)}>{`${service}:${port}`}</a>
       ) : (
         `redirect to ${redirect}`
       ),
   },
   { title: 'Tasks', isMinor: true, cell: ({ route }) => route.redirect === null && route.tasks },
+  { title: 'Access', cell: ({ route }) => route.access ?? 'public' },
   { title: 'State', cell: (row) => <RouteState {...row} /> },
   {
     title: 'Points to',

@@ -1,0 +1,80 @@
+/** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
+import type { ProxyRule } from '../../../../protocol/domains/proxy.ts';
+import { type Lock, SEGMENT } from '../../../../protocol/shared/access.ts';
+import { answer, type Context, proxyTo, SECOND } from './upstream.ts';
+
+const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule of this name.\n')] };
+
+export function lockRoutes({ rule: name, except }: Lock, setting: Context): object[] {
+  const rule = setting.rules.get(name);
+  const isBehindProxy = setting.trusted.length > 0;
+  if (!rule || (rule.allow.length > 0 && isBehindProxy && !setting.isRecent)) return [CLOSED];
+  const stranger = { not: [{ [isBehindProxy ? 'client_ip' : 'remote_ip']: { ranges: rule.allow } }] };
+  const routes = [
+    ...(rule.allow.length > 0
+      ? [{ match: [stranger], handle: [answer(403, 'This name is not open to your address.\n')] }]
+      : []),
+    { handle: [...passwords(rule), ...asking(rule, setting)] },
+  ];
+  // PHP and others read `Remote_User` and `Remote.User` as `Remote-User`.
+  const forged = { handler: 'headers', request: { delete: [...rule.headers, '*_*', '*.*'] } };
+  return [
+    ...(rule.headers.length > 0 ? [{ handle: [forged] }] : []),
+    {
+      ...(except.length > 0 && { match: [{ not: [openPaths(except)] }] }),
+      handle: [{ handler: 'subroute', routes }],
+    },
+  ];
+}
+
+/** Compares the path as it was sent. Caddy's own matchers decode and shorten it first. */
+function openPaths(paths: string[]): object {
+  const patterns = paths.map((path) =>
+    path.replace(/[.+]/g, '\\$&').replace('/*', () => `(?:${SEGMENT})*/?`),
+  );
+  return { vars_regexp: { '{http.request.uri}': { pattern: `^(?:${patterns.join('|')})(?:\\?|$)` } } };
+}
+
+function passwords({ users }: ProxyRule): object[] {
+  const accounts = users.map(({ name, hash }) => ({ username: name, password: hash }));
+  // Without the cache each request would cost a bcrypt.
+  const http_basic = { accounts, hash: { algorithm: 'bcrypt' }, hash_cache: {} };
+  return users.length === 0
+    ? []
+    : [
+        { handler: 'authentication', providers: { http_basic } },
+        { handler: 'headers', request: { delete: ['Authorization'] } },
+      ];
+}
+
+function asking({ ask, asked, headers: names }: ProxyRule, setting: Context): object[] {
+  if (!ask || !asked) return [];
+  // Caddy 2.6 would set a header that the answer lacks to the placeholder's own text, while a variable stays empty.
+  const copies = names.flatMap((name) => {
+    const known = name.toLowerCase().replace(/(^|-)./g, (one) => one.toUpperCase());
+    const set = { handler: 'headers', request: { set: { [name]: ['{http.vars.asked}'] } } };
+    return [
+      { handle: [{ handler: 'vars', asked: `{http.reverse_proxy.header.${known}}` }] },
+      { match: [{ not: [{ vars: { asked: [''] } }] }], handle: [set] },
+    ];
+  });
+  const headers = {
+    'X-Forwarded-Method': ['{http.request.method}'],
+    'X-Forwarded-Uri': ['{http.request.uri}'],
+    // oauth2-proxy reads these only if `X-Forwarded-Host` is another name.
+    Host: [`${ask.service}:${ask.port}`],
+    Upgrade: [''],
+  };
+  // After a 2xx these routes write no answer, so the request goes on.
+  const handle_response = [
+    { match: { status_code: [2] }, routes: [{ handle: [{ handler: 'vars' }] }, ...copies] },
+  ];
+  return [
+    SECOND,
+    {
+      ...proxyTo(asked, setting, { headers }),
+      rewrite: { method: 'GET', uri: `${ask.path || '/'}?` },
+      handle_response,
+    },
+  ];
+}

@@ -1,0 +1,109 @@
+/** The handlers of Caddy that pass a request on to tasks, or answer it. */
+import type { ProxyPlan, Tasks } from '../../../../protocol/domains/proxy.ts';
+import { BACKEND_PORTS } from '../../../../protocol/network/backends.ts';
+import { hash32 } from '../../../../protocol/random.ts';
+import type { ProxyOption } from '../../../../protocol/shared/access.ts';
+import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
+
+export interface Setting {
+  mesh: string;
+  /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
+  isRecent: boolean;
+}
+
+export type Context = Setting & Pick<ProxyPlan, 'trusted' | 'rules'>;
+
+export const answer = (status_code: number, body: string, headers: object = {}): object => ({
+  handler: 'static_response',
+  status_code,
+  headers: { 'Content-Type': ['text/plain; charset=utf-8'], 'Cache-Control': ['no-store'], ...headers },
+  body,
+});
+
+/** gRPC needs HTTP/2 all the way to the task. gRPC-Web has another content type, and does not. */
+const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+*'] } };
+
+/**
+ * Sets `{second}` to the last digit of the Unix time. Requests go to another local address each second, so Caddy
+ * opens new connections, which the kernel routes to the current tasks. Otherwise Caddy would keep using its
+ * connections to a task that is about to stop (rule E5).
+ */
+export const SECOND = {
+  handler: 'map',
+  source: '{time.now.unix}',
+  destinations: ['{second}'],
+  mappings: [{ input_regexp: '^\\d*(\\d)$', outputs: ['$1'] }],
+};
+
+type Upstream = Tasks | { isConsole: true };
+
+/** Each port of a backend has its own connection pool, so even a single client's requests are spread over the tasks. */
+function dialsOf(to: Upstream, digit: string): string[] {
+  if ('isConsole' in to) return [`unix/${FOLDER_INSIDE}/${CONSOLE_SOCKET}`];
+  if ('slots' in to) return to.slots.map((prefix) => `${prefix}${digit}:${BACKEND_PORTS[0]}`);
+  return 'prefix' in to ? BACKEND_PORTS.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
+}
+
+/** Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client writes there. */
+const forwarded = ({ trusted, isRecent }: Context): object =>
+  trusted.length === 0
+    ? {}
+    : {
+        'X-Forwarded-Host': ['{http.request.hostport}'],
+        ...(isRecent && { 'X-Forwarded-For': ['{http.vars.client_ip}'] }),
+      };
+
+interface More {
+  digit?: string;
+  headers?: object;
+  transport?: object;
+  /** the name of the cookie that keeps a visitor with one upstream */
+  cookie?: string | undefined;
+}
+
+export const proxyTo = (
+  to: Upstream,
+  setting: Context,
+  { digit = '{second}', headers, transport, cookie }: More,
+): object => ({
+  handler: 'reverse_proxy',
+  upstreams: dialsOf(to, digit).map((dial) => ({ dial })),
+  // A request that reaches no task is retried for as long as the mesh needs to replace a task.
+  load_balancing: {
+    selection_policy: cookie ? { policy: 'cookie', name: cookie } : { policy: 'round_robin' },
+    try_duration: '15s',
+    try_interval: '250ms',
+  },
+  transport: {
+    protocol: 'http',
+    dial_timeout: '2s',
+    // Close idle connections soon, since a task is stopped only when no proxy is connected to it.
+    keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: 256 },
+    ...transport,
+  },
+  headers: { request: { set: { ...forwarded(setting), ...headers } } },
+  ...(setting.isRecent
+    ? { stream_close_delay: '24h' }
+    : setting.trusted.length > 0 && { trusted_proxies: setting.trusted }),
+});
+
+export function upstreamRoutes(
+  to: Upstream,
+  setting: Context,
+  path: string,
+  options: ProxyOption[],
+): object[] {
+  const isTls = options.includes('https-task');
+  // A task is known by its address, so it may have made its certificate itself.
+  const transport = isTls ? { tls: { insecure_skip_verify: true, server_name: '{http.request.host}' } } : {};
+  const more = {
+    transport,
+    headers: isTls ? { Host: ['{http.request.hostport}'] } : {},
+    cookie: options.includes('sticky') ? `shoal_${hash32(path).toString(36)}` : undefined,
+  };
+  const grpc = { ...more, digit: '0', transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
+  return [
+    { match: [GRPC], handle: [proxyTo(to, setting, grpc)] },
+    { handle: [SECOND, proxyTo(to, setting, more)] },
+  ];
+}

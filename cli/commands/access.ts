@@ -1,0 +1,112 @@
+/** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
+import type { AccessInfo } from '../../protocol/contract/access.ts';
+import { unconfirmedText } from '../../protocol/shared/domains.ts';
+import { type Context, show } from '../context.ts';
+import { untilLocked } from '../domains/locks.ts';
+import { badRequest, UsageError } from '../failure.ts';
+import { askHidden, readContent } from '../files/read.ts';
+import { oneLine, type Style } from '../output/output.ts';
+import { table } from '../output/table.ts';
+import { decodeText, TextFileError } from '../text/text-file.ts';
+import { type CommandModule, collect } from './command.ts';
+
+type Flags = Partial<Record<'allow' | 'header' | 'rmUser' | 'user', string[]>> & {
+  ask?: string;
+  passwordStdin?: boolean;
+};
+
+function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
+  const rows = rules.map(({ name, allow, users, ask }) => [
+    ...[name, allow.join(', '), users.join(', '), ask ?? ''],
+    locks.flatMap((lock) => (lock.rule === name ? lock.name : [])).join(', '),
+  ]);
+  const faults = locks.flatMap((lock) =>
+    lock.fault ? `${lock.name}: ${lock.fault}` : lock.unconfirmed.length > 0 ? unconfirmedText(lock) : [],
+  );
+  const head =
+    rows.length > 0
+      ? table(['rule', 'allow', 'users', 'ask', 'locks'], rows, style)
+      : 'no access rules: `shoal access set` makes one';
+  return [head, ...faults.map((line) => style.bad(oneLine(line)))].join('\n');
+}
+
+async function passwordOf(context: Context, name: string, isPiped = false): Promise<string> {
+  if (!isPiped && !context.io.stdin?.isTTY)
+    throw new UsageError('there is no terminal to ask for the password: give it with --password-stdin');
+  if (!isPiped) return askHidden(context, `Password of ${name}`);
+  try {
+    return decodeText(await readContent(context, { kind: 'secret', name, file: '-' })).replace(/\r?\n$/, '');
+  } catch (error) {
+    throw error instanceof TextFileError ? badRequest('the password is no text in UTF-8') : error;
+  }
+}
+
+const wordsIn = (values: string[] | undefined) => values?.flatMap((one) => one.match(/[^\s,]+/g) ?? []);
+
+async function set(context: Context, name: string, flags: Flags): Promise<number> {
+  const [login, ...more] = flags.user ?? [];
+  if (more.length > 0 || (flags.passwordStdin && login === undefined))
+    throw new UsageError('a password is for one user: give --user once');
+  const user =
+    login === undefined
+      ? undefined
+      : { name: login, password: await passwordOf(context, login, flags.passwordStdin) };
+  const body = {
+    name,
+    user,
+    ask: flags.ask,
+    allow: wordsIn(flags.allow),
+    headers: wordsIn(flags.header),
+    removeUsers: flags.rmUser,
+  };
+  show(context, await context.call('POST /access', { body }), () => `stored the access rule ${name}`);
+  if (flags.rmUser)
+    context.tell('note: open WebSockets and streams of a service stay, until `shoal restart SERVICE`');
+  return untilLocked(context, ({ rule }) => rule === name);
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal access set office --allow 198.51.100.0/24', 'admit only these addresses'],
+  ['shoal access set testers --user qa', 'ask visitors for a password'],
+  ['shoal access set staff --ask auth_proxy:4180', 'let your own service sign visitors in'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command.helpCommand('help [command]', 'show the help of a command');
+  command
+    .command('ls', { isDefault: true })
+    .description('list the rules, and what they lock')
+    .action(() =>
+      act(async (context) =>
+        show(context, await context.call('GET /access', {}), (info) => ruleTable(info, context.style)),
+      ),
+    );
+  command
+    .command('set')
+    .description('make a rule or change parts of it, and wait until all proxies have it')
+    .argument('<rule>', 'name of the rule')
+    .option(
+      '--allow <ranges>',
+      "addresses and CIDR ranges, which replace the present ones; '' for any (repeatable)",
+      collect,
+    )
+    .option('--user <name>', 'add a user, or change its password', collect)
+    .option('--password-stdin', 'read that password from standard input')
+    .option('--rm-user <name>', 'remove a user (repeatable)', collect)
+    .option('--ask <service>', "SERVICE:PORT[/PATH] that must answer each request with 2xx; '' for none")
+    .option('--header <name>', 'a header of that answer that tasks get (repeatable)', collect)
+    .action((name: string, flags: Flags) => act((context) => set(context, name, flags)));
+  command
+    .command('rm')
+    .description('remove a rule that nothing uses')
+    .argument('<rule>', 'name of the rule')
+    .action((name: string) =>
+      act(async (context) =>
+        show(
+          context,
+          await context.call('DELETE /access/:name', { params: { name } }),
+          () => `removed the access rule ${name}`,
+        ),
+      ),
+    );
+};

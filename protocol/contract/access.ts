@@ -1,0 +1,45 @@
+/** The API of access rules and of the published console. No answer contains a password or its hash. */
+
+export interface AccessRoutes {
+  /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
+  'GET /access': { out: AccessInfo };
+  /** Makes an access rule, or changes the given parts of it. */
+  'POST /access': { body: RuleChange; out: { name: string } };
+  /** Removes an access rule that nothing uses. */
+  'DELETE /access/:name': { out: { removed: string } };
+  /** Serves the console read-only under a domain, behind a rule that signs people in. */
+  'POST /console': { body: { domain: string; rule: string }; out: { domain: string; rule: string } };
+  /** Ends that. */
+  'DELETE /console': { out: { removed: string } };
+}
+
+export interface RuleChange {
+  name: string;
+  /** addresses and CIDR ranges, which replace the present ones */
+  allow?: string[];
+  /** a new user, or a new password */
+  user?: { name: string; password: string };
+  removeUsers?: string[];
+  /** `SERVICE:PORT[/PATH]`; empty: none */
+  ask?: string;
+  /** the headers of its answer that tasks get */
+  headers?: string[];
+}
+
+export interface LockInfo {
+  /** the name of a service, or the domain of the console */
+  name: string;
+  isConsole: boolean;
+  rule: string;
+  /** the paths that stay open */
+  except: string[];
+  /** the hosts whose proxies may still serve it without the rule, or by a former one; `state`: that of the host, or `too old` */
+  unconfirmed: { host: string; state: string }[];
+  /** why the rule admits nobody, or can be got round */
+  fault: string | null;
+}
+
+export interface AccessInfo {
+  rules: { name: string; allow: string[]; users: string[]; ask: string | null; headers: string[] }[];
+  locks: LockInfo[];
+}

@@ -1,0 +1,21 @@
+// An operator opens the locked domain for a moment, and locks it again.
+import { setTimeout as pause } from 'node:timers/promises';
+import { ADMIN } from '../history.ts';
+import type { Operator } from '../operator.ts';
+import { runs, type Step } from '../step.ts';
+
+export async function lockAdmin({ shoal }: Operator) {
+  await shoal('access set office --allow 192.0.2.0/24');
+  return shoal(`expose --detach staging_app ${ADMIN} --access office`, { claims: { lock: 'yes' } });
+}
+
+export default {
+  by: 'operator',
+  on: 'mesh',
+  may: (turn) => turn.older.size === 0 && runs(turn, 'staging'),
+  async play(turn) {
+    await turn.shoal('expose staging_app --access public', { claims: { lock: 'no' } });
+    await pause(turn.pick([0, 3_000, 10_000]));
+    return lockAdmin(turn);
+  },
+} satisfies Step;

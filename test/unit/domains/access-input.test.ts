@@ -1,0 +1,44 @@
+/** The label `shoal.access`, and the ranges of a rule. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { allowFault } from '../../../agent/features/domains/ranges.ts';
+import { readLock } from '../../../protocol/shared/access.ts';
+
+it.each(['staff, except /a /b/*', ' staff except /a, except /b/*\r\n', 'staff,except\t/a,/b/*,'])(
+  '%j is read',
+  (text) => {
+    expect(readLock(text)).toEqual({ rule: 'staff', except: ['/a', '/b/*'] });
+  },
+);
+
+it('no open path has a letter that Caddy or an application would interpret', () => {
+  const path = fc.string({ unit: fc.constantFrom(...'//aa..*;%\\{}(|$?#'), maxLength: 8 });
+  fc.assert(
+    fc.property(path, (one) => {
+      const lock = readLock(`staff except /${one}`);
+      if (!('why' in lock))
+        expect(lock.except.join()).not.toMatch(/\.\.|\/\/|\/\.(\/|$)|\*.|^\/\*|[^/]\*|[;%\\{}(|$?#]/);
+    }),
+    { seed: 1, numRuns: 5_000 },
+  );
+});
+
+it.each([
+  ['10.0.0.5/8', 'write 10.0.0.5 for that address, or 10.0.0.0/8'],
+  ['2001:db8::5/32', 'or 2001:db8::/32'],
+  ['0.0.0.0/0', 'everybody'],
+  ['office.example.com', 'write an address'],
+])('the range %s is refused', (range, words) => {
+  expect(allowFault(range)).toContain(words);
+});
+
+it('whole ranges and addresses are taken', () => {
+  const ranges = [
+    '198.51.100.0/24',
+    '203.0.113.255',
+    '2001:db8::/32',
+    '2001:db8::5',
+    '2001:db8:0:0:0:0:0:0/64',
+  ];
+  expect(ranges.map(allowFault)).toEqual(ranges.map(() => null));
+});
