@@ -140,6 +140,7 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
+const NO_ACCESS = 'this would leave the service open: write the label shoal.access under deploy.labels';
 const NO_BACKUP =
   'a service has no backup of its own: move it to x-shoal of a volume, or to the top of the file';
 
@@ -153,6 +154,7 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
     if (setting) setting.read(entry.value, draft, inner);
     else if (isMeantAsSchedule(name)) problem(scope.report, entry.keyAt, inner.key, NO_SCHEDULE);
     else if (name === 'backup') problem(scope.report, entry.keyAt, inner.key, NO_BACKUP);
+    else if (nearest(name, ['access'])) problem(scope.report, entry.keyAt, inner.key, NO_ACCESS);
     else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }
 });
