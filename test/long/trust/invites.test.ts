@@ -80,7 +80,7 @@ afterAll(endAll);
 it('an invite ends by the clock of the member, also if that is the only one', async () => {
   const text = await invite(one, '--expires', '1s');
   await sleep(1_500);
-  await refused(four, text, 'its invite expired 1 minute ago, by the clock of one');
+  await refused(four, text, 'its invite expired \\d+ seconds? ago, by the clock of one');
   await stop(four);
   await start(four);
 });
