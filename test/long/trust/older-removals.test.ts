@@ -99,7 +99,7 @@ describe.skipIf(!ready.ok)('a mesh that began with release 0.2', () => {
     expect((await cli(1, 'host', 'remove', '--force', 'h2', 'h9')).code).toBe(1);
     expect(await hostsAt(1)).toHaveLength(3);
     expect(await shoal(1, 'host', 'remove', '--force', 'h2', 'h3')).toContain(
-      'removed host h2\nremoved host h3\nsaved on this host\n',
+      'removed host h2\nremoved host h3\nsaved on this host',
     );
     await Promise.all([2, 3].map((index) => untilLeft(bed.host(index))));
     await poll(() => idsOf('shop_web')).toHaveLength(1);
