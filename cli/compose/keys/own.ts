@@ -2,6 +2,7 @@
 
 import { CHECK_FORMS, readCheck } from '../../../protocol/shared/check.ts';
 import {
+  ACCESS_LABEL,
   BUILT_ID_LABEL,
   CHECK_LABEL,
   ENGINE_SOCKET_LABEL,
@@ -140,7 +141,7 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
-const NO_ACCESS = 'this would leave the service open: write the label shoal.access under deploy.labels';
+const NO_ACCESS = `this would leave the service open: write the label ${ACCESS_LABEL} under deploy.labels`;
 const NO_BACKUP =
   'a service has no backup of its own: move it to x-shoal of a volume, or to the top of the file';
 
