@@ -1,4 +1,4 @@
-/** What follows from a published console: the addresses of its name, and links to it. */
+/** Decides which addresses DNS gives for the published console, and adds links to the console to alerts. */
 import type { AlertMessage } from '../../contract/notify.ts';
 import type { State } from '../../state.ts';
 import { consoleOf } from '../routes.ts';
