@@ -1,303 +1,12 @@
 /**
- * The events of the mesh: the closed list of kinds, each with its sentence. No decision reads an event, and events
- * are not sent to other hosts: each host keeps its own (agent/loop/events.ts), and a reader gathers them from all live
- * hosts.
+ * Makes events. No decision reads an event, and gossip carries none: each host keeps its own (agent/loop/events.ts), and a reader gathers
+ * them from all live hosts.
  */
+import { EVENT_KINDS, type EventKind, type Subject } from './event-kinds.ts';
 import type { HostId } from './identity.ts';
 import { hostName } from './membership/view.ts';
 import { emit, type State } from './state.ts';
 import { type Hlc, hlcTick } from './time.ts';
-
-/** Names that a sentence may use, as they were when it happened. */
-interface Subject {
-  host: string | null;
-  task: string | null;
-  service: string | null;
-  /** the previous host, such as the one that a task moved from */
-  from: string | null;
-  /** field groups, an exit code or an image */
-  detail: string | null;
-}
-
-const overwritten = (what: string, { from, host }: Subject): string =>
-  `an edit of ${what} on ${from} was overwritten by a later one on ${host}`;
-
-/** `when` is for docs/reference/events.md: run `npm run docs` after a change. */
-export const EVENT_KINDS = {
-  'host.joined': {
-    when: 'A host has joined with an invite.',
-    words: (it) => `${it.host} joined the mesh`,
-  },
-  'host.suspect': {
-    when: 'Heartbeats of a host are missing, and there is no verdict yet.',
-    words: (it) => `${it.host} may be down. DNS leaves it out while other tasks serve.`,
-  },
-  'host.stalled': {
-    when: 'The machine answers, but its agent hangs or cannot write.',
-    words: (it) =>
-      `the agent of ${it.host} hangs or cannot write to its disk. Tasks there stay where they are while they answer.`,
-  },
-  'host.agent-down': {
-    when: 'The machine answers, but no agent runs there.',
-    words: (it) => `the agent of ${it.host} is down. Tasks there stay where they are while they answer.`,
-  },
-  'host.failed': {
-    when: 'A host cannot be reached. Other hosts replace its tasks, except those whose data is there.',
-    words: (it) => `${it.host} failed`,
-  },
-  'host.back': {
-    when: 'A host that was suspect, stalled, down or failed is heard again.',
-    words: (it) => `${it.host} is back`,
-  },
-  'host.left': {
-    when: '`shoal leave` was run on a host.',
-    words: (it) => `${it.host} left the mesh`,
-  },
-  'host.removed': {
-    when: '`shoal host remove` has removed a host for good.',
-    words: (it) => `${it.host} was removed from the mesh`,
-  },
-  'host.changes-dropped': {
-    when: 'A host had changes by a removed host that the removing host did not know. They count no more.',
-    words: (it) => `changes by ${it.host} were dropped: the host that removed it did not know them`,
-  },
-  'invite.made': {
-    when: 'A host has made an invite, or a join token for a Docker client.',
-    words: (it) => `the invite ${it.detail} was made`,
-  },
-  'invite.removed': {
-    when: '`shoal invite rm` or `shoal host remove` has ended an invite.',
-    words: (it) => `the invite ${it.detail} was removed`,
-  },
-  'host.drained': {
-    when: 'The availability of a host was set to `drain`.',
-    words: (it) => `${it.host} is drained: its tasks move away`,
-  },
-  'host.paused': {
-    when: 'The availability of a host was set to `pause`.',
-    words: (it) => `${it.host} is paused: it keeps its tasks and takes no others`,
-  },
-  'host.labelled': {
-    when: 'An operator has changed the labels of a host.',
-    words: (it) => `the labels of ${it.host} were changed`,
-  },
-  'host.demoted': {
-    when: '`docker node demote` or `shoal host label` has demoted an operator host. `cause` says how to take its rights away.',
-    words: (it) => `${it.host} was demoted, but keeps the rights of an operator`,
-  },
-  'host.activated': {
-    when: 'The availability of a host was set to `active`.',
-    words: (it) => `${it.host} takes tasks again`,
-  },
-  'host.overwritten': {
-    when: 'Two hosts changed one setting of a host at once, and the earlier change is lost.',
-    words: (it) => `an edit of host ${it.host} (${it.detail}) on ${it.from} was overwritten`,
-  },
-  'mesh.overwritten': {
-    when: 'Two hosts changed one setting of the mesh at once, and the earlier change is lost.',
-    words: (it) => overwritten(`the swarm's settings (${it.detail})`, it),
-  },
-  'agent.started': {
-    when: 'The agent of a member has started. `detail` is `reboot`, `power-cut`, `killed`, `upgrade` or `restart`.',
-    words: (it) => `the agent of ${it.host} has started`,
-  },
-  'engine.gone': {
-    when: 'An agent has lost the connection to its Docker Engine.',
-    words: (it) => `the container engine of ${it.host} does not answer`,
-  },
-  'engine.back': {
-    when: 'An agent reaches its Docker Engine again.',
-    words: (it) => `the container engine of ${it.host} answers again`,
-  },
-  'service.deployed': {
-    when: 'A new service was created.',
-    words: (it) => `service ${it.service} was deployed`,
-  },
-  'service.updated': {
-    when: 'The specification of a service has changed, as by a deploy, an update or scaling.',
-    words: (it) => `service ${it.service} was changed (${it.detail})`,
-  },
-  'service.rolled-back': {
-    when: 'An operator, `failure_action: rollback` or a failed automatic update has begun a rollback.',
-    words: (it) => `service ${it.service} goes back to the version before`,
-  },
-  'service.stopped': {
-    when: '`shoal stop` has stopped a service, or `shoal rm --stack` ends it in order.',
-    words: (it) => `service ${it.service} was stopped`,
-  },
-  'service.started': {
-    when: '`shoal start`, or a deploy that changes nothing else, has started a stopped service.',
-    words: (it) => `service ${it.service} was started`,
-  },
-  'service.removed': {
-    when: 'A service was removed, alone or with its stack.',
-    words: (it) => `service ${it.service} was removed`,
-  },
-  'service.conflict': {
-    when: 'Two services of one name were created at once, as on two sides of a partition.',
-    words: (it) => `service ${it.service} has the name of an older service. Both run until one is removed.`,
-  },
-  'service.overwritten': {
-    when: 'Two hosts changed the same part of a service at once, and the earlier change is lost.',
-    words: (it) => overwritten(`service ${it.service} (${it.detail})`, it),
-  },
-  'task.claimed': {
-    when: 'A host has won a task and will start it.',
-    words: (it) => `${it.task} goes to ${it.host}`,
-  },
-  'task.moved': {
-    when: 'A host takes over a task that ran elsewhere, after a failure or a drain, or to rebalance.',
-    words: (it) => `${it.task} moves from ${it.from} to ${it.host}`,
-  },
-  'task.started': {
-    when: 'The container of a task has started.',
-    words: (it) => `${it.task} started on ${it.host}`,
-  },
-  'task.emptied': {
-    when: 'A task has started without the files of its former volume without a name. `detail` is the path, and `cause` names the volume.',
-    words: (it) => `${it.task} begins with an empty ${it.detail} on ${it.host}`,
-  },
-  'task.healthy': {
-    when: 'A task has passed its health check, or runs without one.',
-    words: (it) => `${it.task} serves on ${it.host}`,
-  },
-  'task.failed': {
-    when: 'A container has ended, turned unhealthy or could not start, and the task is tried again.',
-    words: (it) => `${it.task} failed on ${it.host}`,
-  },
-  'task.out-of-memory': {
-    when: 'The kernel has killed a process for memory, and its container runs on. A task has at most one such event a minute.',
-    words: (it) => `a process of ${it.task} was killed for memory on ${it.host}`,
-  },
-  'task.quarantined': {
-    when: 'A task cannot start on a host or keeps failing there, so other hosts may try.',
-    words: (it) => `${it.host} leaves ${it.task} to other hosts`,
-  },
-  'task.released': {
-    when: 'A host gives a task up, such as after scaling down, an update or a move.',
-    words: (it) => `${it.task} ends on ${it.host}`,
-  },
-  'task.finished': {
-    when: 'A task has ended for good and is not restarted. `detail` is its exit code.',
-    words: (it) => `${it.task} finished on ${it.host} with code ${it.detail}`,
-  },
-  'job.requested': {
-    when: 'An operator has asked for a run of a scheduled job now.',
-    words: (it) => `a run of ${it.service} was requested`,
-  },
-  'job.ended': {
-    when: 'A task of a scheduled job has ended. `detail` is `succeeded`, `failed`, `timed-out` or `lost`.',
-    words: (it) => `${it.task} ended on ${it.host} (${it.detail})`,
-  },
-  'job.skipped': {
-    when: 'A tick of a schedule has passed while the last run lasts. `detail` is its time.',
-    words: (it) => `${it.service} skips its run of ${it.detail}`,
-  },
-  'image.failed': {
-    when: 'A pull has failed. `cause` has the reason.',
-    words: (it) => `${it.host} cannot pull image ${it.detail}`,
-  },
-  'rollout.started': {
-    when: 'A rolling update has begun.',
-    words: (it) => `the update of ${it.service} begins`,
-  },
-  'rollout.paused': {
-    when: 'A rolling update has stopped because new tasks failed.',
-    words: (it) => `the update of ${it.service} stops`,
-  },
-  'rollout.done': {
-    when: 'All tasks of a service run the new version.',
-    words: (it) => `the update of ${it.service} is complete`,
-  },
-  'config.created': {
-    when: 'A new config was stored.',
-    words: (it) => `config ${it.detail} was created`,
-  },
-  'config.updated': {
-    when: 'A config has changed.',
-    words: (it) => `config ${it.detail} was changed`,
-  },
-  'config.removed': {
-    when: 'A config was removed.',
-    words: (it) => `config ${it.detail} was removed`,
-  },
-  'config.overwritten': {
-    when: 'Two hosts changed one config at once, and the earlier change is lost.',
-    words: (it) => overwritten(`config ${it.detail}`, it),
-  },
-  'secret.created': {
-    when: 'A new secret was stored.',
-    words: (it) => `secret ${it.detail} was created`,
-  },
-  'secret.updated': {
-    when: 'A secret has changed.',
-    words: (it) => `secret ${it.detail} was changed`,
-  },
-  'secret.removed': {
-    when: 'A secret was removed.',
-    words: (it) => `secret ${it.detail} was removed`,
-  },
-  'secret.overwritten': {
-    when: 'Two hosts changed one secret at once, and the earlier change is lost.',
-    words: (it) => overwritten(`secret ${it.detail}`, it),
-  },
-  'volume.moved': {
-    when: '`shoal volume move` or `shoal host drain --with-data` has moved a volume.',
-    words: (it) => `volume ${it.detail} was moved from ${it.from} to ${it.host}`,
-  },
-  'volume.standby': {
-    when: 'The host with the data of a volume has chosen a host for a standby copy.',
-    words: (it) => `${it.host} is to keep a standby copy of volume ${it.detail}`,
-  },
-  'volume.taken-over': {
-    when: '`shoal volume use` or `failover` has made a standby copy the data. `cause` says which writes that gives up.',
-    words: (it) =>
-      `${it.host} takes over volume ${it.detail}${it.from ? ` from ${it.from}` : ''} with its standby copy`,
-  },
-  'volume.reverted': {
-    when: '`shoal volume revert` has made a set-aside volume the data again. `cause` names that volume.',
-    words: (it) => `volume ${it.detail} goes back to the data that ${it.host} had set aside`,
-  },
-  'backup.deleted': {
-    when: 'A backup on the schedule has deleted older ones by `keep`. `cause` names them.',
-    words: (it) => `old backups of ${it.detail} were deleted`,
-  },
-  'volume.frozen': {
-    when: 'A host has no lease on volumes with `failover: fenced`, and has frozen a task that uses them.',
-    words: (it) => `${it.host} has no lease on ${it.detail}, and freezes its task`,
-  },
-  'volume.thawed': {
-    when: 'A frozen task goes on, since its host has a lease again, or an operator has chosen it.',
-    words: (it) => `the task with ${it.detail} goes on on ${it.host}`,
-  },
-  'volume.set-aside': {
-    when: 'A host has kept data that tasks no longer use, as after a takeover. `cause` names the volume that has it.',
-    words: (it) => `${it.host} has set its former data of volume ${it.detail} aside`,
-  },
-  'network.created': {
-    when: '`docker network create` or a restore has created a network.',
-    words: (it) => `network ${it.detail} was created`,
-  },
-  'network.removed': {
-    when: '`docker network rm` has removed a network.',
-    words: (it) => `network ${it.detail} was removed`,
-  },
-  'encryption.on': {
-    when: '`shoal network encrypt on`, `shoal init --encrypt` or a restore has turned encryption on. The hosts then change over.',
-    words: () => 'encryption between hosts was turned on',
-  },
-  'encryption.off': {
-    when: '`shoal network encrypt off` or a restore has turned encryption off.',
-    words: () => 'encryption between hosts was turned off',
-  },
-  'network.conflict': {
-    when: 'Two hosts created one network at once, with different settings.',
-    words: (it) =>
-      `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} do not count`,
-  },
-} satisfies Record<string, { when: string; words: (it: Subject) => string }>;
-
-export type EventKind = keyof typeof EVENT_KINDS;
 
 /** One event as it is stored and sent. Fields without a value are null, so the keys are always the same. */
 export interface MeshEvent extends Subject {
@@ -317,6 +26,8 @@ export interface MeshEvent extends Subject {
   by: string | null;
   /** name that the operator's client gave; usually known only on the host `by` */
   caller: string | null;
+  /** the user that the agent of `by` has checked */
+  user: string | null;
   /** the reason, in words */
   cause: string | null;
   /** the whole event in one line */
@@ -333,6 +44,7 @@ export interface Happening extends Partial<Omit<Subject, 'host'>> {
   by?: HostId | null;
   /** absent: the caller of this step's command, if `by` is this host */
   caller?: string | undefined;
+  user?: string | undefined;
   cause?: string | null;
   topic?: string | null;
   /** id and stamp for events from rows that all hosts read: the same everywhere */
@@ -347,6 +59,7 @@ export function happened(state: State, happening: Happening): void {
     host = state.self,
     by = null,
     caller = (by === state.self && state.out.caller) || null,
+    user = (by === state.self && state.out.user) || null,
     cause = null,
     serviceId = null,
     topic = null,
@@ -363,12 +76,26 @@ export function happened(state: State, happening: Happening): void {
   const words = EVENT_KINDS[kind].words({ ...subject, detail: happening.change ?? subject.detail });
   const why = words.endsWith('.') ? ` (${cause})` : `: ${cause}`;
   // Readers keep the longer text when two hosts report one event, so the caller's name is appended to the text.
-  const asked = who === null ? '' : `, by an operator on ${who}${caller === null ? '' : ` (${caller})`}`;
+  const operator = `an operator on ${who}${caller === null ? '' : ` (${caller})`}`;
+  const asked = who === null ? '' : `, by ${user === null ? operator : `the user ${user} through ${who}`}`;
   const text = `${words}${cause ? why : ''}${asked}`;
   const id = shared?.id ?? `${state.self}/${stamp}`;
   emit(state, {
     kind: 'event',
-    event: { ...subject, id, topic, stamp, kind, hostId: host, serviceId, by: who, caller, cause, text },
+    event: {
+      ...subject,
+      id,
+      topic,
+      stamp,
+      kind,
+      hostId: host,
+      serviceId,
+      by: who,
+      caller,
+      user,
+      cause,
+      text,
+    },
   });
 }
 

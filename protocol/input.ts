@@ -7,14 +7,17 @@ import type { TagFindings } from './commands/pin.ts';
 import type { PlatformFindings } from './commands/platforms.ts';
 import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
+import type { User } from './contract/rights.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { HeldCopy } from './contract/standby.ts';
+import type { NewUser } from './contract/users.ts';
 import type { Handover } from './data/volumes/compose-project.ts';
 import type { VolumeFindings } from './data/volumes/search.ts';
 import type { RequestCount } from './domains/requests.ts';
 import type { Outcome } from './duties/duty.ts';
 import type { EngineEvent } from './engine.ts';
 import type { AgentStart } from './events/start.ts';
+import type { Happening } from './events.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
 import type { DataDisk, DiskSpace } from './load.ts';
@@ -33,8 +36,8 @@ import type { Role } from './trust/certificate.ts';
 export type RequestId = number;
 export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
 
-/** A command of an operator. The answer is a `reply` effect with the same request id. `caller`: the name that events give. */
-export type Command = Order & { caller?: string | null };
+/** A command of an operator. The answer is a `reply` effect with the same request id. `caller`: the name that events give. `user` limits the command (rule A7). */
+export type Command = Order & { caller?: string | null; user?: User | undefined };
 
 /**
  * `tags`: the digests that registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts
@@ -61,6 +64,8 @@ type Order =
       files?: Content[];
       /** unnamed volumes of a Compose project on this host, which the deploy replaces */
       handovers?: Handover[];
+      /** how long the stack lives after each deploy; null: for ever; absent: as before */
+      expiresMs?: Millis | null;
       pull?: PullChoice;
       monitorMs?: Millis;
       tags?: TagFindings;
@@ -91,6 +96,10 @@ type Order =
   /** a plain container of this host joins or leaves attachable networks */
   | ({ command: 'setGuest' } & GuestChange)
   | InviteOrder
+  | { command: 'addUser'; added: NewUser }
+  | { command: 'removeUser'; name: string }
+  /** a user's request that writes no row, and is to be an event */
+  | { command: 'recordRequest'; event: Happening }
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
   /** `rotated`: the roles whose invites are revoked */
   | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }

@@ -145,6 +145,8 @@ interface Out {
   asOf?: Hlc;
   /** name of the caller whose command this step carries out */
   caller?: string | undefined;
+  /** name of that caller as a user */
+  user?: string | undefined;
   effects: Effect[];
 }
 

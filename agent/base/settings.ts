@@ -6,6 +6,8 @@ export interface Settings {
   dataDir: string;
   /** folder that a reboot empties; it holds the boot id */
   runDir: string;
+  /** home of the account by which users come in; null: this agent admits none */
+  usersDir: string | null;
   name: string;
   labels: Record<string, string>;
   listen: Address;

@@ -45,6 +45,7 @@ const shape = object({
   from: name,
   by: name,
   caller: name,
+  user: name,
   detail: nullable(text(LONGEST)),
   cause: nullable(text(LONGEST)),
   text: text(2 * LONGEST),
@@ -96,7 +97,8 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
     add(event) {
       // Several rows of one change may report the same event. The second report replaces the first if its text
       // differs.
-      if (held.get(event.id)?.text === event.text) return;
+      const known = held.get(event.id);
+      if (known?.text === event.text || (known?.user && !event.user)) return;
       held.delete(event.id);
       held.set(event.id, event);
       trim(held, bounds.events);

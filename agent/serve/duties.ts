@@ -13,11 +13,12 @@ import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
 import type { BackingUp } from '../data/backups/request.ts';
 import type { Cloning } from '../data/clone/steps.ts';
+import type { Keeping } from '../data/standby/open.ts';
 import { askWhatIf, type Supposing } from '../data/standby/whatif.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 
-type Parts = BackingUp & Cloning & Supposing;
+type Parts = BackingUp & Cloning & Keeping & Supposing;
 
 /** `action` has the type that the duty declares. `signal` tells that its time is up. */
 type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<Outcome>;
@@ -36,6 +37,8 @@ const ACTS: Record<string, Act> = {
     (await import('../data/clone/drill.ts')).actOnDrill(member, action, signal),
   'drill-remains': async (member, action: DrillAction) =>
     (await import('../data/clone/drill.ts')).removeRemains(member, action),
+  expiry: async (member, names: string[]) =>
+    (await import('../data/expired.ts')).deleteExpired(member, names),
   'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
   'public-dns': async (member, action: ZoneAction) =>
     (await import('../features/domains/zones/act.ts')).actOnZone(member, action),

@@ -37,6 +37,8 @@ import { openHistory } from '../features/history/open.ts';
 import { fetchImage } from '../features/images/fetch.ts';
 import { openAdvertised } from '../features/joining/advertised.ts';
 import { openAdmitter } from '../features/joining/let-in.ts';
+import { openAccount } from '../features/users/account.ts';
+import { auditUsers } from '../features/users/audit.ts';
 import { openEventRing } from '../loop/events.ts';
 import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers } from '../loop/loop.ts';
@@ -218,7 +220,10 @@ function memberOf(
     events,
     log,
   });
+  const account = openAccount(running, settings.usersDir);
   const stops = [
+    account.close,
+    auditUsers(running, log),
     measureLoad(engine, loop, settings),
     history.close,
     watchStopped(engine, loop),
@@ -228,6 +233,7 @@ function memberOf(
     ...shared,
     ...openData(shared, settings.dataDir),
     history,
+    account,
     operations: openOperations(log),
     work: () => {
       parts.isWorking = true;

@@ -1,4 +1,5 @@
 /** The running parts of a member of a mesh, and what they are made from. `member.ts` makes and connects them. */
+
 import type { Event } from '../../protocol/input.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
 import type { Identity } from '../base/keys/keys.ts';
@@ -18,6 +19,7 @@ import type { History } from '../features/history/open.ts';
 import type { Images } from '../features/images/open.ts';
 import type { Transfers } from '../features/images/transfers.ts';
 import type { Advertised } from '../features/joining/advertised.ts';
+import type { Account } from '../features/users/account.ts';
 import type { EventRing } from '../loop/events.ts';
 import type { Drivers, Loop } from '../loop/loop.ts';
 import type { RetirableEngine } from '../loop/retire.ts';
@@ -29,6 +31,7 @@ export interface Member extends Data {
   dns: Dns;
   events: EventRing;
   history: History;
+  account: Account;
   /** null: other hosts reach containers by published ports only */
   network: Network | null;
   firewall: FirewallCheck;

@@ -22,11 +22,18 @@ import { MTU } from '../drivers/network/underlay.ts';
 
 export class SettingsError extends Error {}
 
+const USERS_DIR = '/var/lib/shoal-users';
+
 /** Run `npm run docs` after a change. */
 export const FLAGS = {
   config: { type: 'string', help: 'YAML file with these settings', value: 'FILE' },
   'data-dir': { type: 'string', help: 'folder for the keys and state of this host', value: 'DIR' },
   'run-dir': { type: 'string', help: 'folder for run-time files; a reboot empties it', value: 'DIR' },
+  'users-dir': {
+    type: 'string',
+    help: `home of the account for users; with the usual --run-dir, ${USERS_DIR}`,
+    value: 'DIR',
+  },
   name: { type: 'string', help: "this host's name", value: 'NAME' },
   label: { type: 'string', multiple: true, help: 'label of this host, repeatable', value: 'K=V' },
   listen: { type: 'string', help: 'address and port for other agents, TCP and UDP', value: 'HOST:PORT' },
@@ -173,6 +180,15 @@ function fromFile(path: string): Raw {
   }
 }
 
+/** A second agent on a machine has a run folder of its own, and must leave the keys of the installed one alone. */
+function usersDir(given: string, runDir: string): string | null {
+  if (given === '') return runDir === DEFAULTS['run-dir'] ? USERS_DIR : null;
+  if (/^\/[\w./-]+$/.test(given)) return given;
+  throw new SettingsError(
+    `--users-dir ${given}: write a path that begins with /, of letters, digits and . _ -`,
+  );
+}
+
 function check(raw: Raw): Settings {
   const one = (key: string): string => {
     const value = raw[key];
@@ -183,6 +199,7 @@ function check(raw: Raw): Settings {
   return {
     dataDir: one('data-dir'),
     runDir: one('run-dir'),
+    usersDir: usersDir(one('users-dir'), one('run-dir')),
     name: one('name') === '' ? nameOfMachine() : checkName(one('name')),
     labels: Object.fromEntries(many('label').map(label)),
     listen,

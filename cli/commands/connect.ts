@@ -1,23 +1,40 @@
 /** `shoal __connect`: connects input and output to the agent's socket. `shoal -H` runs it by ssh on the other machine. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { connectionFault } from '../client/client.ts';
 import type { Context } from '../context.ts';
-import { JOINED } from '../ssh/connection.ts';
+import { badRequest, unreachable } from '../failure.ts';
+import { CONNECT, JOINED } from '../ssh/connection.ts';
 import type { CommandModule } from './command.ts';
 
-const join = async ({ socket: path }: Context): Promise<number | undefined> => {
+/** Tells the agent which key sshd has checked, before any byte of the client. */
+async function greet(socket: Socket, key: string): Promise<void> {
+  socket.write(`POST /${key} HTTP/1.1\r\nHost: shoal\r\n\r\n`);
+  let answer = '';
+  for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
+    answer += chunk;
+    if (answer.endsWith('\r\n\r\n')) return;
+  }
+  throw unreachable('this key has too many open connections: end some logs or shells');
+}
+
+/** `key`: set by `authorized_keys` of the account for users, whose clients cannot choose the command. */
+const join = async ({ socket: path, io }: Context, key: string | undefined): Promise<number | undefined> => {
+  const asked = key === undefined ? CONNECT : io.env['SSH_ORIGINAL_COMMAND'];
+  if (asked !== CONNECT && asked !== 'docker system dial-stdio')
+    throw badRequest('this account has no shell and runs no command: use it by `shoal -H ssh://shoal@HOST`');
   const socket = connect(path);
   try {
     await once(socket, 'connect');
   } catch (error) {
     const fault = connectionFault(error, path);
-    if (fault.code === 'NOT_ALLOWED' && hasSudo()) return bySudo(path);
+    if (fault.code === 'NOT_ALLOWED' && key === undefined && hasSudo()) return bySudo(path);
     throw fault;
   }
-  process.stdout.write(JOINED);
+  if (key !== undefined) await greet(socket, key);
+  if (asked === CONNECT) process.stdout.write(JOINED);
   // Either side may end first: the agent after its answer, or the caller when it is gone.
   const input = pipeline(process.stdin, socket).catch(() => undefined);
   await pipeline(socket, process.stdout, { end: false }).catch(() => undefined);
@@ -38,5 +55,5 @@ const bySudo = (socket: string): number => {
 export const examples: CommandModule['examples'] = [];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.action(() => act(join));
+  command.option('--as <key>').action(({ as }: { as?: string }) => act((context) => join(context, as)));
 };

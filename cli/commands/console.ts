@@ -1,6 +1,7 @@
 /** `shoal console`: serves the web console on this machine until Ctrl-C, or publishes it under a domain. */
 
 import { InvalidArgumentError } from 'commander';
+import { limited } from '../../protocol/shared/rights.ts';
 import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
 import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
 import { type Context, sayJson, show, userOf } from '../context.ts';
@@ -30,7 +31,9 @@ async function serve(context: Context, named: Named, { port, readOnly = false }:
   });
   if (context.json) sayJson(context, { url, host: choice.host, readOnly });
   else context.say(url);
-  const rights = readOnly ? 'can read the mesh and its logs' : 'has the rights of root on every host';
+  const user = limited(choice.user);
+  const mighty = user ? `has the rights of the user ${user.name}` : 'has the rights of root on every host';
+  const rights = readOnly ? 'can read the mesh and its logs' : mighty;
   tell(`Open this link in a browser on this machine. Anyone here who has it ${rights}.`);
   tell(`The console uses ${choice.host}, and runs until Ctrl-C.`);
   void checkOthers(choice, stop.signal).then((lines) => stop.signal.aborted || tell(lines.join('\n')));

@@ -1,9 +1,19 @@
-/** `shoal context ls|use|rm`: the meshes that this machine remembers, so that commands need no -H. */
+/** `shoal context ls|add|use|rm`: the meshes that this machine remembers, so that commands need no -H. */
+
 import { existsSync } from 'node:fs';
+import { createClient } from '../client/client.ts';
 import { type Context, sayJson } from '../context.ts';
-import { type Contexts, changeContexts, type Remembered, readContexts } from '../contexts/store.ts';
-import { CommandError } from '../failure.ts';
+import {
+  type Contexts,
+  changeContexts,
+  type Remembered,
+  readContexts,
+  rememberHost,
+} from '../contexts/store.ts';
+import { badRequest, CommandError } from '../failure.ts';
 import { table } from '../output/table.ts';
+import { readSshAddress } from '../ssh/address.ts';
+import { bySsh } from '../ssh/way.ts';
 import type { CommandModule } from './command.ts';
 
 const NONE = 'there are no contexts yet: `shoal host add USER@HOST` makes one';
@@ -36,6 +46,19 @@ const named = ({ contexts }: Contexts, name: string): Remembered => {
   throw new CommandError({ code: 'NOT_FOUND', message: `no such context: ${name}; ${known}` });
 };
 
+/** Asks each host for its mesh, since a context must lead to one mesh only. */
+async function add(context: Context, addresses: string[]): Promise<void> {
+  const { env } = context.io;
+  const ways = addresses.map((address) => bySsh(readSshAddress(address, 'the address'), env));
+  const pings = await Promise.all(ways.map((way) => createClient(way).call('GET /ping', {}))).finally(() => {
+    for (const way of ways) way.close();
+  });
+  const [mesh, ...others] = new Set(pings.map(({ data }) => data.mesh));
+  if (!mesh || others.length > 0)
+    throw badRequest('these hosts are not all members of one mesh: name only such hosts');
+  use(context, addresses.map((address) => rememberHost(env, mesh, address))[0] ?? '');
+}
+
 const use = (context: Context, name: string): void => {
   const data = changeContexts(context.io.env, (all) => {
     const chosen = named(all, name);
@@ -59,6 +82,7 @@ const remove = (context: Context, name: string): void => {
 
 export const examples: CommandModule['examples'] = [
   ['shoal context ls', 'list the meshes that this machine remembers, and their hosts'],
+  ['shoal context add ssh://shoal@h1 ssh://shoal@h2', 'use h2 when h1 does not answer'],
   ['shoal context use staging', 'send later commands to that mesh'],
 ];
 
@@ -68,6 +92,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('ls')
     .description('list the contexts; * marks the one in use')
     .action(() => act(async (context) => list(context)));
+  command
+    .command('add')
+    .description('remember hosts of a mesh, and send later commands there')
+    .argument('<address...>', 'ssh://USER@HOST')
+    .action((addresses: string[]) => act((context) => add(context, addresses)));
   command
     .command('use')
     .description('send later commands to the hosts of this context')

@@ -7,6 +7,7 @@ import { lockText } from '../../protocol/shared/access.ts';
 import { ENCRYPTED_LABEL } from '../../protocol/shared/labels.ts';
 import { stackFault } from '../../protocol/shared/stack-name.ts';
 import { wantedOf } from '../../protocol/shared/standing.ts';
+import { parseExpiry } from '../arguments/expiry.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';
@@ -38,6 +39,7 @@ type Options = {
   prune?: boolean;
   pull?: PullChoice;
   dryRun?: boolean;
+  expires?: number | 'never';
   replaceCompose?: boolean;
   /** false: `--no-build` */
   build?: boolean;
@@ -134,11 +136,16 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   await checkDuties(context, written);
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
-  const { prune, pull } = options;
+  const { prune, pull, expires } = options;
   const rest = { stack, ...(files.length > 0 && { files }), ...(prune && { prune }) };
   await checkLocalFiles(context, { ...rest, services: given }, binds);
   const services = await withBuilt(context, given, builds, options);
-  const body = { ...rest, services, ...(pull && { pull }) };
+  const body = {
+    ...rest,
+    services,
+    ...(pull && { pull }),
+    ...(expires && { expiresMs: expires === 'never' ? null : expires }),
+  };
   const store = async () =>
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   const locked = services.flatMap((spec) => (lockText(spec) === undefined ? [] : spec.Name));
@@ -193,6 +200,14 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--no-build', 'build no image, and keep the present ones')
     .addOption(pullOption())
     .option('--replace-compose', 'stop the Compose project of this name; it returns if the tasks fail')
+    .addOption(
+      new Option(
+        '--expires <duration>',
+        'delete this new stack and its volumes so long after its last deploy, such as 7d; never ends that',
+      )
+        .argParser((text) => (text === 'never' ? text : parseExpiry(text)))
+        .conflicts('replaceCompose'),
+    )
     .option('--dry-run', 'show what would happen, and change nothing')
     .action(
       (stack: string | undefined, { composeFile, ...options }: Options & { composeFile?: string[] }) => {

@@ -17,6 +17,7 @@ interface Options {
   until?: number;
   service?: string;
   host?: string;
+  user?: string;
 }
 
 const DEFAULT_MS = 3_600_000;
@@ -51,14 +52,16 @@ const createReader = (style: Style) => {
 };
 
 const show = async (context: Context, options: Options): Promise<void> => {
-  const { follow, service, host, until } = options;
+  const { follow, service, host, user, until } = options;
   if (follow) endOnInterrupt();
   const since = options.since ?? (follow ? undefined : Date.now() - DEFAULT_MS);
-  const query = { follow, sinceMs: since, untilMs: until, service, host };
+  const query = { follow, sinceMs: since, untilMs: until, service, host, user };
   const { io, json, style } = context;
   const read =
     style.columns === undefined ? (line: EventInfo) => wholeLine(line, style) : createReader(style);
   for await (const line of context.events({ query })) {
+    // An older agent ignores the filter.
+    if (user !== undefined && !isGap(line) && line.user !== user) continue;
     if (json) await writeTo(io.stdout, `${escaped(JSON.stringify(line))}\n`);
     else if (isGap(line)) await writeTo(io.stderr, `shoal: ${oneLine(line.text)}\n`);
     else await writeTo(io.stdout, `${style.safe(read(line))}\n`);
@@ -85,6 +88,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--until <when>', 'only events before this time, such as 10m or 2026-01-31', moment)
     .option('--service <service>', 'only events of this service or stack')
     .option('--host <host>', 'only events of this host')
+    .option('--user <user>', 'only what this user has asked for')
     .action((name: string | undefined, options: Options) =>
       act((context) => {
         if (name !== undefined && options.service !== undefined)

@@ -13,6 +13,10 @@ export const COMMANDS = {
     summary: 'print an invite for another host, or list or remove invites',
     load: () => import('./invite.ts'),
   },
+  user: {
+    summary: 'let people and CI jobs in by their ssh keys, with limited rights',
+    load: () => import('./user.ts'),
+  },
   leave: { summary: 'take this host out of its mesh', isOfOneHost: true, load: () => import('./leave.ts') },
   hosts: { summary: 'list the hosts of the mesh', shown: 'not', load: () => import('./hosts.ts') },
   host: {

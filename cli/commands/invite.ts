@@ -3,11 +3,11 @@
 import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { InviteInfo } from '../../protocol/contract/invites.ts';
+import { parseExpiry } from '../arguments/expiry.ts';
 import { type Context, sayJson, show, tellFreshness } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { oneLine, span } from '../output/output.ts';
 import { table } from '../output/table.ts';
-import { parseMillis } from '../text/duration.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {
@@ -15,12 +15,6 @@ interface Options {
   expires?: number;
   uses?: number;
 }
-
-const parseExpiry = (text: string): number => {
-  const ms = parseMillis(text);
-  if (ms === undefined || ms <= 0) throw new InvalidArgumentError('Expected a duration such as 24h or 7d.');
-  return ms;
-};
 
 const parseUses = (text: string): number => {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError('Expected a whole number, 1 or more.');

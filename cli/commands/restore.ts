@@ -14,6 +14,7 @@ interface Options {
   dryRun?: boolean;
   overwrite?: boolean;
   force?: boolean;
+  users?: boolean;
   host?: string[];
 }
 
@@ -64,7 +65,14 @@ const restore = async (context: Context, file: string, options: Options): Promis
   const { dryRun = false, overwrite = false, force = false, host: hosts = [] } = options;
   const { readForRestore } = await import('../backup/file.ts');
   const document = readForRestore(file === '-' ? file : resolve(context.io.cwd, file));
-  const answer = await ask(context, { ...document, dryRun, overwrite, force, hosts });
+  const answer = await ask(context, {
+    ...document,
+    dryRun,
+    overwrite,
+    force,
+    hosts,
+    ...(options.users && { users: true }),
+  });
   const shown = answer.data;
   const missing = shown.filter(isMissing);
   if (context.json) sayJson(context, { data: shown, dryRun });
@@ -100,6 +108,7 @@ export const define: CommandModule['define'] = (command, act) => {
       'give a new host the settings, volumes and constraints of a lost one; repeatable',
       (pair: string, pairs: string[] = []) => [...pairs, pair],
     )
+    .option('--users', 'also admit the users of the backup')
     .option('--force', 'restore a backup of another mesh even if this mesh has services of its own')
     .action((file: string, options: Options) => act((context) => restore(context, file, options)));
 };

@@ -59,13 +59,17 @@ async function restore(context: Context, stack: string, options: Options): Promi
 
 async function config(context: Context, stack: string): Promise<void> {
   const envelope = await context.call('GET /stacks/:stack/config', { params: { stack } });
-  const { text, changed } = envelope.data;
+  const { text, changed, deployer } = envelope.data;
   if (text === null) {
     const message = `${stack} has no current file: \`shoal deploy\` stores one, and \`shoal inspect SERVICE\` shows what runs`;
     throw new CommandError({ code: 'NOT_FOUND', message });
   }
   if (context.json) return sayJson(context, envelope);
   context.say(text.replace(/\n$/, ''));
+  if (deployer)
+    context.tell(
+      `note: the user ${deployer} has written this file: read it before you deploy it as an admin`,
+    );
   if (changed.length > 0) context.tell(`note: changed since this file was deployed: ${changed.join(', ')}`);
   tellFreshness(context, envelope.freshness);
 }

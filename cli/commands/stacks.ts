@@ -16,13 +16,24 @@ interface Stack {
   stopped?: number;
   /** only for a clone: the original stack */
   cloneOf?: string;
+  /** only for a stack with `--expires`: ISO time of its removal */
+  expiresAt?: string;
   /** only with scheduled jobs: their number, and how many of them have failed in their last run */
   jobs?: { scheduled: number; failed: number };
 }
 
 const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   const stacks = new Map<string, Stack>();
-  for (const { stack: name, running, desired, schedule, lastResult, cloneOf, stopped } of services) {
+  for (const {
+    stack: name,
+    running,
+    desired,
+    schedule,
+    lastResult,
+    cloneOf,
+    stopped,
+    expiresAt,
+  } of services) {
     if (name === null) continue;
     const stack = stacks.get(name) ?? { name, services: 0, running: 0, desired: 0 };
     const { scheduled, failed } = stack.jobs ?? { scheduled: 0, failed: 0 };
@@ -33,6 +44,7 @@ const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
       desired: stack.desired + desired,
       ...(stopped && { stopped: (stack.stopped ?? 0) + 1 }),
       ...(cloneOf !== undefined && { cloneOf }),
+      ...(expiresAt !== undefined && { expiresAt }),
       ...(schedule !== undefined && {
         jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailed(lastResult)) },
       }),
@@ -61,7 +73,7 @@ export const define: CommandModule['define'] = (command, act) => {
         const rows = stacks.map((stack) => [
           stack.cloneOf === undefined ? stack.name : `${stack.name} (clone of ${stack.cloneOf})`,
           String(stack.services),
-          runningText(stack),
+          runningText(stack) + (stack.expiresAt ? `, expires on ${stack.expiresAt.slice(0, 10)}` : ''),
           jobsText(stack),
         ]);
         return table(

@@ -1,6 +1,8 @@
 /** The messages between a tab and `shoal console`: JSON on one WebSocket, since a browser has only six connections for all tabs. */
+
 import type { ExecRequest } from '../../protocol/contract/api.ts';
 import type { Failure } from '../../protocol/contract/errors.ts';
+import type { User } from '../../protocol/contract/rights.ts';
 import type { RouteWith } from '../../protocol/contract/routes.ts';
 import type { StateLine } from '../../protocol/contract/state.ts';
 
@@ -56,6 +58,8 @@ export interface Link {
   /** one line, if the link is down or refused */
   reason: string | null;
   isReadOnly: boolean;
+  /** only if the console uses a user's key */
+  user?: User | undefined;
   /** hosts whose plug can be pulled, and whether each has power; null except under `npm start` */
   plugs: Record<string, boolean> | null;
 }

@@ -1,6 +1,6 @@
 /** Shows domains: one row for each route, and their faults below. */
 import type { CertificateInfo, DomainInfo } from '../../protocol/contract/domains.ts';
-import { faultLines } from '../../protocol/shared/domains.ts';
+import { faultLines, NO_PORT, shownRoutes } from '../../protocol/shared/domains.ts';
 import { count, oneLine, type Style } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 
@@ -13,22 +13,22 @@ const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
   certificate ? certificateText(certificate) : orderedBy ? `none yet, ${orderedBy} orders it` : 'none';
 
 const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
-  domain.routes
-    .toReversed()
-    .map(({ path, service, port, redirect, tasks, access = 'public' }) => [
-      `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
-      service === ''
+  shownRoutes(domain).map(({ path, service, port, redirect, tasks, access = 'public' }) => [
+    `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
+    port === NO_PORT
+      ? 'the names that users deploy'
+      : service === ''
         ? 'the console'
         : redirect === null
           ? `${service}:${port} (${count(tasks, 'task')})`
           : `redirect to ${redirect}`,
-      domain.state === 'waiting'
-        ? domain.state
-        : { text: domain.state, paint: domain.state === 'ready' ? style.good : style.bad },
-      String(domain.hosts.length),
-      certificateCell(domain),
-      oneLine(access),
-    ]);
+    domain.state === 'waiting'
+      ? domain.state
+      : { text: domain.state, paint: domain.state === 'ready' ? style.good : style.bad },
+    String(domain.hosts.length),
+    certificateCell(domain),
+    oneLine(access),
+  ]);
 
 export const domainTable = (domains: readonly DomainInfo[], style: Style): string =>
   [

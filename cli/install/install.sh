@@ -22,6 +22,8 @@ LINK=/usr/local/bin/shoal
 UNIT=/etc/systemd/system/shoal.service
 SETTINGS=/etc/default/shoal
 LOG=/var/log/shoal.log
+# The home of the account by which users come in.
+USERS=/var/lib/shoal-users
 # bash reads this file before each command that comes by ssh.
 BASHRC=~root/.bashrc
 SSH_MARK='# added by shoal'
@@ -231,6 +233,22 @@ remove_ssh_line() {
   if grep -qs "$SSH_MARK\$" "$BASHRC"; then sed -i --follow-symlinks "/$SSH_MARK\$/d" "$BASHRC"; fi
 }
 
+has_account() { grep -q "^shoal:.*:$USERS:[^:]*\$" /etc/passwd; }
+
+# Makes the account for users. Root owns its home, and the agent writes its keys. sshd refuses an account whose password is `!`.
+make_account() {
+  if ! has_account && { id shoal || grep -q '^shoal:' /etc/group; } >/dev/null 2>&1; then
+    say 'this host admits no users, since it has an account or group shoal of its own: rename that, and run this again'
+  elif has_account || useradd --system --user-group --no-create-home --home-dir "$USERS" --shell /bin/sh --password '*' shoal; then
+    mkdir -p "$USERS/.ssh" && chmod 755 "$USERS" "$USERS/.ssh" && chmod -R go+rX "$OPT"
+    chcon -R -t ssh_home_t "$USERS/.ssh" 2>/dev/null || true
+    mkdir -p -m 750 "$USERS/run" && chgrp shoal "$USERS/run"
+    flush /etc
+  else
+    say 'this host admits no users, since useradd has failed'
+  fi
+}
+
 # Notes the folder to return to. The note of an unfinished upgrade stays, unless its new agent has been started since.
 note_previous() {
   if [ -z "$before" ] || { [ -d "$PREVIOUS" ] && ! is_running "$before"; }; then return; fi
@@ -315,6 +333,7 @@ install() {
   ln -sfn "$OPT/current/cli/shoal" "$LINK"
   flush "${LINK%/*}"
   write_unit
+  make_account
   [ "$before" = "$folder" ] && say "$label is installed already" || say "installed $label"
   run_agent
   # An upgrade adds no such line: a script that removes all containers of this host by ssh would then reach all hosts.
@@ -405,7 +424,8 @@ uninstall() {
   fi
   case $(readlink "$LINK" 2>/dev/null || true) in "$OPT"/*) rm -f "$LINK" ;; esac
   rm -f /etc/wireguard/.shoal-*
-  for path in "$OPT" /run/shoal /var/lib/shoal "$SETTINGS" "$LOG"; do
+  if has_account; then userdel --force shoal 2>/dev/null || say 'the account shoal stays: run `userdel shoal`'; fi
+  for path in "$OPT" "$USERS" /run/shoal /var/lib/shoal "$SETTINGS" "$LOG"; do
     # A mounted folder cannot be deleted, but it can be emptied.
     rm -rf "$path" 2>/dev/null || [ -z "$(ls -A "$path")" ] || fail "$path cannot be deleted"
   done

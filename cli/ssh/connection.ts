@@ -10,6 +10,7 @@ import type { CommandError } from '../failure.ts';
 import type { SshAddress } from './address.ts';
 import { explainEnd } from './explain.ts';
 
+export const CONNECT = 'shoal __connect';
 /** Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is skipped. */
 export const JOINED = 'shoal: joined to the agent\n';
 
@@ -44,7 +45,7 @@ export const connectBySsh = async (
   over: AbortSignal,
   connectSeconds = CONNECT_SECONDS,
 ): Promise<Duplex> => {
-  const child = spawn('ssh', argumentsOf(address, 'shoal __connect', connectSeconds), { env, signal: over });
+  const child = spawn('ssh', argumentsOf(address, CONNECT, connectSeconds), { env, signal: over });
   const ended = endOf(child, address);
   const early = await Promise.race([joined(child), ended]);
   if (early !== undefined) throw early ?? explainEnd(address, 0, '');

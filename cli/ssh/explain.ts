@@ -7,7 +7,7 @@ const SSH_FAILED = 255;
 const NO_SUCH_COMMAND = 127;
 
 /** `words`: standard error of ssh and the remote command. */
-export const explainEnd = ({ name, host }: SshAddress, cause: unknown, words: string): CommandError => {
+export const explainEnd = ({ name, host, user }: SshAddress, cause: unknown, words: string): CommandError => {
   if (cause instanceof Error) {
     const isMissing = 'code' in cause && cause.code === 'ENOENT';
     return unreachable(
@@ -20,6 +20,10 @@ export const explainEnd = ({ name, host }: SshAddress, cause: unknown, words: st
     if (last.includes('Host key verification failed'))
       return unreachable(
         `this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``,
+      );
+    if (last.includes('Permission denied') && user === 'shoal')
+      return unreachable(
+        `${name} accepts none of our keys: an admin sees by \`shoal user ls\` whether ${host} admits yours; if it does, its sshd needs the line \`AllowUsers shoal\` beside any such line, or \`AllowGroups shoal\``,
       );
     if (last.includes('Permission denied')) return unreachable(`${name} accepts none of our keys: ${last}`);
     return unreachable(`ssh cannot connect to ${name}: ${last}`);

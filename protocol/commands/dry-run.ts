@@ -11,13 +11,13 @@ import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { type Nomination, nominate } from '../placement/nominate.ts';
-import { createOrder, waitFor } from '../placement/order.ts';
+import { waitFor } from '../placement/order.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { withRunNote } from '../queries/job-room.ts';
 import { whyNowhere } from '../queries/open-task.ts';
 import { RUN } from '../records/claim.ts';
-import { copyTable, entriesOf, entriesOfService } from '../records/table.ts';
+import { entriesOf, entriesOfService } from '../records/table.ts';
 import { differencesOf } from '../services/differences.ts';
 import { isFailure } from '../services/find.ts';
 import { groupSlots, leaderOf } from '../services/groups.ts';
@@ -25,6 +25,7 @@ import { nextReleaseOf } from '../services/next-release.ts';
 import { readService, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
+import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
 import { putInPlace } from './release.ts';
 import { readOnlyRefusal } from './state.ts';
@@ -70,24 +71,6 @@ export function planDeploy(
 
 const isFollower = (state: State, id: string): boolean =>
   state.services.get(id)?.slots.some((slot) => leaderOf(state, slot) !== slot) ?? false;
-
-/** Copies every part of the state that commands and placement change. */
-export const copyOf = (state: State): State => ({
-  ...state,
-  meta: { ...state.meta },
-  random: { ...state.random },
-  table: copyTable(state.table),
-  gossip: { ...state.gossip, outbox: new Map() },
-  membership: { ...state.membership },
-  services: new Map(state.services),
-  atRest: new Map(),
-  order: createOrder(),
-  openSlots: new Map(state.openSlots),
-  standby: new Map(),
-  dirty: { services: new Set(), slots: new Set(), objects: [], all: false, view: false, works: false },
-  timers: new Map(),
-  out: { put: new Map(), remove: new Set(), mustPersist: false, written: [], effects: [] },
-});
 
 function tasksAfter(before: State, after: State, id: string): PlannedTask[] {
   const service = after.services.get(id);

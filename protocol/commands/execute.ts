@@ -12,6 +12,7 @@ import { giveUpCopy, noteGone } from '../data/volumes/home.ts';
 import { writeHostnames } from '../data/volumes/hostnames.ts';
 import { replicaNotes } from '../data/volumes/replicas.ts';
 import { refuseSeveral, silenceNotes } from '../data/volumes/search.ts';
+import { happened } from '../events.ts';
 import type { Command, RequestId } from '../input.ts';
 import { invariant } from '../invariants.ts';
 import { clockOffsets } from '../membership/clocks.ts';
@@ -24,17 +25,22 @@ import { readService, scaledTo } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
 import { beginCommand, writeMode } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
+import { limited } from '../shared/rights.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
+import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts';
+import { refuseChanges } from '../users/changes.ts';
 import { awaitStored } from './ack.ts';
 import { acceptTakeover, revertTo } from './aside.ts';
 import { refuseClones } from './clones.ts';
+import { copyOf } from './copy-state.ts';
 import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
 import { editCluster } from './edit-cluster.ts';
 import { editFile } from './edit-file.ts';
 import { editService } from './edit-service.ts';
 import { addDataNotes, formerNameNotes, refuseAbsent } from './empty-start.ts';
+import { refuseExpiry, volumeRecorder } from './expiry.ts';
 import { expose, unexpose } from './expose.ts';
 import { removeFile, setFile } from './files.ts';
 import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
@@ -61,6 +67,7 @@ import { addStandbyNotes, refuseStandbys } from './standbys.ts';
 import { startServices, stopServices } from './stop.ts';
 import { refuseTags } from './tags.ts';
 import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
+import { addUser, removeUser } from './users.ts';
 import { forgetVolume, useVolume } from './volumes.ts';
 
 type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
@@ -78,6 +85,7 @@ export function onCommand(state: State, request: RequestId, command: Command): v
   }
   const before = state.meta.seq;
   state.out.caller = command.caller ?? undefined;
+  state.out.user = command.user?.name;
   const result = carryOut(state, command);
   if (isFailure(result)) {
     invariant(state.meta.seq === before, 'a refused command writes nothing');
@@ -86,18 +94,33 @@ export function onCommand(state: State, request: RequestId, command: Command): v
 }
 
 /** Writes the rows of a command and returns its answer, or refuses it and writes none. */
-export function carryOut(state: State, command: Decision): unknown | Failure {
+export function carryOut(state: State, given: Decision): unknown | Failure {
+  const user = limited(given.user);
+  if (!user || given.command === 'recordRequest') return write(state, given);
+  const command =
+    given.command === 'deploy' ? withKeptDigests(state, user, withGrantedRule(state, user, given)) : given;
+  const trial = copyOf(state);
+  const tried = refuseAsked(state, user, command) ?? write(trial, command);
+  if (isFailure(tried)) return tried;
+  return (
+    refuseChanges(state, trial, user, 'volumes' in command ? command.volumes : undefined) ??
+    write(state, command)
+  );
+}
+
+function write(state: State, command: Decision): unknown | Failure {
   const findings = 'volumes' in command ? command.volumes : undefined;
   const refusal =
     refuseNow(state, command) ??
     refuseClones(state, command) ??
+    refuseExpiry(state, command) ??
     (findings ? (refuseAbsent(state, findings) ?? refuseSeveral(state, findings)) : null) ??
     refuseOtherFolder(state, command) ??
     refuseStandbys(state, command) ??
     refuseApart(state, command);
   if (refusal) return refusal;
   const former = formerNameNotes(state, command);
-  const record = deployRecorder(state, command);
+  const recorders = [deployRecorder(state, command), volumeRecorder(state, command)];
   const result = execute(state, command);
   if (isFailure(result)) return result;
   if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
@@ -106,7 +129,7 @@ export function carryOut(state: State, command: Decision): unknown | Failure {
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
   addStandbyNotes(state, command, result);
-  record(result);
+  for (const record of recorders) record(result);
   return result;
 }
 
@@ -136,6 +159,7 @@ const changesOwnRowsOnly = (command: Command['command']): boolean =>
     'volumeAside',
     'nameTasks',
     'setGuest',
+    'recordRequest',
   ].includes(command);
 
 /** Refuses a command if neighbours would refuse its stamp, because the clock is off or was ahead lately (rule R13). */
@@ -191,6 +215,12 @@ function execute(state: State, command: Decision): unknown | Failure {
     case 'recordInvite':
     case 'removeInvites':
       return executeOnInvites(state, command);
+    case 'addUser':
+      return addUser(state, command.added);
+    case 'removeUser':
+      return removeUser(state, command.name);
+    case 'recordRequest':
+      return happened(state, { ...command.event, by: state.self }) ?? null;
     case 'expose':
       return expose(state, command);
     case 'unexpose':

@@ -19,7 +19,7 @@ import { failure } from '../shared/errors.ts';
 import { shellWord } from '../shared/shell-word.ts';
 import { slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { copyOf } from './dry-run.ts';
+import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
 import { putInPlace } from './release.ts';
 

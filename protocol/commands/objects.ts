@@ -1,11 +1,13 @@
 /** Stores and removes objects of the types that need no checks besides those of their declaration, and the setting for encryption. */
 
 import type { Failure } from '../contract/errors.ts';
+import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { typeNamed } from '../objects/index.ts';
 import { list, put, remove } from '../objects/store.ts';
 import type { ObjectType } from '../objects/type.ts';
 import { encryption } from '../objects/types/encryption.ts';
+import { user } from '../objects/types/user.ts';
 import { isFailure, notFound } from '../services/find.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
@@ -22,7 +24,16 @@ function findType(word: string): ObjectType | Failure {
 export function putObject(state: State, command: Extract<Command, { command: 'putObject' }>): Failure | null {
   if (command.type === encryption.type) return setEncryption(state, command.name, command.value);
   const type = findType(command.type);
-  return isFailure(type) ? type : put(state, type, command.name, command.value);
+  const refusal = isFailure(type) ? type : put(state, type, command.name, command.value);
+  if (!refusal && type === user)
+    happened(state, {
+      kind: 'user.added',
+      detail: command.name,
+      cause: 'by a restore',
+      host: null,
+      by: state.self,
+    });
+  return refusal;
 }
 
 export function removeObject(

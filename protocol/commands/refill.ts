@@ -16,7 +16,7 @@ import { readService } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
-import { copyOf } from './dry-run.ts';
+import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
 import { loseVolume } from './restore.ts';
 

@@ -68,7 +68,10 @@ export const isWaitingFor = ({ next }: Service, name: string): boolean =>
 const serviceNamed = ({ table }: State, name: string): Service | undefined =>
   readService(table, idOfName(table, name) ?? '');
 
-const callerOf = ({ out: { caller } }: State): Pick<NextValue, 'caller'> => (caller ? { caller } : {});
+const callerOf = ({ out: { caller, user } }: State): Pick<NextValue, 'caller' | 'user'> => ({
+  ...(caller && { caller }),
+  ...(user && { user }),
+});
 
 /** Writes a changed specification, or holds it back. Returns the field groups that change, now or later. */
 export function writeRelease(

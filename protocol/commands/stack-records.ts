@@ -14,6 +14,7 @@ import { findStack, isFailure } from '../services/find.ts';
 import { isOnlyForced, versionsOf } from '../services/history.ts';
 import { isObject } from '../services/parts.ts';
 import { hostPortsOf, readService, type Service } from '../services/read.ts';
+import { limited } from '../shared/rights.ts';
 import { shorten } from '../shared/shorten.ts';
 import { IMAGE_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
@@ -85,14 +86,16 @@ function entryOf(
 
 export function storeStackFile(
   state: State,
-  { stack, text }: Extract<Command, { command: 'storeStackFile' }>,
+  { stack, text, user }: Extract<Command, { command: 'storeStackFile' }>,
 ): { notes: string[] } | Failure {
   const found = findStack(state, stack);
   if (isFailure(found)) return found;
   const held = stackConfig(state, stack);
   if (held.text === text && held.changed.length === 0) return { notes: [] };
   const services = membersOf(state, stack).map(({ name }) => name);
-  const fault = text !== null && put(state, stackFile, stack, { text, stamp: state.meta.hlc, services });
+  const fault =
+    text !== null &&
+    put(state, stackFile, stack, { text, stamp: state.meta.hlc, services, deployer: limited(user)?.name });
   if (text === null || fault) remove(state, stackFile, stack);
   const most = Math.floor(state.config.tunables.maxBodyBytes / 1024);
   return {

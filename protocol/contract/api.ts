@@ -58,9 +58,13 @@ export type {
 import type { AccessRoutes } from './access.ts';
 import type { BackupRoutes } from './backups.ts';
 import type { CloneRoutes } from './clones.ts';
+import type { User } from './rights.ts';
+import type { UsageInfo } from './usage.ts';
+import type { UserRoutes } from './users.ts';
 import type { ZoneRoutes } from './zones.ts';
 
 export type { EventGap, EventInfo, LogLine } from './streams.ts';
+export type { UsageInfo } from './usage.ts';
 export type { VolumeInfo } from './volume-info.ts';
 
 export const API_PREFIX = '/shoal/v1';
@@ -77,6 +81,7 @@ export interface Routes
     DomainRoutes,
     ZoneRoutes,
     AccessRoutes,
+    UserRoutes,
     BackupRoutes,
     CloneRoutes,
     HistoryRoutes,
@@ -127,6 +132,7 @@ export interface Routes
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`
    * also resets settings that compose files cannot express, and accepts keys that nothing applies, as older
    * backups contain some. A restore also sends `succeeds` and `refused`, as `BackupService` has them, by the services' names.
+   * `expiresMs`: the stack is removed this long after its last deploy, with the volumes that it has created; null ends that.
    */
   'POST /deploy': {
     query: Monitor;
@@ -139,6 +145,7 @@ export interface Routes
       succeeds?: Record<string, string[]>;
       refused?: Record<string, string[]>;
       files?: FileInput[];
+      expiresMs?: number | null;
     };
     out: DeployResult[];
   };
@@ -150,6 +157,7 @@ export interface Routes
       prune?: boolean;
       pull?: PullChoice;
       files?: FileInput[];
+      expiresMs?: number | null;
     };
     out: DeployPlan[];
   };
@@ -279,7 +287,14 @@ export interface Routes
   };
   /** Streams events, oldest first. Times are Unix time in ms. `follow` begins now, unless `sinceMs` is given. `service` may name a stack. */
   'GET /events': {
-    query: { follow?: boolean; sinceMs?: number; untilMs?: number; service?: string; host?: string };
+    query: {
+      follow?: boolean;
+      sinceMs?: number;
+      untilMs?: number;
+      service?: string;
+      host?: string;
+      user?: string;
+    };
     out: EventInfo | EventGap;
   };
   /** Runs a command in a task, on whatever host it runs. */
@@ -329,6 +344,8 @@ export interface Ping {
   meshLevel?: number | undefined;
   /** false until the first view is loaded */
   ready: boolean;
+  /** only for a user: its name and rights */
+  user?: User | undefined;
 }
 
 export interface Membership {
@@ -349,33 +366,6 @@ export interface TargetInfo {
   name: string;
   kind: 'service' | 'task' | 'stack' | 'host';
   services: { id: string; name: string }[];
-}
-
-/** CPU and memory use of hosts and tasks; null if it is not known. */
-export interface UsageInfo {
-  hosts: {
-    host: string;
-    hostId: HostId;
-    state: HostState;
-    /** thousandths of all cores; `memoryMille`: of the memory */
-    cpuMille: number | null;
-    memoryMille: number | null;
-    nanoCpus: number;
-    memoryBytes: number;
-    tasks: number;
-  }[];
-  tasks: {
-    task: string;
-    service: string;
-    host: string;
-    /** thousandths of one core: two busy cores are 2000 */
-    cpuMille: number;
-    memoryBytes: number;
-    limitBytes: number | null;
-  }[];
-  /** only if the mesh has domains: the requests of the last minute, those with a status from 500 on, and the time until an answer began */
-  domains?: { domain: string; requests: number; failed: number; meanMs: number | null }[];
-  silent: { host: string; reason: string }[];
 }
 
 export interface WhyInfo {

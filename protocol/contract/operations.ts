@@ -28,6 +28,8 @@ export interface OperationInfo {
   since: string;
   /** name that its client gave */
   caller: string | null;
+  /** only if a user has begun it */
+  user?: string;
   /** `done`: it has reached its aim. An operation with a `shortfall` has `failed`. */
   state: 'running' | 'done' | 'failed' | 'cancelled';
   isCancellable: boolean;

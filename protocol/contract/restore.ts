@@ -18,6 +18,8 @@ export interface RestoreRequest extends BackupDocument {
   overwrite?: boolean;
   /** restores a backup of another mesh even if this mesh has services of its own */
   force?: boolean;
+  /** also admits the users of the backup */
+  users?: boolean;
   /** `OLD=NEW` gives a new host the place of a lost one; `OLD=` says that it has no successor */
   hosts?: string[];
 }

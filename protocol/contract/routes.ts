@@ -13,9 +13,16 @@ type KindFor<Out> = [Out] extends [never]
     ? 'operation' | 'stream'
     : 'json' | 'stream';
 
+/**
+ * How a user is kept to its stacks (rule A6). `command`: the core judges the route's command. `logs`: the handler judges each service that it
+ * finds. `agent/serve/api/scope.ts` has the others.
+ */
+export type Scope = 'command' | 'logs' | 'file' | 'service' | 'task' | 'container' | 'operation';
+
+/** The method does not decide (rule A5): some GET routes give secrets, and a POST may only read. */
+type Needs = { needs: 'deploy'; scope: Scope } | { needs: Exclude<Right, 'deploy'>; scope?: 'logs' };
+
 interface Row<Out> {
-  /** The method does not decide (rule A5): some GET routes give secrets, and a POST may only read. */
-  needs: Right;
   kind: KindFor<Out>;
   /** The console passes the route on. Never set this for the mesh's backup, keys, new invites or the content of configs and secrets. */
   inConsole?: true;
@@ -42,45 +49,49 @@ export const ROUTE_TABLE = {
   'DELETE /hosts/:host': { needs: 'admin', kind: 'json' },
   'POST /objects': { needs: 'admin', kind: 'json' },
 
+  // # Users
+  'GET /users': { needs: 'read', kind: 'json', inConsole: true },
+  'POST /users': { needs: 'admin', kind: 'json' },
+  'DELETE /users/:name': { needs: 'admin', kind: 'json', inConsole: true },
+
   // # Services and stacks
-  'POST /deploy': { needs: 'admin', kind: 'json' },
+  'POST /deploy': { needs: 'deploy', scope: 'command', kind: 'json' },
   // A plan tells whether a guessed secret or variable is the stored one, and sends stored logins to registries.
-  'POST /deploy/plan': { needs: 'admin', kind: 'json' },
-  // The answer tells which paths exist on the hosts.
-  'POST /deploy/local-files': { needs: 'admin', kind: 'json' },
+  'POST /deploy/plan': { needs: 'deploy', scope: 'command', kind: 'json' },
+  'POST /deploy/local-files': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /deploy/replace-compose': { needs: 'admin', kind: 'operation' },
   'GET /services': { needs: 'read', kind: 'json' },
   'GET /services/:service': { needs: 'read', kind: 'json', inConsole: true },
   'GET /services/:service/history': { needs: 'read', kind: 'json', inConsole: true },
-  'GET /services/:service/logs': { needs: 'read', kind: 'stream', inConsole: true },
-  'POST /services/:service/scale': { needs: 'admin', kind: 'json', inConsole: true },
-  'POST /services/:service/update': { needs: 'admin', kind: 'json', inConsole: true },
-  'POST /services/:service/rollback': { needs: 'admin', kind: 'json', inConsole: true },
-  'DELETE /services/:service': { needs: 'admin', kind: 'json' },
-  'DELETE /stacks/:stack': { needs: 'admin', kind: 'json' },
-  'POST /stop': { needs: 'admin', kind: 'json', inConsole: true },
-  'POST /start': { needs: 'admin', kind: 'json', inConsole: true },
+  'GET /services/:service/logs': { needs: 'read', scope: 'logs', kind: 'stream', inConsole: true },
+  'POST /services/:service/scale': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
+  'POST /services/:service/update': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
+  'POST /services/:service/rollback': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
+  'DELETE /services/:service': { needs: 'deploy', scope: 'command', kind: 'json' },
+  'DELETE /stacks/:stack': { needs: 'deploy', scope: 'command', kind: 'json' },
+  'POST /stop': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
+  'POST /start': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   'GET /stacks/:stack/history': { needs: 'read', kind: 'json', inConsole: true },
   'GET /stacks/:stack/rollback': { needs: 'read', kind: 'json', inConsole: true },
-  'POST /stacks/:stack/rollback': { needs: 'admin', kind: 'json', inConsole: true },
+  'POST /stacks/:stack/rollback': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   // The file has the values of variables.
-  'GET /stacks/:stack/config': { needs: 'admin', kind: 'json', inConsole: true },
-  'POST /stacks/:stack/config': { needs: 'admin', kind: 'json' },
+  'GET /stacks/:stack/config': { needs: 'deploy', scope: 'file', kind: 'json', inConsole: true },
+  'POST /stacks/:stack/config': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /stacks/:stack/restore': { needs: 'admin', kind: 'operation' },
   'GET /jobs': { needs: 'read', kind: 'json' },
   'GET /jobs/:service': { needs: 'read', kind: 'json', inConsole: true },
-  'POST /jobs/:service/run': { needs: 'admin', kind: 'json', inConsole: true },
+  'POST /jobs/:service/run': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   'POST /stacks/:stack/clone': { needs: 'admin', kind: 'operation' },
   'POST /stacks/:stack/drill': { needs: 'admin', kind: 'operation', inConsole: true },
   'POST /services/:service/expose': { needs: 'admin', kind: 'json' },
 
   // # Tasks
   'GET /tasks': { needs: 'read', kind: 'json', inConsole: true },
-  'POST /tasks/:task/restart': { needs: 'admin', kind: 'json', inConsole: true },
-  'POST /run': { needs: 'admin', kind: 'operation' },
-  'POST /run/:service/resume': { needs: 'admin', kind: 'operation' },
-  'POST /exec': { needs: 'admin', kind: 'upgrade' },
-  'POST /copy': { needs: 'admin', kind: 'upgrade' },
+  'POST /tasks/:task/restart': { needs: 'deploy', scope: 'task', kind: 'json', inConsole: true },
+  'POST /run': { needs: 'deploy', scope: 'service', kind: 'operation' },
+  'POST /run/:service/resume': { needs: 'deploy', scope: 'service', kind: 'operation' },
+  'POST /exec': { needs: 'deploy', scope: 'container', kind: 'upgrade' },
+  'POST /copy': { needs: 'deploy', scope: 'container', kind: 'upgrade' },
 
   // # Volumes
   'GET /volumes': { needs: 'read', kind: 'json', inConsole: true },
@@ -104,7 +115,7 @@ export const ROUTE_TABLE = {
   // # Configs, secrets and images
   'GET /files/:kind': { needs: 'read', kind: 'json' },
   'GET /configs/:name': { needs: 'admin', kind: 'json' },
-  'POST /files': { needs: 'admin', kind: 'json' },
+  'POST /files': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /files/:kind/:name/labels': { needs: 'admin', kind: 'json' },
   'DELETE /files/:kind/:name': { needs: 'admin', kind: 'json' },
   'POST /logins': { needs: 'admin', kind: 'json' },
@@ -158,7 +169,12 @@ export const ROUTE_TABLE = {
   'GET /operations': { needs: 'read', kind: 'json' },
   // The lines repeat what the operation has answered to an admin.
   'GET /operations/:operation': { needs: 'admin', kind: 'stream' },
-  'POST /operations/:operation/cancel': { needs: 'admin', kind: 'json', inConsole: true },
+  'POST /operations/:operation/cancel': {
+    needs: 'deploy',
+    scope: 'operation',
+    kind: 'json',
+    inConsole: true,
+  },
 
   // # Diagnosis
   'GET /events': { needs: 'read', kind: 'stream', inConsole: true },
@@ -170,7 +186,7 @@ export const ROUTE_TABLE = {
   'GET /targets/:names': { needs: 'read', kind: 'json' },
   'GET /why/:target': { needs: 'read', kind: 'json', inConsole: true },
   'POST /whatif': { needs: 'read', kind: 'json', inConsole: true },
-} as const satisfies { [R in keyof Routes]: Row<Routes[R]['out']> };
+} as const satisfies { [R in keyof Routes]: Needs & Row<Routes[R]['out']> };
 
 /** The routes whose rows have these fields. */
 export type RouteWith<Fields> = {

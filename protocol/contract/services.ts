@@ -52,6 +52,8 @@ export interface ServiceInfo {
   mayRunOn?: string[];
   /** only for a service of a clone: the original stack */
   cloneOf?: string;
+  /** only in a stack that was deployed with `--expires`: ISO time of its removal */
+  expiresAt?: string;
   /** only for a scheduled job, like the next two: its cron expression; `desired` is 0 between its runs */
   schedule?: string;
   /** ISO time; null: no run is scheduled */

@@ -42,6 +42,8 @@ export interface StackConfig {
   at: string | null;
   /** services that were changed, added or removed since */
   changed: string[];
+  /** only if a deployer has stored it: that user. Nothing checks that the file gives the services that run. */
+  deployer?: string;
 }
 
 export interface StackRoutes {

@@ -2,7 +2,7 @@
 
 import type { HostId } from '../identity.ts';
 
-/** One event. All keys are always there, null if they do not apply; protocol/events.ts lists the kinds. */
+/** One event. All keys are always there, null if they do not apply; protocol/event-kinds.ts lists the kinds. */
 export interface EventInfo {
   id: string;
   /** ISO time in UTC, by the clock of the host that saw it; for an operator's change the time of the change */
@@ -23,6 +23,8 @@ export interface EventInfo {
   by: string | null;
   /** name that the operator's client gave, such as the user of the `shoal` command; null without a name, or if the host `by` does not answer */
   caller: string | null;
+  /** the user who asked for it, as the agent has checked by an ssh key */
+  user: string | null;
   /** changed field groups, an image, an exit code */
   detail: string | null;
   /** reason in words */

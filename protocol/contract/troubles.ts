@@ -39,6 +39,7 @@ export type TroubleKind =
   | 'domain-fault'
   | 'public-dns'
   | 'access'
+  | 'stack-expires'
   | 'requests-fail';
 
 export interface Trouble {

@@ -4,8 +4,10 @@
  */
 
 import type { ServiceSpec } from '../contract/spec.ts';
-import { read } from '../objects/store.ts';
+import { list, read } from '../objects/store.ts';
 import { CONSOLE, publishedConsole } from '../objects/types/access.ts';
+import { dnsZone } from '../objects/types/dns-zone.ts';
+import { knownUsers } from '../objects/users.ts';
 import { portsOf, type Service } from '../services/read.ts';
 import { PROXY_OPTIONS, type ProxyOption, readOptions, writtenLabel } from '../shared/access.ts';
 import {
@@ -16,7 +18,7 @@ import {
   ONE_OFF_LABEL,
   OPTIONS_LABEL,
 } from '../shared/labels.ts';
-import { HTTP_PORT, isPortText, type Route, readRoutes, routeKey } from '../shared/route.ts';
+import { HTTP_PORT, isPortText, isWildcard, type Route, readRoutes, routeKey } from '../shared/route.ts';
 import { mayServeHttp } from '../shared/web-port.ts';
 import type { State } from '../state.ts';
 
@@ -85,6 +87,14 @@ export function optionsOf(spec: ServiceSpec, route: Route): ProxyOption[] {
 
 export const consoleOf = (state: State) => read(state, publishedConsole, CONSOLE);
 
+/** A user's wildcard under a zone has its record and certificate before any service has a name below it. */
+const wildcardsOfUsers = (state: State): string[] =>
+  knownUsers(state)
+    .flatMap(({ domains }) => domains)
+    .filter(
+      (name) => isWildcard(name) && list(state, dnsZone).some((zone) => name.endsWith(`.${zone.name}`)),
+    );
+
 /** All domains, sorted. */
 export function domainsOf(state: State): Domain[] {
   const domains = new Map<string, Domain>();
@@ -98,6 +108,8 @@ export function domainsOf(state: State): Domain[] {
       const isLost = 'consoleRule' in domain || domain.routes.some((older) => clash(older, route));
       (isLost ? domain.lost : domain.routes).push({ ...route, service });
     }
+  for (const name of wildcardsOfUsers(state))
+    if (!domains.has(name)) domains.set(name, { name, isPlain: false, routes: [], lost: [] });
   for (const { routes } of domains.values()) routes.sort((a, b) => b.path.length - a.path.length);
   return [...domains.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }

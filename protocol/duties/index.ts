@@ -6,6 +6,7 @@ import { backup } from './types/backup.ts';
 import { delivery } from './types/delivery.ts';
 import { drill } from './types/drill.ts';
 import { drillRemains } from './types/drill-remains.ts';
+import { expiry } from './types/expiry.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
 import { publicDns } from './types/public-dns.ts';
@@ -22,4 +23,5 @@ export const DUTIES: AnyDuty[] = [
   drill,
   drillRemains,
   publicDns,
+  expiry,
 ];

@@ -95,7 +95,7 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
   const origin =
     auto?.stamp === hlc
       ? { cause: 'an automatic update', shared: { id, stamp: hlcFromWall(auto.at) } }
-      : { caller: callerOfRelease(state.table, serviceId, hlc) };
+      : callerOfRelease(state.table, serviceId, hlc);
   happened(state, { kind: 'service.updated', ...about, detail, change, ...origin });
 }
 

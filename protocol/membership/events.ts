@@ -3,7 +3,8 @@
  * same topic.
  */
 import type { HostState } from '../contract/api.ts';
-import { type EventKind, happened } from '../events.ts';
+import type { EventKind } from '../event-kinds.ts';
+import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
 import type { State } from '../state.ts';
 import { alertsAbout, votersOn } from './verdict.ts';

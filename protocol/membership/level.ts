@@ -47,6 +47,10 @@ const FEATURES = {
   access: { level: 8, title: 'an access rule' },
   /** rule E20 */
   proxyOptions: { level: 8, title: 'a proxy option' },
+  /** rule A6 */
+  users: { level: 9, title: "a user's wildcard under a DNS zone" },
+  /** rule A9 */
+  expiry: { level: 9, title: '`deploy --expires`' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

@@ -26,6 +26,8 @@ export function leftNames(state: State, { stack }: Pick<Service, 'stack'>): stri
     ...aliasesOf(service),
     service.spec.TaskTemplate.ContainerSpec.Hostname ?? shortName(service),
   ]);
-  // A stored specification may have any value as its host name.
-  return [...new Set(names.filter((name) => typeof name === 'string').map(lowerCase))].slice(0, MOST);
+  // A stored specification may have any value as its host name, and Docker starts no container whose link has a colon.
+  return [
+    ...new Set(names.filter((name) => typeof name === 'string' && !name.includes(':')).map(lowerCase)),
+  ].slice(0, MOST);
 }

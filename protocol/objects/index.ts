@@ -22,8 +22,10 @@ import { order } from './types/order.ts';
 import { secret } from './types/secret.ts';
 import { stackDeploys } from './types/stack-deploys.ts';
 import { stackFile } from './types/stack-file.ts';
+import { stackVolumes } from './types/stack-volumes.ts';
 import { takeover } from './types/takeover.ts';
 import { target } from './types/target.ts';
+import { removedUser, user } from './types/user.ts';
 
 /** the types that `/files` of the API serves, by the words that it has for them */
 export const FILE_TYPES = {
@@ -57,6 +59,9 @@ export const TYPES: ObjectType[] = [
   zoneCheck,
   access,
   publishedConsole,
+  user,
+  removedUser,
+  stackVolumes,
 ];
 
 /** Undefined for a type that only a later version knows. */

@@ -4,6 +4,8 @@ import { reasonText } from '../claims/texts.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
 import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { lostPort } from '../network/entries.ts';
+import { read } from '../objects/store.ts';
+import { stackVolumes } from '../objects/types/stack-volumes.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../placement/slots.ts';
@@ -33,6 +35,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     ),
   );
   const update = updateInfo(state, service, views);
+  const expiry = read(state, stackVolumes, service.stack ?? '')?.expiry;
   return {
     id: service.id,
     name: service.name,
@@ -56,6 +59,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     updated: update.update === null ? null : updatedCount(service, views),
     message: troubleOf(state, service, views),
     ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
+    ...(expiry && { expiresAt: isoText(expiry.at) }),
     ...scheduleInfo(state, service),
     ...(isAtStop(service) && {
       stopped: isStopping(state, service) ? 'stopping' : 'stopped',

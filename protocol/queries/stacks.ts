@@ -58,5 +58,10 @@ export function stackConfig(state: State, stack: string): StackConfig {
     ...members.flatMap((one) => (isChangedSince(state, one, held.stamp) ? one.name : [])),
     ...held.services.filter((name) => !members.some((one) => one.name === name)),
   ];
-  return { text: held.text, at: isoText(hlcWall(held.stamp)), changed };
+  return {
+    text: held.text,
+    at: isoText(hlcWall(held.stamp)),
+    changed,
+    ...(held.deployer && { deployer: held.deployer }),
+  };
 }

@@ -39,6 +39,7 @@ export interface NextValue {
   found?: Record<string, HostId[]>;
   /** name of the deploy's caller, for the event of the release */
   caller?: string;
+  user?: string;
 }
 
 export interface NextRelease extends NextValue {
@@ -66,10 +67,13 @@ export function nextReleaseOf(table: Table, id: string): NextRelease | undefined
 }
 
 /** Returns the caller of the deploy with this stamp, if its release had to wait. */
-export function callerOfRelease(table: Table, id: string, stamp: Hlc): string | undefined {
+export function callerOfRelease(table: Table, id: string, stamp: Hlc) {
   const entry = latest(table, 'service', id, NEXT_GROUP);
-  if (entry?.row.hlc !== stamp) return undefined;
-  return readStored(text(MOST_CALLER_CHARACTERS), Object(entry.body.value).caller, 'caller');
+  const value = Object(entry?.row.hlc === stamp && entry.body.value);
+  const [caller, user] = ['caller', 'user'].map((key) =>
+    readStored(text(MOST_CALLER_CHARACTERS), value[key], key),
+  );
+  return { caller, user };
 }
 
 /** Returns the image of the release that was given up last, unless another one has waited since. */

@@ -1,5 +1,7 @@
 /** The certificate authorities and the proxy image that shoal knows, and the faults of domains as lines. */
+
 import type { LockInfo } from '../contract/access.ts';
+import type { KnownDomain } from '../contract/state.ts';
 
 /** Directories of the certificate authorities that have a short name. */
 export const AUTHORITIES = {
@@ -25,3 +27,11 @@ export function faultLines(all: readonly { name: string; faults: readonly string
 
 export const unconfirmedText = ({ name, unconfirmed }: Pick<LockInfo, 'name' | 'unconfirmed'>): string =>
   `the access rule of ${name} is not confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
+
+export const NO_PORT = -1;
+
+/** The rows of a domain in a table. A user's wildcard has no route, and gets a row with `NO_PORT`. */
+export const shownRoutes = ({ routes }: Pick<KnownDomain, 'routes'>): KnownDomain['routes'] =>
+  routes.length > 0
+    ? routes.toReversed()
+    : [{ path: '', service: '', port: NO_PORT, redirect: null, tasks: 0, access: '' }];

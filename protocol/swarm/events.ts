@@ -1,6 +1,6 @@
 /** Events of the mesh as those of a swarm. Swarm has none for tasks: the engines report their containers. */
 import type { EventInfo } from '../contract/api.ts';
-import type { EventKind } from '../events.ts';
+import type { EventKind } from '../event-kinds.ts';
 import type { State } from '../state.ts';
 import { idFromName, type Labels } from './objects.ts';
 

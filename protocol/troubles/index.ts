@@ -43,6 +43,7 @@ import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
 import { outOfMemory, slowCrashes } from './slow-deaths.ts';
+import { stackExpires } from './stack-expires.ts';
 import { standbyLate } from './standby-late.ts';
 import { stoppedData } from './stopped-data.ts';
 import { takenOver } from './taken-over.ts';
@@ -83,12 +84,14 @@ const OF_SERVICES = {
   unsaved: [unsavedData],
   images: [imageCheck],
   encryption: [serviceUnencrypted],
+  expiry: [stackExpires],
 };
 const OF_STOPPED = {
   tasks: [stoppedData],
   standby: [standbyLate],
   emptied: [beganEmpty],
   unsaved: [unsavedData],
+  expiry: [stackExpires],
 };
 const OF_DOMAINS = {
   certificate: [certificate],

@@ -1,5 +1,5 @@
 /** Makes copies of the state in which hosts have failed or are drained. Placement then reads such a copy as it reads the real state. */
-import { copyOf } from '../commands/dry-run.ts';
+import { copyOf } from '../commands/copy-state.ts';
 import type { HostId } from '../identity.ts';
 import { createPeer, OPEN, type PeerState } from '../membership/state.ts';
 import { hostState, knownHosts, noteChanged, peerOf, viewOf } from '../membership/view.ts';

@@ -11,6 +11,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   init: '',
   join: 'shoal1:AAAA',
   invite: '',
+  user: '',
   leave: '',
   hosts: '',
   host: 'inspect endings',

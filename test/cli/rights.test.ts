@@ -111,14 +111,17 @@ it('one route that a reader may use is no GET or HEAD', () => {
 });
 
 describe("a reader of shoal's API", () => {
-  it.each(needing('admin', ROUTE_TABLE))('is refused %s', async (route) => {
-    const upgrade = ROUTE_TABLE[route as keyof Routes].kind === 'upgrade' && {
-      connection: 'Upgrade',
-      upgrade: EXEC_PROTOCOL,
-    };
-    const answer = await own(filled(route, 'web'), { headers: { ...READ, ...upgrade } });
-    expect(answer).toMatch(/^403 .*NOT_ALLOWED.*needs the right admin/);
-  });
+  it.each([...needing('admin', ROUTE_TABLE), ...needing('deploy', ROUTE_TABLE)])(
+    'is refused %s',
+    async (route) => {
+      const upgrade = ROUTE_TABLE[route as keyof Routes].kind === 'upgrade' && {
+        connection: 'Upgrade',
+        upgrade: EXEC_PROTOCOL,
+      };
+      const answer = await own(filled(route, 'web'), { headers: { ...READ, ...upgrade } });
+      expect(answer).toMatch(/^403 .*NOT_ALLOWED.*needs the right admin/);
+    },
+  );
 
   it.each(needing('read', ROUTE_TABLE))('gets no secret from %s', async (route) => {
     expectHarmless(await own(filled(route, 'web'), { headers: READ }));

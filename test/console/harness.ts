@@ -1,4 +1,5 @@
 /** Raises what tests of the console need: real agents with the process engine, `shoal console` as a process, and Chromium. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -19,6 +20,7 @@ import {
   startAgent,
   until,
 } from '../cli/hosts.ts';
+import { usersFlags } from '../cli/user-socket.ts';
 import { CHROMIUM } from './chromium.ts';
 
 const WAIT_MS = 60_000;
@@ -106,7 +108,12 @@ async function must(host: Host, ...args: string[]): Promise<string> {
 async function raiseMesh(count: number): Promise<Bed['hosts']> {
   const places: Host[] = [];
   for (let number = 1; number <= count; number++) places.push(await createHost(`h${number}`));
-  const hosts = await Promise.all(places.map(async (host) => ({ ...host, agent: await startAgent(host) })));
+  const hosts = await Promise.all(
+    places.map(async (host) => ({
+      ...host,
+      agent: await startAgent(host, ['--socket', host.socket, ...usersFlags(host.dir)]),
+    })),
+  );
   const first = hosts[0]!;
   await must(first, 'init');
   for (const host of hosts.slice(1)) await must(host, 'join', await inviteOf(first));

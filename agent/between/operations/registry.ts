@@ -1,4 +1,5 @@
 /** Keeps the operations that clients have begun on this agent, so that any client can list, follow and cancel them. */
+
 import { randomBytes } from 'node:crypto';
 import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { OperationInfo, OperationLine } from '../../../protocol/contract/operations.ts';
@@ -26,7 +27,7 @@ export interface Followers<Own> {
 
 export interface Operations {
   /** Returns the id. */
-  begin(planned: Planned<object, object>, caller: string | null): string;
+  begin(planned: Planned<object, object>, caller: string | null, user?: string): string;
   list(): OperationInfo[];
   /**
    * Throws for an unknown id. The returned function writes the lines so far and then the new ones, until the operation ends or
@@ -68,6 +69,7 @@ export function openOperations(log: Log): Operations {
   function begin(
     { title, isCancellable, run, shortfall }: Planned<object, object>,
     caller: string | null,
+    user?: string,
   ): string {
     const [running, ended] = [true, false].map((is) =>
       [...entries.values()].filter((one) => isRunning(one) === is),
@@ -81,7 +83,16 @@ export function openOperations(log: Log): Operations {
     const id = randomBytes(6).toString('hex');
     const since = new Date().toISOString();
     const entry: Entry = {
-      info: { id, title, since, caller, state: 'running', isCancellable, error: null },
+      info: {
+        id,
+        title,
+        since,
+        caller,
+        ...(user && { user }),
+        state: 'running',
+        isCancellable,
+        error: null,
+      },
       ...{ cancel: new AbortController(), lines: [], progress: null, followers: new Set() },
     };
     entries.set(id, entry);

@@ -10,6 +10,8 @@ export interface Policy {
   /** false for the backup of another mesh, whose stamps cannot be compared */
   isSameMesh: boolean;
   overwrite: boolean;
+  /** true: the users of the backup are admitted */
+  users?: boolean;
 }
 
 /** A host that is in the mesh now. */

@@ -1,5 +1,7 @@
 /** Finds out which objects of a backup the mesh lacks, whatever their type. Pure. */
+
 import type { Backup } from '../../../protocol/contract/api.ts';
+import { user } from '../../../protocol/objects/types/user.ts';
 import { type Change, type Policy, verdict } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
@@ -12,6 +14,14 @@ export const objectChange = (
   const { type, name, content, stamp } = objects[at]!;
   const change = { type: 'object' as const, name: `${type} ${name}`, at, differs: [], detail: null };
   const now = held.objects?.find((one) => one.type === type && one.name === name);
+  // A backup from before a break-in has the leaked key.
+  if (
+    type === user.type &&
+    !policy.users &&
+    now?.content !== content &&
+    (!now || verdict(['content'], stamp, now.stamp, policy) === 'update')
+  )
+    return { ...change, action: 'impossible', detail: 'add --users if its keys have not leaked' };
   if (!now && content !== null) return { ...change, action: 'create' };
   if (!now)
     return { ...change, action: 'impossible', detail: 'the backup was made without --keys: set it again' };

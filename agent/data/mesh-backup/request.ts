@@ -96,6 +96,7 @@ const restoreBody = z.strictObject({
   dryRun: z.boolean().default(false),
   overwrite: z.boolean().default(false),
   force: z.boolean().default(false),
+  users: z.boolean().default(false),
   hosts: z.array(z.string()).default([]),
 });
 export type Restore = z.infer<typeof restoreBody>;

@@ -43,7 +43,7 @@ async function withWaits(
 }
 
 export function beginRestore(request: RouteRequest, routes: OwnRoutes): Planned<Answer<Restored[]>> {
-  const { backup, dryRun, overwrite, force, hosts } = readRestore(request.body);
+  const { backup, dryRun, overwrite, force, hosts, users } = readRestore(request.body);
   return {
     title: `${dryRun ? 'plan to ' : ''}restore the backup of ${backup.at}`,
     isCancellable: true,
@@ -60,6 +60,7 @@ export function beginRestore(request: RouteRequest, routes: OwnRoutes): Planned<
       const changes = differences(stored, held, present, {
         isSameMesh: stored.mesh === held.mesh,
         overwrite,
+        users,
       });
       const { results, kept } = await carryOut(routes, stored, changes, dryRun, ({ type, name }) => {
         cancelled.throwIfAborted();

@@ -41,12 +41,16 @@ const list = (docker: Connection, label: string[]): Promise<Listed[]> =>
     docker.listContainers({ all: true, filters: JSON.stringify({ label }) }),
   );
 
+/** The image of a task may have both labels too. */
+const listProject = async (docker: Connection, stack: string): Promise<Listed[]> =>
+  (await list(docker, ofProject(stack))).filter((one) => !(CLAIM_LABEL in Object(Object(one).Labels)));
+
 const isRunning = ({ State }: Listed): boolean => ['running', 'paused', 'restarting'].includes(State);
 
 export async function presenceOf(docker: Connection | null, stack: string): Promise<Presence> {
   if (!docker) return { running: 0, all: 0, tasks: 0 };
   const [own, tasks] = await Promise.all([
-    list(docker, ofProject(stack)),
+    listProject(docker, stack),
     list(docker, [`${STACK_LABEL}=${stack}`, CLAIM_LABEL]),
   ]);
   return {
@@ -63,7 +67,7 @@ const inspect = (docker: Connection, id: string): Promise<Inspected | null> =>
     .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
 
 export async function readProject(docker: Connection, stack: string): Promise<ComposeContainer[]> {
-  const listed = await list(docker, ofProject(stack));
+  const listed = await listProject(docker, stack);
   const found = await Promise.all(listed.map(({ Id }) => inspect(docker, Id)));
   return found.flatMap((one) => (one ? containerOf(one) : [])).sort((a, b) => a.name.localeCompare(b.name));
 }

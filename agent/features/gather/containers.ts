@@ -18,6 +18,7 @@ import { taskIdOf } from '../../../protocol/task-id.ts';
 export interface TaskContainer {
   task: string;
   taskId: string;
+  serviceId: string;
   state: TaskState;
   host: string;
   hostId: HostId;
@@ -42,6 +43,7 @@ export function containersOf(state: State, service: Service): TaskContainer[] {
       {
         task: name,
         taskId,
+        serviceId: service.id,
         state: task.state,
         host,
         hostId,

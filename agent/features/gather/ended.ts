@@ -105,6 +105,7 @@ const sourceOf = (
 ): TaskContainer => ({
   task: taskName(state, slot),
   taskId: taskIdOf(slot, container),
+  serviceId: slotService(slot),
   state: isStopping ? 'stopping' : 'finished',
   host: hostName(state, hostId),
   hostId,

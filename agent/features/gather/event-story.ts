@@ -59,7 +59,8 @@ export function createStory(): Story {
       if (same) {
         same.seenBy.add(teller);
         known.set(event.id, same);
-        if (order(event, same.event) < 0 || event.text.length > same.event.text.length) {
+        const isBetter = order(event, same.event) < 0 || event.text.length > same.event.text.length;
+        if (Boolean(event.user) === Boolean(same.event.user) ? isBetter : event.user) {
           same.event = { ...event, stamp: Math.min(event.stamp, same.event.stamp) };
         }
         return;

@@ -1,8 +1,10 @@
 /** Gathers the events of all hosts in order, each once, and names the hosts that did not answer. */
+
 import type { EventGap, EventInfo } from '../../../protocol/contract/api.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName, hostState } from '../../../protocol/membership/view.ts';
+import { isOperator } from '../../../protocol/objects/readers.ts';
 import { hlcWall } from '../../../protocol/time.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
@@ -84,6 +86,8 @@ async function read(
     : remoteEvents(await reach(member, host, signal), request, peerOf(member, host));
   for await (const event of source) {
     told(event);
+    // A worker checks no user.
+    if (event.user !== null && !member.loop.read((state) => isOperator(state, host))) continue;
     if (query.matches(event) && hlcWall(event.stamp) <= query.untilMs) story.add(event, name);
   }
 }

@@ -4,6 +4,13 @@ import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.
 import { MOST_REFUSED } from '../../../protocol/services/auto-release.ts';
 import { fileBody } from './file-input.ts';
 
+/** Milliseconds until something expires. */
+export const lifetime = z
+  .number()
+  .int()
+  .min(1, 'give a time in the future')
+  .max(3_650 * 86_400_000, 'give at most 3650 days');
+
 /** The core checks each specification; this schema only requires at least one. */
 export const deployBody = z.strictObject({
   stack: z

@@ -53,10 +53,17 @@ import { serveImages } from '../../features/images/call-images.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
+import { keepEventsCall } from '../../features/users/audit.ts';
+import { type Admitting, usersCall } from '../../features/users/hosts.ts';
 import type { EventRing } from '../../loop/events.ts';
 
 /** The parts that the calls need of a member that has started. */
-type Parts = BackingUp & Cloning & Keeping & Mover & Replacing & { history: History };
+type Parts = BackingUp &
+  Cloning &
+  Keeping &
+  Mover &
+  Replacing &
+  Admitting & { history: History; events: EventRing };
 
 /** The context that call handlers work with. */
 export interface CallContext extends CheckupContext {
@@ -144,6 +151,8 @@ export const CALLS: Record<string, Call> = {
     serveEntry(domains().check, stream),
   ),
   reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
+  users: forAdmins('ask other hosts for their users', onceStarted(usersCall.serve)),
+  keepEvents: forAdmins('tell what users have done', onceStarted(keepEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),

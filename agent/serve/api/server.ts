@@ -1,6 +1,6 @@
 /** Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size limit, and no request can end the agent. */
 
-import { chmodSync, lstatSync, mkdirSync, unlinkSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync, unlinkSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
@@ -12,21 +12,23 @@ import { ROUTE_TABLE, type RouteKind, type RouteWith } from '../../../protocol/c
 import { MAX_RESTORE_BYTES } from '../../../protocol/shared/backup-file.ts';
 import { failure, httpStatus } from '../../../protocol/shared/errors.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
-import { allows } from '../../../protocol/shared/rights.ts';
+import { allows, limited } from '../../../protocol/shared/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Settings } from '../../base/settings.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
 import { keepRoom } from '../../base/system/room.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { addressOf, socketPaths } from '../../drivers/engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../../drivers/engine/engine.ts';
+import { usersSocket } from '../../features/users/account.ts';
 import type { Answer } from '../../loop/core.ts';
 import { keepGuests } from '../docker-api/attachable/keep.ts';
 import type { DockerParts } from '../docker-api/handler.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
-import { callerIn, jsonFor, needsAdmin } from '../requests/caller.ts';
+import { callerIn, jsonFor, needsRight } from '../requests/caller.ts';
 import { envelopeOf, memberOf, type Request } from '../requests/handler.ts';
 import type { Host } from '../requests/host.ts';
 import { parseJson, readBody } from '../requests/read-body.ts';
@@ -34,8 +36,10 @@ import { type Match, matchRoute } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
 import { type ApiParts, HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
 import { streamOperation } from './endpoints/operations.ts';
+import { checkScope, recordRefusal } from './scope.ts';
 import { joinSession } from './session.ts';
 import { shareSocket } from './socket-group.ts';
+import { type Gate, openGate } from './users-gate.ts';
 
 /**
  * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
@@ -54,23 +58,31 @@ const isKind = <Kind extends RouteKind>(
   kind: Kind,
 ): route is RouteWith<{ kind: Kind }> => ROUTE_TABLE[route].kind === kind;
 
-type Context = ServerContext & { host: Host<ApiParts> };
+/** `gate`: only on the socket for users */
+type Context = ServerContext & { host: Host<ApiParts>; gate?: Gate };
 
-/** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
-const isOwn = ({ isMounted }: Context, { url = '' }: IncomingMessage): boolean =>
-  !isMounted && url.startsWith('/shoal/');
+/**
+ * True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. That one is for admins alone
+ * among users, since a request that passes to an engine is root.
+ */
+function isOwn({ isMounted, caller }: Context, { method = 'GET', url = '' }: IncomingMessage): boolean {
+  const isOfShoal = !isMounted && url.startsWith('/shoal/');
+  if (!isOfShoal && limited(caller.user)) throw needsRight(caller, 'admin', method, url.replace(/\?.*/s, ''));
+  return isOfShoal;
+}
 
 /**
  * Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with one line on
  * failure.
  */
 export async function startApi(
-  { socket, engine }: Settings,
+  { socket, engine, usersDir }: Settings,
   host: Host<ApiParts & DockerParts>,
   log: Log,
 ): Promise<Server[]> {
   const parts = { host, log, engine: dialOf(engine) };
   const server = await listen(socket, { ...parts, isMounted: false, caller: { name: null, right: 'admin' } });
+  if (usersDir !== null) server.once('close', serveUsers(usersDir, parts));
   const dockerSocket = localDocker(engine)?.socketPath;
   if (dockerSocket === undefined) return [server];
   shareSocket(server, socket, dockerSocket, log);
@@ -82,13 +94,39 @@ export async function startApi(
   return [server, await listen(addressOf(agent), mounted('admin')), await listen(reading, mounted('read'))];
 }
 
+/** Opens the socket for users once the installer has made their account. Returns the function that closes it. */
+function serveUsers(home: string, parts: Pick<Context, 'host' | 'log' | 'engine'>): () => void {
+  const gate = openGate(parts.host, streamCounter);
+  let open: Promise<Server | undefined> | undefined;
+  const look = (): void => {
+    if (open || !existsSync(dirname(usersSocket(home)))) return;
+    // The folder lets only the account in.
+    open = listen(
+      usersSocket(home),
+      { ...parts, gate, isMounted: false, caller: { name: null, right: 'read' } },
+      0o666,
+    ).catch((error) => void parts.log('warn', `this host admits no users: ${firstLineOf(error)}`));
+  };
+  const stopLooking = everySeconds(2, look);
+  look();
+  return () => {
+    stopLooking();
+    gate.close();
+    void open?.then((server) => server?.close().closeAllConnections());
+  };
+}
+
 /** Each socket has its own limits, so that containers cannot lock operators out. */
-async function listen(socket: string, parts: Omit<Context, 'room' | 'countStream'>): Promise<Server> {
+async function listen(
+  socket: string,
+  parts: Omit<Context, 'room' | 'countStream'>,
+  mode = 0o600,
+): Promise<Server> {
   const { log } = parts;
   await clearSocket(socket);
   const server = createServer(
     { maxHeaderSize: MAX_HEAD_BYTES },
-    (request, response) => void serve(context, request, response),
+    (request, response) => context.gate?.greet(request, response) || void serve(context, request, response),
   );
   const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
   const context: Context = { ...parts, room, countStream: streamCounter() };
@@ -106,7 +144,7 @@ async function listen(socket: string, parts: Omit<Context, 'room' | 'countStream
   });
   // A failed accept, as when file descriptors run out, must not end the agent.
   server.removeAllListeners('error').on('error', (error) => log('warn', `API: ${error.message}`));
-  chmodSync(socket, 0o600);
+  chmodSync(socket, mode);
   return server;
 }
 
@@ -137,11 +175,13 @@ function sayAtWork(response: ServerResponse): void {
   response.once('close', () => clearInterval(timer));
 }
 
-async function serve(context: Context, message: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { host, log } = context;
-  if (!isOwn(context, message)) return serveDocker(context, message, response);
-  if (message.headers[AT_WORK_HEADER]) sayAtWork(response);
+async function serve(ofSocket: Context, message: IncomingMessage, response: ServerResponse): Promise<void> {
+  const { host, gate } = ofSocket;
+  const context = { ...ofSocket };
   try {
+    if (gate) Object.assign(context, await gate.identify(message.socket));
+    if (!isOwn(context, message)) return await serveDocker(context, message, response);
+    if (message.headers[AT_WORK_HEADER]) sayAtWork(response);
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
     const found = admit(context, message, url.pathname);
@@ -158,6 +198,7 @@ async function serve(context: Context, message: IncomingMessage, response: Serve
     response.once('close', context.room.occupy(message.socket));
     if (isKind(found.route, 'upgrade'))
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
+    checkScope(found.route, request);
     if (isKind(found.route, 'stream')) {
       const answer = STREAMED[found.route];
       return await streaming(context, () => answer(request, response));
@@ -170,7 +211,7 @@ async function serve(context: Context, message: IncomingMessage, response: Serve
     const envelope = envelopeOf<unknown>(request, answer);
     reply(response, 200, jsonFor(found.caller, envelope));
   } catch (error) {
-    fail(response, failureOf(error, message, log));
+    fail(response, failureOf(error, message, context));
   }
 }
 
@@ -186,6 +227,7 @@ function operate(
       run: async (...given) => envelopeOf(request, await run(...given)),
     },
     request.caller.name,
+    request.caller.user?.name,
   );
   return streamOperation(request, response, id);
 }
@@ -216,15 +258,17 @@ async function streaming(context: Context, run: () => Promise<void>): Promise<vo
 }
 
 async function upgrade(
-  context: Context,
+  ofSocket: Context,
   message: IncomingMessage,
   socket: Duplex,
   head: Buffer,
 ): Promise<void> {
-  const { host, log, room } = context;
+  const { host, gate, room } = ofSocket;
+  const context = { ...ofSocket };
   // Ignore socket errors: a client that disconnects must not end the agent.
   socket.on('error', () => undefined);
   try {
+    if (gate) Object.assign(context, await gate.identify(message.socket));
     if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params, caller } = admit(context, message, pathname);
@@ -234,16 +278,24 @@ async function upgrade(
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
     const request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
+    checkScope(route, request);
     const { begin, lost } = UPGRADED[route];
     await streaming(context, async () => joinSession(message.socket, await begin(request), rest, lost));
   } catch (error) {
-    refuseUpgrade(socket, failureOf(error, message, log));
+    refuseUpgrade(socket, failureOf(error, message, context));
   }
 }
 
-function failureOf(error: unknown, message: IncomingMessage, log: Log): Failure {
-  if (error instanceof ApiError) return error.failure;
-  log('error', 'an API request failed', { url: message.url, error: String(error) });
+function failureOf(error: unknown, message: IncomingMessage, context: Context): Failure {
+  if (error instanceof ApiError) {
+    recordRefusal(
+      context,
+      `${message.method} ${message.url?.replace(API_PREFIX, '').replace(/\?.*/s, '')}`,
+      error.failure,
+    );
+    return error.failure;
+  }
+  context.log('error', 'an API request failed', { url: message.url, error: String(error) });
   return failure('INTERNAL', firstLineOf(error));
 }
 
@@ -256,7 +308,8 @@ function admit(
   const { method = 'GET' } = message;
   const found = findRoute(method, path);
   const caller = callerIn(message, context.caller);
-  if (!allows(caller.right, ROUTE_TABLE[found.route].needs)) throw needsAdmin(method, path);
+  const { needs } = ROUTE_TABLE[found.route];
+  if (!allows(caller.right, needs)) throw needsRight(caller, needs, method, path);
   return { ...found, caller };
 }
 
@@ -274,6 +327,8 @@ function reply(response: ServerResponse, status: number, json: string): void {
 }
 
 function fail(response: ServerResponse, error: Failure): void {
+  // Docker's clients read `message`.
+  const ofDocker = !response.req.url?.startsWith('/shoal/') && { message: error.message };
   if (response.headersSent) response.end();
-  else reply(response, httpStatus(error.code), `${JSON.stringify({ error })}\n`);
+  else reply(response, httpStatus(error.code), `${JSON.stringify({ error, ...ofDocker })}\n`);
 }

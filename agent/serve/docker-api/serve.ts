@@ -11,7 +11,7 @@ import type { Room } from '../../base/system/room.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import { CallFailed } from '../../drivers/engine/docker/connection.ts';
 import { type Dial, NoDocker } from '../../drivers/engine/docker/dial.ts';
-import { callerIn, needsAdmin } from '../requests/caller.ts';
+import { callerIn, needsRight } from '../requests/caller.ts';
 import type { Host } from '../requests/host.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
 import { atHost } from './fleet/engines.ts';
@@ -78,7 +78,7 @@ function admit(
   // A body or an upgraded connection would carry bytes to the engine that no route has named.
   if (allows(caller.right, isUpgrade || hasBody(message) ? 'admin' : route.needs))
     return caller.right === 'admin' ? route : { ...route, handler: readingOnly(route.handler) };
-  if (context.caller.right === 'admin') throw needsAdmin(method, path);
+  if (context.caller.right === 'admin') throw needsRight(caller, 'admin', method, path);
   throw new DockerError(
     403,
     `${method} ${path} is refused: this socket is read-only (x-shoal: {socket: read-only})`,

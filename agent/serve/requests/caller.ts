@@ -1,4 +1,5 @@
 /** The caller of a request to either API, and what a caller that may only read is shown (rule A5). */
+
 import type { IncomingMessage } from 'node:http';
 import {
   CALLER_HEADER,
@@ -6,7 +7,9 @@ import {
   type Caller,
   MOST_CALLER_CHARACTERS,
   RIGHT_HEADER,
+  type Right,
 } from '../../../protocol/contract/rights.ts';
+import { allows } from '../../../protocol/shared/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** `ofSocket` is the caller of a request without headers. A header that cannot be read is refused, since it may mean to lower the right. */
@@ -19,14 +22,27 @@ export function callerIn({ headers }: IncomingMessage, ofSocket: Caller): Caller
       'BAD_REQUEST',
       `header ${CALLER_HEADER}: write 1 to ${MOST_CALLER_CHARACTERS} printable ASCII characters`,
     );
-  return { name: name?.toString() ?? ofSocket.name, right: right === 'read' ? right : ofSocket.right };
+  const { user } = ofSocket;
+  return {
+    name: user?.name ?? name?.toString() ?? ofSocket.name,
+    right: right === 'read' ? right : ofSocket.right,
+    ...(user && { user }),
+  };
 }
 
-export const needsAdmin = (method: string, path: string): ApiError =>
-  new ApiError(
+export function needsRight({ user }: Caller, needs: Right, method: string, path: string): ApiError {
+  const advice = /\/image(?:s\/[^/]+[:@%]|-data)/.test(path)
+    ? 'push the image to a registry'
+    : 'ask an admin';
+  const why =
+    user && !allows(user.role, needs)
+      ? `the user ${user.name} has the role ${user.role}: ${advice}`
+      : `this request is read-only (${RIGHT_HEADER}: read)`;
+  return new ApiError(
     'NOT_ALLOWED',
-    `${method} ${path} is refused: it needs the right admin, and this request is read-only (${RIGHT_HEADER}: read)`,
+    `${method} ${path} is refused: it needs the right ${user ? needs : 'admin'}, and ${why}`,
   );
+}
 
 const withoutValues = (key: string, value: unknown): unknown =>
   key === 'Env' && Array.isArray(value) ? value.map((entry) => String(entry).replace(/=.*/s, '=')) : value;

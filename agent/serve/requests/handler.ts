@@ -4,10 +4,13 @@ import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
 import type { Route } from '../../../protocol/contract/routes.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { freshness } from '../../../protocol/queries/hosts.ts';
+import { limited } from '../../../protocol/shared/rights.ts';
 import type { State } from '../../../protocol/state.ts';
+import { refuseAsked } from '../../../protocol/users/asked.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
 import { type Answer, type Core, commandAt } from '../../loop/core.ts';
 import type { Host } from './host.ts';
 
@@ -50,7 +53,17 @@ export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) =>
 
 /** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
 export const command = <T>(request: Pick<Request, 'host' | 'caller'>, wanted: Command): Promise<Answer<T>> =>
-  commandAt(memberOf(request), { ...wanted, caller: request.caller.name });
+  commandAt(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
+
+/** Returns a command, unless it names what its user may not have. Call this before anything is done for the command (rule A7). */
+export function allowed<Wanted extends Command>(
+  request: Pick<Request, 'host' | 'caller'>,
+  wanted: Wanted,
+): Wanted {
+  const user = limited(request.caller.user);
+  if (user) orFail(read(request, (state) => refuseAsked(state, user, wanted)));
+  return wanted;
+}
 
 export const ownRoutes = <Parts>(handlers: Handlers<Parts>, request: Request<Parts>): OwnRoutes => ({
   call: async (route, { params = {}, query, body } = {}) =>

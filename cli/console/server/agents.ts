@@ -1,4 +1,5 @@
 /** The agents that the console may use, and the check that each must pass first. */
+import type { Ping } from '../../../protocol/contract/api.ts';
 import type { Caller } from '../../../protocol/contract/rights.ts';
 import type { StateLine } from '../../../protocol/contract/state.ts';
 import { type Client, createClient } from '../../client/client.ts';
@@ -39,19 +40,25 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 
 const unfit = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });
 
+interface Heard {
+  mesh: string;
+  line: StateLine;
+  user: Ping['user'];
+}
+
 /** Yields the state as this agent knows it. Throws one line if the agent is too old, or in another mesh than `wanted`. */
 export async function* stateOf(
   agent: Agent,
   client: Client,
   wanted: string | null,
   abandon: AbortSignal,
-): AsyncGenerator<{ mesh: string; line: StateLine }> {
-  const { mesh, host } = (await client.call('GET /ping', { abandon })).data;
+): AsyncGenerator<Heard> {
+  const { mesh, host, user } = (await client.call('GET /ping', { abandon })).data;
   if (mesh === null)
     throw unfit(`${host} (${agent.name}) is in no mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted) throw unfit(`${host} (${agent.name}) is a member of another mesh`);
   try {
-    for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line };
+    for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line, user };
   } catch (error) {
     if (!isUnknownRoute(error)) throw error;
     throw unfit(`the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade\``);
@@ -60,11 +67,7 @@ export async function* stateOf(
 }
 
 /** Reads one snapshot and leaves. Throws like `stateOf`. */
-export async function probe(
-  agent: Agent,
-  wanted: string | null,
-  stop: AbortSignal,
-): Promise<{ mesh: string; line: StateLine }> {
+export async function probe(agent: Agent, wanted: string | null, stop: AbortSignal): Promise<Heard> {
   const done = new AbortController();
   const over = AbortSignal.any([done.signal, stop]);
   try {

@@ -1,5 +1,5 @@
 /** Finds the agents for `shoal console`: those that the user names, and the remembered hosts of the same mesh. */
-import type { Caller } from '../../../protocol/contract/rights.ts';
+import type { Caller, User } from '../../../protocol/contract/rights.ts';
 import type { Context } from '../../context.ts';
 import { type Remembered, readContexts } from '../../contexts/store.ts';
 import { CommandError } from '../../failure.ts';
@@ -21,6 +21,7 @@ export interface Choice {
   host: string;
   /** the number of hosts in the mesh */
   members: number;
+  user: User | undefined;
 }
 
 function rememberedMeshes({ io, tell }: Context): Remembered[] {
@@ -54,11 +55,11 @@ export async function chooseAgents(
     const wanted = named.addresses.includes(agent.name) ? null : (known?.mesh ?? null);
     const found = await probe(agent, wanted, stop).catch((error) => void faults.push(messageOf(error)));
     if (!found) continue;
-    const { mesh, line } = found;
+    const { mesh, line, user } = found;
     const others = agentsWith(remembered.find((one) => one.mesh === mesh)?.hosts);
     const agents = [agent, ...others.filter(({ name }) => name !== agent.name)];
     const members = line.snapshot?.hosts.filter(({ state }) => state !== 'left').length ?? 1;
-    return { agents, mesh, host: line.freshness.host, members };
+    return { agents, mesh, host: line.freshness.host, members, user };
   }
   throw new CommandError({ code: 'UNREACHABLE', message: faults.join('; ') });
 }

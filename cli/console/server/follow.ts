@@ -1,4 +1,5 @@
 /** Follows the state on one agent, and changes to another when that one ends or falls silent. */
+import type { User } from '../../../protocol/contract/rights.ts';
 import type { StateLine } from '../../../protocol/contract/state.ts';
 import type { Client } from '../../client/client.ts';
 import { type Agent, messageOf, stateOf } from './agents.ts';
@@ -20,7 +21,7 @@ export interface Serving {
 
 export interface Follower {
   /** The first line of each `serving` has a snapshot. */
-  heard(serving: Serving, line: StateLine): void;
+  heard(serving: Serving, line: StateLine, user?: User): void;
   /** No agent answers now. `fault` is the latest reason, or null for silence. */
   missed(fault: string | null): void;
 }
@@ -48,11 +49,11 @@ export function follow(agents: readonly Agent[], mesh: string, follower: Followe
 
   const listen = async (one: Candidate, lost: AbortSignal): Promise<void> => {
     const serving = { agent: one.agent, client: one.agent.connect(lost), lost };
-    for await (const { line } of stateOf(one.agent, serving.client, mesh, lost)) {
+    for await (const { line, user } of stateOf(one.agent, serving.client, mesh, lost)) {
       if (lost.aborted) return;
       for (const other of all) if (other !== one) other.attempt?.abort();
       [heardAt, isMissed, one.failures] = [performance.now(), false, 0];
-      follower.heard(serving, line);
+      follower.heard(serving, line, user);
     }
   };
 

@@ -32,7 +32,7 @@ export interface Uplink {
   announce(): void;
 }
 
-type Status = Pick<Link, 'status' | 'host' | 'downSinceMs' | 'reason'>;
+type Status = Pick<Link, 'status' | 'host' | 'downSinceMs' | 'reason' | 'user'>;
 const CONNECTING: Status = { status: 'connecting', host: null, downSinceMs: null, reason: null };
 
 export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings): Uplink {
@@ -44,7 +44,7 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
 
   const link = (): ToPage => ({
     type: 'link',
-    link: { ...status, isReadOnly, plugs: plugs?.list() ?? null },
+    link: { ...status, isReadOnly: isReadOnly || status.user?.role === 'read', plugs: plugs?.list() ?? null },
   });
   const broadcast = (message: ToPage): void => {
     for (const send of tabs) send(message);
@@ -55,7 +55,7 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
   };
 
   const follower: Follower = {
-    heard(serving, plain) {
+    heard(serving, plain, user) {
       const line = withoutPasswords(plain);
       const { freshness, change } = line;
       const before = line.snapshot ?? last?.whole.snapshot;
@@ -65,7 +65,7 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
       broadcast({ type: 'state', line });
       if (serving.agent !== preferred) tell(`the console has changed to ${freshness.host}`);
       preferred = serving.agent;
-      if (status.status !== 'up') announce({ ...CONNECTING, status: 'up', host: freshness.host });
+      if (status.status !== 'up') announce({ ...CONNECTING, status: 'up', host: freshness.host, user });
     },
     missed(fault) {
       const reason = fault ?? `${status.host ?? preferred?.name} is silent`;

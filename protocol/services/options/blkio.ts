@@ -14,6 +14,7 @@ const rates = (name: string): Option<(OfDevice & { Rate: number })[]> =>
     'blkio_config',
     {
       requirements,
+      reach: 'mesh',
     },
   );
 
@@ -21,12 +22,12 @@ const weight = integer(0, 1_000);
 
 /** Shares and limits of the bandwidth of disks. */
 export const blkio = [
-  created('HostConfig.BlkioWeight', weight, 'blkio_config'),
+  created('HostConfig.BlkioWeight', weight, 'blkio_config', { reach: 'stack' }),
   created(
     'HostConfig.BlkioWeightDevice',
     list(object({ Path: text(4_096), Weight: weight })),
     'blkio_config',
-    { requirements },
+    { requirements, reach: 'mesh' },
   ),
   rates('BlkioDeviceReadBps'),
   rates('BlkioDeviceWriteBps'),

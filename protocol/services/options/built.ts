@@ -12,6 +12,7 @@ export const built: Option<string> = {
   check: text(100),
   toDocker: () => ({}),
   needs: 'build',
+  reach: 'mesh',
 };
 
 export const isBuilt = ({ TaskTemplate }: ServiceSpec): boolean =>

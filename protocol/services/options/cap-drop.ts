@@ -6,4 +6,5 @@ export const capDrop: Option<string[]> = {
   check: list(text(40)),
   toDocker: (CapDrop) => ({ HostConfig: { CapDrop } }),
   needs: 'cap_drop',
+  reach: 'stack',
 };

@@ -12,6 +12,7 @@ export const clone: Option<string> = {
   check: text(100),
   toDocker: () => ({}),
   needs: CLONES,
+  reach: 'mesh',
 };
 
 /** Returns the stack that the service was cloned from; undefined if it is no clone. */

@@ -5,4 +5,5 @@ export const cpuLimit: Option<number> = {
   key: 'TaskTemplate.Resources.Limits.NanoCPUs',
   check: integer(),
   toDocker: (NanoCpus) => ({ HostConfig: { NanoCpus } }),
+  reach: 'stack',
 };

@@ -1,4 +1,4 @@
 import { integer } from '../../wire/shape.ts';
 import { created } from './created.ts';
 
-export const cpuPeriod = created('HostConfig.CpuPeriod', integer(), 'cpu_period');
+export const cpuPeriod = created('HostConfig.CpuPeriod', integer(), 'cpu_period', { reach: 'stack' });

@@ -14,7 +14,7 @@ export const created = <T>(
   place: string,
   check: Check<T>,
   needs: string,
-  more: Pick<Option<T>, 'requirements'> = {},
+  more: Pick<Option<T>, 'requirements' | 'reach'> = {},
 ): Option<T> => ({
   key: `TaskTemplate.ContainerSpec.Labels.${CREATE_LABEL}.${place}`,
   check,

@@ -33,6 +33,7 @@ export const dns: Option<DnsConfig> = {
     },
   }),
   needs: 'dns',
+  reach: 'stack',
 };
 
 export function dnsOf({ TaskTemplate }: ServiceSpec): DnsConfig {

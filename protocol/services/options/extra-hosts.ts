@@ -15,4 +15,5 @@ export const extraHosts: Option<string[]> = {
     return { HostConfig: { ExtraHosts } };
   },
   needs: 'extra_hosts',
+  reach: 'stack',
 };

@@ -49,6 +49,7 @@ export const configs: Option<ConfigUse[]> = {
   check: list(object({ File: place, ConfigID: optional(text(30)), ConfigName: name }), MOST),
   toDocker: () => ({}),
   needs: 'configs',
+  reach: 'named',
 };
 
 export const secrets: Option<SecretUse[]> = {
@@ -56,4 +57,5 @@ export const secrets: Option<SecretUse[]> = {
   check: list(object({ File: place, SecretID: optional(text(30)), SecretName: name }), MOST),
   toDocker: () => ({}),
   needs: 'secrets',
+  reach: 'named',
 };

@@ -6,4 +6,5 @@ export const groups: Option<string[]> = {
   check: list(text()),
   toDocker: (GroupAdd) => ({ HostConfig: { GroupAdd } }),
   needs: 'group_add',
+  reach: 'stack',
 };

@@ -13,4 +13,5 @@ export const healthCheck: Option<Healthcheck> = {
     Retries: optional(integer()),
   }),
   toDocker: (Healthcheck) => ({ Healthcheck }),
+  reach: 'stack',
 };

@@ -5,4 +5,6 @@ export const hostname: Option<string> = {
   key: 'TaskTemplate.ContainerSpec.Hostname',
   check: text(),
   toDocker: (Hostname) => ({ Hostname }),
+  // Docker answers a host name in DNS, and `naming/left-names.ts` cannot prevent that for a name from a template.
+  reach: { of: (name) => (name.includes('{{') ? 'mesh' : 'stack') },
 };

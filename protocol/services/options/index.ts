@@ -203,6 +203,17 @@ export function containerOptions(spec: ServiceSpec): ContainerOptions {
   return whole;
 }
 
+/** Lists the options that a specification sets. `value` undefined: it cannot be read. An empty text counts, since it may have an effect. */
+export function optionsIn(spec: ServiceSpec): { option: Option<unknown>; value: unknown }[] {
+  const given = stored(spec);
+  const isSet = (value: unknown) =>
+    typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value === '' || value;
+  return OPTIONS.filter(({ key }) => isSet(valueAt(given, key))).map((option) => ({
+    option,
+    value: readOption(option, given),
+  }));
+}
+
 /** Two options may add to one list, such as `SecurityOpt`. */
 function join(first: Record<string, unknown>, second: Record<string, unknown>): Record<string, unknown> {
   const joined = { ...first };

@@ -5,4 +5,5 @@ export const init: Option<boolean> = {
   key: 'TaskTemplate.ContainerSpec.Init',
   check: flag,
   toDocker: (Init) => ({ HostConfig: { Init } }),
+  reach: 'stack',
 };

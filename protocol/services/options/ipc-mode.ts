@@ -11,4 +11,5 @@ export const ipcMode: Option<'host' | 'private' | 'shareable' | 'none'> = {
   check: oneOf('host', 'private', 'shareable', 'none'),
   toDocker: (IpcMode) => ({ HostConfig: { IpcMode } }),
   needs: 'ipc',
+  reach: { of: (mode) => (mode === 'host' ? 'host' : 'stack') },
 };

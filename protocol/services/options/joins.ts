@@ -33,6 +33,7 @@ export const joins: Option<Join[]> = {
   check,
   toDocker: () => ({}),
   needs: 'joins',
+  reach: 'named',
 };
 
 const NONE: readonly Join[] = [];

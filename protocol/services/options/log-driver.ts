@@ -1,6 +1,10 @@
 import { dictionary, object, optional, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
+/** Other drivers and options make the engine open files and connections of the host. */
+const LOCAL = /^(?:json-file|local|none|)$/;
+const PLAIN = /^(?:max-size|max-file|max-buffer-size|compress|mode|tag|labels|env)$/;
+
 export const logDriver: Option<{ Name?: string | undefined; Options?: Record<string, string> | undefined }> =
   {
     key: 'TaskTemplate.LogDriver',
@@ -10,4 +14,8 @@ export const logDriver: Option<{ Name?: string | undefined; Options?: Record<str
       HostConfig: { LogConfig: { Type: Name, Config: Options } },
     }),
     needs: 'logging',
+    reach: {
+      of: ({ Name = '', Options = {} }) =>
+        LOCAL.test(Name) && Object.keys(Options).every((key) => PLAIN.test(key)) ? 'stack' : 'host',
+    },
   };

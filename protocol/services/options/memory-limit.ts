@@ -5,4 +5,5 @@ export const memoryLimit: Option<number> = {
   key: 'TaskTemplate.Resources.Limits.MemoryBytes',
   check: integer(),
   toDocker: (Memory) => ({ HostConfig: { Memory } }),
+  reach: 'stack',
 };

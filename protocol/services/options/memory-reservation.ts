@@ -12,4 +12,5 @@ export const memoryReservation: Option<number> = {
   key: 'TaskTemplate.Resources.Reservations.MemoryBytes',
   check: integer(),
   toDocker: (bytes) => ({ HostConfig: { MemoryReservation: Math.max(LEAST, bytes) } }),
+  reach: 'stack',
 };

@@ -216,4 +216,5 @@ export const mounts: Option<Mount[]> = {
   },
   needs: 'volumes',
   requirements: (given) => given.flatMap(pathsNeededBy).map((path): Requirement => `path:${path}`),
+  reach: 'named',
 };

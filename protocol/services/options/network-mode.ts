@@ -10,6 +10,7 @@ export const networkMode: Option<'host' | 'bridge' | 'none'> = {
   check: oneOf('host', 'bridge', 'none'),
   toDocker: (NetworkMode) => ({ HostConfig: { NetworkMode } }),
   needs: 'network_mode',
+  reach: { of: (mode) => (mode === 'none' ? 'stack' : mode === 'bridge' ? 'mesh' : 'host') },
 };
 
 const modeOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>

@@ -6,4 +6,5 @@ export const oomScore: Option<number> = {
   check: integer(-1_000, 1_000),
   toDocker: (OomScoreAdj) => ({ HostConfig: { OomScoreAdj } }),
   needs: 'oom_score_adj',
+  reach: { of: (score) => (score < 0 ? 'mesh' : 'stack') },
 };

@@ -6,4 +6,5 @@ export const openStdin: Option<boolean> = {
   check: flag,
   toDocker: (OpenStdin) => ({ OpenStdin }),
   needs: 'stdin_open',
+  reach: 'stack',
 };

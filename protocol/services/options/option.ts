@@ -1,6 +1,9 @@
 import type { ContainerOptions, Requirement } from '../../engine.ts';
 import type { Check } from '../../wire/shape.ts';
 
+/** What a setting gives access to. A deployer may set `stack`, keep `mesh`, and not touch a service with `host` (rule A7). */
+export type Reach = 'stack' | 'mesh' | 'host';
+
 /** A key of the specification that shoal passes to the engine. */
 export interface Option<T> {
   /** path of the key in Docker's ServiceSpec */
@@ -16,4 +19,6 @@ export interface Option<T> {
   needs?: string;
   /** host requirements for this value; a host that does not meet them does not bid */
   requirements?(value: T): Requirement[];
+  /** Absent: `host`. `named`: `protocol/users/` judges the things that the value names. */
+  reach?: Reach | 'named' | { of(value: T): Reach };
 }

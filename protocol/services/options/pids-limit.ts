@@ -6,4 +6,5 @@ export const pidsLimit: Option<number> = {
   check: integer(),
   toDocker: (PidsLimit) => ({ HostConfig: { PidsLimit } }),
   needs: 'pids',
+  reach: 'stack',
 };

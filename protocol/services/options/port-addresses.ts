@@ -26,4 +26,5 @@ export const portAddresses: Option<string> = {
     return { HostConfig: { PortBindings } };
   },
   needs: 'port_address',
+  reach: 'named',
 };

@@ -7,4 +7,5 @@ export const privileged: Option<'true' | 'false'> = {
   check: oneOf('true', 'false'),
   toDocker: (value) => ({ HostConfig: { Privileged: value === 'true' } }),
   needs: 'privileged',
+  reach: { of: (value) => (value === 'false' ? 'stack' : 'host') },
 };

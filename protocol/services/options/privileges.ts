@@ -20,6 +20,16 @@ const textOf = (base64 = ''): string | undefined => {
 
 const profile = only(text(60_000), (read) => textOf(read)?.startsWith('{'), 'a profile as JSON in base64');
 
+export const NO_NEW_PRIVILEGES = /^no-new-privileges(?:[=:](?:true|false))?$/;
+
+const securityOptions = ({ NoNewPrivileges, SELinuxContext, Seccomp, AppArmor }: Privileges): string[] => [
+  ...(NoNewPrivileges ? ['no-new-privileges=true'] : []),
+  ...(SELinuxContext?.Disable ? ['label=disable'] : []),
+  ...(Seccomp?.Mode === 'unconfined' ? ['seccomp=unconfined'] : []),
+  ...(Seccomp?.Mode === 'custom' ? [`seccomp=${textOf(Seccomp.Profile) ?? ''}`] : []),
+  ...(AppArmor?.Mode === 'disabled' ? ['apparmor=unconfined'] : []),
+];
+
 export const privileges: Option<Privileges> = {
   key: 'TaskTemplate.ContainerSpec.Privileges',
   check: object({
@@ -30,15 +40,9 @@ export const privileges: Option<Privileges> = {
     ),
     AppArmor: optional(object({ Mode: optional(oneOf('default', 'disabled')) })),
   }),
-  toDocker: ({ NoNewPrivileges, SELinuxContext, Seccomp, AppArmor }) => {
-    const SecurityOpt = [
-      ...(NoNewPrivileges ? ['no-new-privileges=true'] : []),
-      ...(SELinuxContext?.Disable ? ['label=disable'] : []),
-      ...(Seccomp?.Mode === 'unconfined' ? ['seccomp=unconfined'] : []),
-      ...(Seccomp?.Mode === 'custom' ? [`seccomp=${textOf(Seccomp.Profile) ?? ''}`] : []),
-      ...(AppArmor?.Mode === 'disabled' ? ['apparmor=unconfined'] : []),
-    ];
-    return { HostConfig: { SecurityOpt } };
-  },
+  toDocker: (value) => ({ HostConfig: { SecurityOpt: securityOptions(value) } }),
   needs: 'security_opt',
+  reach: {
+    of: (value) => (securityOptions(value).every((one) => NO_NEW_PRIVILEGES.test(one)) ? 'stack' : 'host'),
+  },
 };

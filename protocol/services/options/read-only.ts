@@ -6,4 +6,5 @@ export const readOnly: Option<boolean> = {
   check: flag,
   toDocker: (ReadonlyRootfs) => ({ HostConfig: { ReadonlyRootfs } }),
   needs: 'read_only',
+  reach: 'stack',
 };

@@ -1,6 +1,7 @@
 import { list, text } from '../../wire/shape.ts';
 import { created } from './created.ts';
 import type { Option } from './option.ts';
+import { NO_NEW_PRIVILEGES } from './privileges.ts';
 
 const PATHS = 'systempaths=unconfined';
 
@@ -14,4 +15,5 @@ export const security: Option<string[]> = {
       ...(all.includes(PATHS) && { MaskedPaths: [], ReadonlyPaths: [] }),
     },
   }),
+  reach: { of: (all) => (all.every((one) => NO_NEW_PRIVILEGES.test(one)) ? 'stack' : 'host') },
 };

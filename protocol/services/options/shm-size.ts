@@ -12,4 +12,5 @@ export const shmSize: Option<string> = {
   check: bytes,
   toDocker: (value) => ({ HostConfig: { ShmSize: Number(value) } }),
   needs: 'shm_size',
+  reach: 'stack',
 };

@@ -11,4 +11,5 @@ export const stopGrace: Option<number> = {
   check: integer(),
   // Docker takes whole seconds.
   toDocker: (nanos) => ({ StopTimeout: Math.ceil(fromNanos(nanos) / 1000) }),
+  reach: 'stack',
 };

@@ -5,4 +5,5 @@ export const stopSignal: Option<string> = {
   key: 'TaskTemplate.ContainerSpec.StopSignal',
   check: text(),
   toDocker: (StopSignal) => ({ StopSignal }),
+  reach: 'stack',
 };

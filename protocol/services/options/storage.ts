@@ -1,4 +1,4 @@
 import { dictionary, text } from '../../wire/shape.ts';
 import { created } from './created.ts';
 
-export const storage = created('HostConfig.StorageOpt', dictionary(text()), 'storage_opt');
+export const storage = created('HostConfig.StorageOpt', dictionary(text()), 'storage_opt', { reach: 'mesh' });

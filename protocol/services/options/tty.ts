@@ -6,4 +6,5 @@ export const tty: Option<boolean> = {
   check: flag,
   toDocker: (Tty) => ({ Tty }),
   needs: 'tty',
+  reach: 'stack',
 };

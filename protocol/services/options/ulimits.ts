@@ -28,4 +28,5 @@ export const ulimits: Option<Ulimit[]> = {
   check: list(ulimit),
   toDocker: (Ulimits) => ({ HostConfig: { Ulimits } }),
   needs: 'ulimits',
+  reach: { of: (all) => (all.some(({ Name }) => Name === 'rtprio' || Name === 'nice') ? 'mesh' : 'stack') },
 };

@@ -5,4 +5,5 @@ export const user: Option<string> = {
   key: 'TaskTemplate.ContainerSpec.User',
   check: text(),
   toDocker: (User) => ({ User }),
+  reach: 'stack',
 };

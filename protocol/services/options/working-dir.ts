@@ -5,4 +5,5 @@ export const workingDir: Option<string> = {
   key: 'TaskTemplate.ContainerSpec.Dir',
   check: text(4096),
   toDocker: (WorkingDir) => ({ WorkingDir }),
+  reach: 'stack',
 };

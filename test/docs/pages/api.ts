@@ -104,7 +104,7 @@ const introduction = (): Blocks => [
 
 const rights = (): Blocks => [
   '## Rights',
-  'Each route needs the right `read` or `admin`, and a client of the socket has `admin`. ' +
+  'Each route needs the right `read`, `deploy` or `admin`. A client of the socket has `admin`, and [a user](../guides/users.md) has its role, for its stacks. ' +
     'A caller with `read` changes nothing, and sees environment variables without values, as `NAME=`. ' +
     '[Security](../operate/security.md#rights) says what else it sees. Two headers apply here and in the Docker Engine API:',
   table(
@@ -112,7 +112,7 @@ const rights = (): Blocks => [
     [
       [
         code(`${RIGHT_HEADER}: read`),
-        'Lowers the right of this request. A route that needs `admin` answers 403.',
+        'Lowers the right of this request. A route that needs more answers 403.',
       ],
       [
         code(`${CALLER_HEADER}: NAME`),

@@ -1,5 +1,5 @@
 /** The page of events, from the table of kinds. */
-import { EVENT_KINDS } from '../../../protocol/events.ts';
+import { EVENT_KINDS } from '../../../protocol/event-kinds.ts';
 import { declarationOf } from '../contract.ts';
 import { type Blocks, code, fenced, plain, table } from '../markdown.ts';
 
@@ -25,7 +25,7 @@ export function events(): Blocks {
     'An event of a command ends like `by an operator on h1 (alice)`: `by` is the host that took the command, and `caller` is the name that ' +
       'the client gave. The `shoal` command gives `SUDO_USER`, `USER` or `LOGNAME`, and other clients [send a header](api.md#rights). ' +
       'A container that mounts the socket and gives no name is `a container`.',
-    'Nothing verifies the name, so events are no audit log. Only the host `by` records it: it is missing while that host does not answer.',
+    'Nothing verifies that name, and only the host `by` records it. An event of [a user](../guides/users.md#who-did-what) ends like `by the user ci through h1`, and has the checked name in `user`.',
     '## Keys',
     '`shoal events --json` and [`GET /events`](api.md#get-events) print one JSON document a line: an event, or a gap.',
     fenced('ts', declarationOf('EventInfo'), '', declarationOf('EventGap')),

@@ -5,6 +5,7 @@ import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
 
 const TROUBLES: Record<TroubleKind, string> = {
   'host-failed': 'A host has failed.',
+  'stack-expires': 'A stack that was deployed with `--expires` has less than a day left.',
   'slow-crashes':
     'Containers of one release have crashed three times within an hour, each after 30 s or more.',
   'not-listening':

@@ -13,6 +13,7 @@ export const OWN = [
   '/etc/default',
   '/etc/systemd/system',
   '/var/lib/shoal',
+  '/var/lib/shoal-users',
   '/var/log',
 ];
 /** Programs that a host does not need when shoal is installed, so they are hidden. */
@@ -47,7 +48,11 @@ export function furnish(host: Host): string {
   const own = OWN.map(
     (path) => `mkdir -p ${host.dir}/fs${path} ${path}; mount --bind ${host.dir}/fs${path} ${path}`,
   );
-  own.unshift(`rm -rf ${host.dir}/fs`);
+  // The installer makes an account.
+  const layers = `lowerdir=/etc,upperdir=${host.dir}/fs/upper,workdir=${host.dir}/fs/work`;
+  own.unshift(
+    `rm -rf ${host.dir}/fs; mkdir -p ${host.dir}/fs/upper ${host.dir}/fs/work; mount -t overlay -o ${layers} overlay /etc`,
+  );
   // Give it its own resolv.conf, since the machine's would be changed otherwise.
   const resolver = `cp /etc/resolv.conf ${host.dir}/fs; mount --bind ${host.dir}/fs/resolv.conf /etc/resolv.conf`;
   const hidden = HIDDEN.map((path) => `[ ! -e ${path} ] || mount --bind /bin/false ${path}`);

@@ -10,11 +10,6 @@ export const PASSWORD = "it's only a $test";
 const sshd = await findSshd();
 export const withoutSshd = 'why' in sshd ? sshd.why : undefined;
 
-/** Gives the host its own /etc, for its users. */
-const OWN_ETC = `set -e
-mkdir -p $1/etc/upper $1/etc/work
-mount -t overlay -o lowerdir=/etc,upperdir=$1/etc/upper,workdir=$1/etc/work overlay /etc`;
-
 /** Debian's sudo is only unpacked. `ubuntu` needs no password for it, and `admin` needs one. */
 const SERVER = `laptop=$2; sshd=$3; password=$4
 mount -t overlay -o lowerdir=$laptop/sudo/usr/libexec:/usr/libexec overlay /usr/libexec
@@ -32,9 +27,9 @@ for user in ubuntu admin; do
 done
 id sshd >/dev/null 2>&1 || useradd --system sshd
 echo "admin:$password" | chpasswd
-install -m 644 $laptop/user.pub /run/authorized_keys
+for user in root ubuntu admin; do install -D -m 644 $laptop/user.pub /run/keys/$user; done
 LD_LIBRARY_PATH=$(echo \${sshd%/*/*}/lib/*-linux-gnu) $sshd -f /dev/null -h $laptop/host -E /run/sshd.log \\
-  -o AuthorizedKeysFile=/run/authorized_keys -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no`;
+  -o 'AuthorizedKeysFile=/run/keys/%u .ssh/authorized_keys' -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no`;
 
 /** Makes a laptop that also holds the sudo of its servers. */
 export async function makeLaptop(dir: string): Promise<Laptop> {
@@ -47,6 +42,6 @@ export async function makeLaptop(dir: string): Promise<Laptop> {
 export async function makeServer(bed: Bed, host: Host, laptop: Laptop): Promise<void> {
   if ('why' in sshd) throw new Error(sshd.why);
   const args = [host.dir, laptop.dir, sshd.commandIn(host.dir).at(-1) ?? '', PASSWORD];
-  const script = [OWN_ETC, furnish(host), SERVER].join('\n');
+  const script = [furnish(host), SERVER].join('\n');
   ok(await bed.exec(host.index, ['sh', '-c', script, 'sh', ...args], { env: { ...PLAIN_ENV } }));
 }

@@ -36,9 +36,9 @@ const DOMAIN = 'shop.example.com';
 const OUTLASTED = /shoal keeps trying|did not answer GET /;
 
 /** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
-const TRACES = `ls -d /opt/shoal /var/lib/shoal /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
+const TRACES = `ls -d /opt/shoal /var/lib/shoal* /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
 { systemctl list-unit-files; ps --deselect --ppid 2 -o args; docker ps --all; docker network ls; ip link; ip rule; nft list ruleset
-  cat ~/.bashrc; } 2>/dev/null | grep 'shoa[l]' | grep -v 'ls -d'
+  cat ~/.bashrc /etc/passwd /etc/group; } 2>/dev/null | grep 'shoa[l]' | grep -v 'ls -d'
 ip route show table all proto 250`;
 
 describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
@@ -91,6 +91,9 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       await poll(async () => (await ask()).text).toBe(SECRET);
     }
   }
+
+  const asDeployer = (index: number, line: string): string =>
+    `shoal -H ssh://shoal@${bed.host(index).address} ${line}`;
 
   const untilSound = () =>
     poll(() => typed('shoal doctor')).toMatchObject({
@@ -198,6 +201,14 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await done(`shoal domains set --image ${CADDY_IMAGE} ${authority.flags.join(' ')}`);
     await done(EXPOSE);
     await untilHttps();
+  });
+
+  it("let a deployer's key reach its stack, and no shell", async () => {
+    await done('shoal user add ci ~/user.pub --role deploy --stack shop');
+    await poll(() => done('shoal user ls')).toContain('h1, h2');
+    expect(await done(asDeployer(2, 'exec shop_db echo in'))).toBe('in');
+    expect((await typed(asDeployer(1, 'invite'))).stderr).toContain('has the role deploy');
+    expect((await typed(`ssh shoal@${bed.host(1).address} id`)).stderr).toContain('has no shell');
   });
 
   it("encrypt their network with the kernel's WireGuard, under Ubuntu's AppArmor profile", async () => {
@@ -339,6 +350,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     expect(await inside(2, 'ls /opt/shoal')).toMatch(new RegExp(`^${VERSION}\\S+\\ncurrent$`));
     expect(await lastStart(2)).toBe('upgrade');
     await survivesPowerCut();
+    await poll(async () => (await typed(asDeployer(2, 'ps'))).stdout).toContain('shop_db');
     await untilServed();
     await untilSound();
   });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { contentOf } from '../../../agent/features/inputs/file-input.ts';
 import type { Loaded } from '../../../cli/compose/load.ts';
-import { copyOf } from '../../../protocol/commands/dry-run.ts';
+import { copyOf } from '../../../protocol/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/commands/execute.ts';
 import type { DeployResult } from '../../../protocol/contract/results.ts';
 import { usesOf } from '../../../protocol/files/uses.ts';

@@ -19,6 +19,7 @@ const event = (wall: number, over: Partial<MeshEvent> = {}): MeshEvent => ({
   hostId: 'x1',
   detail: null,
   caller: null,
+  user: null,
   cause: null,
   text: `x failed at ${wall}`,
   ...over,

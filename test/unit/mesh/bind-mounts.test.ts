@@ -1,6 +1,6 @@
 /** Deploys beside replaced and shared folders, and full disks with data (rules D25, D26, R11). */
 import { describe, expect, it } from 'vitest';
-import { copyOf } from '../../../protocol/commands/dry-run.ts';
+import { copyOf } from '../../../protocol/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/commands/execute.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { dataOnHost } from '../../../protocol/data/volumes/folders.ts';

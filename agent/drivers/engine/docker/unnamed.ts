@@ -9,7 +9,7 @@ import type {
   UnnamedVolume,
 } from '../../../../protocol/engine.ts';
 import { isAnonymous, type Mount } from '../../../../protocol/services/options/mounts.ts';
-import { BORROWS_LABEL, UNNAMED_LABEL } from '../../../../protocol/shared/labels.ts';
+import { BORROWS_LABEL, CLAIM_LABEL, UNNAMED_LABEL } from '../../../../protocol/shared/labels.ts';
 import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { StartBlocked } from '../contract.ts';
 import { emptiness } from '../folders.ts';
@@ -188,11 +188,11 @@ async function ofCompose(
   const label = [`project=${project}`, `service=${service}`, `container-number=${number}`, 'oneoff=False'];
   const filters = JSON.stringify({ label: label.map((one) => `com.docker.compose.${one}`) });
   // Docker lists the newest container first.
-  const [found] = await connection.call<{ Names: string[]; State: string; Mounts: MountPoint[] | null }[]>(
-    'list containers',
-    callMs,
-    (docker) => docker.listContainers({ all: true, filters }),
-  );
+  const listed = await connection.call<
+    { Names: string[]; State: string; Labels?: object; Mounts: MountPoint[] | null }[]
+  >('list containers', callMs, (docker) => docker.listContainers({ all: true, filters }));
+  // The image of a task may have Compose's labels.
+  const found = listed.find(({ Labels = {} }) => !(CLAIM_LABEL in Labels));
   const volumes = generated(found?.Mounts).filter(({ path }) => paths.get(path));
   const [first] = volumes;
   if (!found || !first || ['exited', 'created', 'dead'].includes(found.State))

@@ -18,7 +18,8 @@ export async function streamEvents(request: Request<Recording>, response: Server
   const { query } = request;
   const isFollowing = query.get('follow') === 'true';
   const untilMs = wholeNumber(query, 'untilMs') ?? Number.POSITIVE_INFINITY;
-  const tests = [serviceTest(request, member), hostTest(request, member)];
+  const userTest: Test = ({ user }) => !query.has('user') || user === query.get('user');
+  const tests = [serviceTest(request, member), hostTest(request, member), userTest];
   const options = {
     follow: isFollowing,
     sinceMs: wholeNumber(query, 'sinceMs') ?? (isFollowing ? Date.now() : 0),

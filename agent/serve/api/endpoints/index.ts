@@ -43,6 +43,7 @@ import { streamState } from './state.ts';
 import { status } from './status.ts';
 import { tasks } from './tasks.ts';
 import { usage } from './usage.ts';
+import { users } from './users.ts';
 import { beginVolumeData } from './volume-data.ts';
 import { volumes } from './volumes.ts';
 import { whatif } from './whatif.ts';
@@ -70,6 +71,7 @@ export const HANDLERS = {
   ...domains,
   ...zones,
   ...access,
+  ...users,
   ...entry,
   ...whatif,
   ...notify,

@@ -1,9 +1,11 @@
 /** The endpoint that compares the client's sources of bind mounts with the hosts', before a deploy. */
+
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
 import { type Compared, checkLocalFiles } from '../../../../protocol/commands/local-files.ts';
 import type { LocalFile } from '../../../../protocol/contract/local-files.ts';
 import { inodeOf } from '../../../../protocol/shared/local-files.ts';
+import { limited } from '../../../../protocol/shared/rights.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
@@ -11,7 +13,7 @@ import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { allowed, type Handlers, memberOf, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 
@@ -26,8 +28,11 @@ const localBody = deployBody.required({ stack: true }).extend({ local: z.array(l
 
 export const localFiles = {
   'POST /deploy/local-files': async (request) => {
-    const { local, files = [], ...rest } = readBody(localBody, request.body);
-    const wanted = { command: 'deploy' as const, ...rest, files: files.map(contentOf) };
+    const { local: named, files = [], ...rest } = readBody(localBody, request.body);
+    const wanted = allowed(request, { command: 'deploy' as const, ...rest, files: files.map(contentOf) });
+    // The answer tells which paths exist on the hosts.
+    const local = named.filter(({ path }) => limited(request.caller.user)?.mounts.includes(path) ?? true);
+    if (local.length === 0) return { data: { notes: [] } };
     const member = memberOf(request);
     const [volumes, compared] = await Promise.all([findVolumes(member, wanted), compare(member, local)]);
     const notes = orFail(read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));

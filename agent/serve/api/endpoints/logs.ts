@@ -1,8 +1,12 @@
 /** Streams the logs of services, stacks and hosts as lines of JSON. */
+
 import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/contract/errors.ts';
+import type { User } from '../../../../protocol/contract/rights.ts';
 import { findHost, isFailure } from '../../../../protocol/services/find.ts';
+import { hasStack, limited } from '../../../../protocol/shared/rights.ts';
 import type { State } from '../../../../protocol/state.ts';
+import { refuseStack } from '../../../../protocol/users/host-access.ts';
 import { readSeveral } from '../../../features/gather/follow-several.ts';
 import type { Logging } from '../../../features/gather/log-reader.ts';
 import { type Chosen, findTargets } from '../../../features/gather/targets.ts';
@@ -14,7 +18,11 @@ import { wholeNumber } from '../../requests/query.ts';
 export async function streamLogs(request: Request<Logging>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
   const { query, params } = request;
-  const find = () => member.loop.read((state) => chosenOn(state, params['service'] ?? '', query.get('host')));
+  const find = () =>
+    ofUser(
+      limited(request.caller.user),
+      member.loop.read((state) => chosenOn(state, params['service'] ?? '', query.get('host'))),
+    );
   const options = {
     follow: query.get('follow') === 'true',
     untilEnd: query.get('untilEnd') === 'true',
@@ -43,4 +51,12 @@ function chosenOn(state: State, names: string, host: string | null): Chosen[] | 
   return chosen.flatMap((one) =>
     one.hostId === null || one.hostId === only ? { ...one, hostId: only } : [],
   );
+}
+
+/** Of a whole host, a user gets the tasks of its stacks. A name may come to mean another service, so each search is judged. */
+function ofUser(user: User | undefined, chosen: Chosen[] | Failure): Chosen[] | Failure {
+  if (!user || isFailure(chosen)) return chosen;
+  const own = chosen.filter(({ service }) => hasStack(user, service.stack));
+  const other = chosen.find((one) => !own.includes(one) && (one.hostId === null || own.length === 0));
+  return (other && refuseStack(user, other.service.stack)) ?? own;
 }

@@ -9,7 +9,7 @@ const joinBody = entryBody.extend({ invite: z.string(), force: z.boolean().optio
 const leaveBody = z.strictObject({ keep: z.boolean().optional(), force: z.boolean().optional() });
 
 export const membership = {
-  'GET /ping': async ({ host }) => ({ data: host.ping() }),
+  'GET /ping': async ({ host, caller: { user } }) => ({ data: { ...host.ping(), user } }),
   'POST /init': async ({ host, body }) => ({
     data: await host.init(undefined, readBody(initBody, body ?? {})),
   }),

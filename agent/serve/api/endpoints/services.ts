@@ -22,12 +22,12 @@ import { findPlatforms, type Inspecting } from '../../../features/gather/platfor
 import { findTags } from '../../../features/gather/tags.ts';
 import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { deployBody } from '../../../features/inputs/deploy-body.ts';
+import { deployBody, lifetime } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
 import { namedService } from '../../../features/inputs/named-service.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { allowed, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
 type Parts = Finding & Inspecting & Looking;
@@ -47,7 +47,7 @@ const scaleBody = z.strictObject({ replicas: z.number().int().min(0), version })
 
 export const services = {
   'POST /deploy': async (request) => {
-    const wanted = deployIn(request);
+    const wanted = allowed(request, deployIn(request));
     const beside = besideCompose(memberOf(request), wanted.stack);
     const answer = await informed<DeployResult[]>(request, wanted);
     addNotes(answer.data, await beside);
@@ -60,12 +60,14 @@ export const services = {
     };
   },
   'POST /deploy/plan': async (request) => {
-    const wanted = deployIn(request);
+    const wanted = allowed(request, deployIn(request));
     const [known, beside] = await Promise.all([
       lookUp(request, wanted),
       besideCompose(memberOf(request), wanted.stack),
     ]);
-    const data = orFail(read(request, (state) => planDeploy(state, { ...wanted, ...known })));
+    const data = orFail(
+      read(request, (state) => planDeploy(state, { ...wanted, ...known, user: request.caller.user })),
+    );
     addNotes(data, beside);
     const notInFile = read(request, (state) => othersIn(state, wanted.stack, data));
     return { data: await withUnnamedNotes(memberOf(request), wanted.services, data), notInFile };
@@ -124,7 +126,7 @@ async function lookUp(
 }
 
 async function informed<T>(request: Request<Parts>, wanted: Informed): Promise<Answer<T>> {
-  const { volumes, ...ofImages } = await lookUp(request, wanted);
+  const { volumes, ...ofImages } = await lookUp(request, allowed(request, wanted));
   return command(
     request,
     wanted.command === 'scale' ? { ...wanted, volumes } : { ...wanted, ...ofImages, volumes },
@@ -136,7 +138,11 @@ function addNotes([first]: DeployResult[], notes: string[]): void {
 }
 
 function deployIn({ body, query }: Request): Extract<Command, { command: 'deploy' }> {
-  const { stack = null, files = [], ...wanted } = readBody(deployBody, body);
+  const {
+    stack = null,
+    files = [],
+    ...wanted
+  } = readBody(deployBody.extend({ expiresMs: lifetime.nullable().optional() }), body);
   return { command: 'deploy', stack, ...wanted, files: files.map(contentOf), ...monitorIn(query) };
 }
 

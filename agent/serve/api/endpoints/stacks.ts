@@ -11,7 +11,7 @@ import { ApiError } from '../../../base/api-error.ts';
 import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
+import { allowed, command, type Handlers, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
 const namesBody = z.strictObject({ names: z.array(z.string().min(1)).min(1) });
@@ -52,8 +52,9 @@ export const stacks = {
       ...readBody(configBody, request.body),
     }),
   'DELETE /stacks/:stack': async (request) => {
+    const wanted = allowed(request, { command: 'removeStack', stack: stackIn(request) });
     await endDependants(request, stackIn(request));
-    return command(request, { command: 'removeStack', stack: stackIn(request) });
+    return command(request, wanted);
   },
 } satisfies Partial<Handlers>;
 

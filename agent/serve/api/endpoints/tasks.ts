@@ -1,6 +1,6 @@
 /** Endpoints for tasks, for `inspect` of any object by name, and for why a task runs where it does. */
 
-import type { Routes } from '../../../../protocol/contract/api.ts';
+import type { Routes, TaskInfo } from '../../../../protocol/contract/api.ts';
 import { hostName, knownHosts } from '../../../../protocol/membership/view.ts';
 import { hostInfo } from '../../../../protocol/queries/hosts.ts';
 import { serviceDetail } from '../../../../protocol/queries/services.ts';
@@ -15,6 +15,7 @@ import {
   isFailure,
   notFound,
 } from '../../../../protocol/services/find.ts';
+import { hasStack, limited } from '../../../../protocol/shared/rights.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
@@ -28,7 +29,18 @@ export const tasks = {
     const { query } = request;
     const all = query.get('all') === 'true';
     const tasks = read(request, (state) => listTasks(state, query.get('service'), query.get('host'), all));
-    return { data: query.get('activity') === 'true' ? withActivity(memberOf(request), tasks) : tasks };
+    if (query.get('activity') !== 'true') return { data: tasks };
+    // The activity of a task has the last line of its log.
+    const user = limited(request.caller.user);
+    const isShown = ({ serviceId }: TaskInfo) =>
+      !user ||
+      hasStack(
+        user,
+        read(request, ({ services }) => services.get(serviceId)?.stack),
+      );
+    return {
+      data: tasks.flatMap((task) => (isShown(task) ? withActivity(memberOf(request), [task]) : task)),
+    };
   },
   'POST /tasks/:task/restart': async (request) => ({ data: await restartTask(request) }),
   'GET /targets/:names': async (request) => ({

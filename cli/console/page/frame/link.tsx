@@ -20,7 +20,7 @@ function withState(name: string): string {
 }
 
 export function ViewAge() {
-  const { status, host, isReadOnly } = link.value;
+  const { status, host, isReadOnly, user } = link.value;
   const silent = freshness.value?.silent ?? [];
   if (status === 'connecting') return <div class="view-age" />;
   if (status !== 'up')
@@ -36,6 +36,7 @@ export function ViewAge() {
     );
   return (
     <div class="view-age">
+      {user && <span class="muted">{`${user.name} (${user.role})`}</span>}
       {isReadOnly && <span class="muted">Read-only</span>}
       {silent.length > 0 && (
         <span title={listed(silent, 20)}>

@@ -40,5 +40,6 @@ export const SCREENS = {
   domains: { path: 'domains', menu: 'Domains', load: () => import('../screens/names/index.tsx') },
   secrets: { path: 'secrets', menu: 'Secrets', load: () => import('../screens/names/index.tsx') },
   names: { path: 'names', menu: 'Domains', load: () => import('../screens/names/index.tsx') },
+  users: { path: 'users', menu: 'Users', load: () => import('../screens/users/index.tsx') },
   invites: { path: 'invites', menu: 'Invites', load: () => import('../screens/invites/index.tsx') },
 } satisfies Record<string, ScreenRow>;

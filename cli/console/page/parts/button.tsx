@@ -1,17 +1,21 @@
 /** Buttons and labelled fields. */
+
 import type { ComponentChildren, ComponentProps } from 'preact';
+import { limited } from '../../../../protocol/shared/rights.ts';
+import { link } from '../connection/index.ts';
 import { whyNoChange } from '../frame/view.ts';
 import { Icon, type IconName } from './icon.tsx';
 
 type ButtonProps = ComponentProps<'button'> & {
   kind?: 'primary' | 'danger' | 'quiet' | undefined;
   icon?: IconName;
-  /** The button changes the mesh, so it is disabled in a read-only console and without a host. */
-  changes?: boolean;
+  /** The button changes the mesh, so it is disabled in a read-only console and without a host. `admin`: also for a deployer of the stack. */
+  changes?: boolean | 'admin';
 };
 
 export function Button({ kind, icon, changes, children, ...rest }: ButtonProps) {
-  const refusal = changes ? whyNoChange.value : null;
+  const isAbove = changes === 'admin' && limited(link.value.user);
+  const refusal = changes ? (whyNoChange.value ?? (isAbove && 'Only an admin may do this')) : null;
   return (
     <button
       type="button"

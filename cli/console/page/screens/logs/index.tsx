@@ -1,7 +1,9 @@
 /** The logs screen. Its address holds the names and the filter. */
+
 import { useMemo } from 'preact/hooks';
 import type { MeshState } from '../../../../../protocol/contract/state.ts';
 import { mesh } from '../../connection/index.ts';
+import { isOwnStack } from '../../frame/view.ts';
 import {
   compareNames,
   Empty,
@@ -25,8 +27,14 @@ interface Group {
 const sorted = (names: string[]): string[] => [...new Set(names)].sort(compareNames);
 
 const groupsOf = ({ services, hosts }: MeshState): Group[] => [
-  { title: 'Stacks', names: sorted(services.flatMap(({ stack }) => (stack ? `stack:${stack}` : []))) },
-  { title: 'Services', names: sorted(services.map(({ name }) => name)) },
+  {
+    title: 'Stacks',
+    names: sorted(services.flatMap(({ stack }) => (stack && isOwnStack(stack) ? `stack:${stack}` : []))),
+  },
+  {
+    title: 'Services',
+    names: sorted(services.flatMap(({ name, stack }) => (isOwnStack(stack) ? name : []))),
+  },
   {
     title: 'Hosts',
     names: sorted(hosts.flatMap(({ name, state }) => (state === 'left' ? [] : `host:${name}`))),

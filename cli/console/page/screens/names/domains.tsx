@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { DomainInfo } from '../../../../../protocol/contract/domains.ts';
 import type { KnownDomain } from '../../../../../protocol/contract/state.ts';
-import { faultLines } from '../../../../../protocol/shared/domains.ts';
+import { faultLines, NO_PORT, shownRoutes } from '../../../../../protocol/shared/domains.ts';
 import {
   Age,
   Button,
@@ -29,7 +29,8 @@ interface Row {
 
 function RouteState({ domain, route, checked }: Row) {
   if (domain.isStuck) return <State tone="bad">no certificate</State>;
-  if (route.redirect === null && route.tasks === 0) return <State tone="bad">no task</State>;
+  if (route.redirect === null && route.tasks === 0 && route.port !== NO_PORT)
+    return <State tone="bad">no task</State>;
   if (checked?.state === 'failed') return <State tone="bad">failed</State>;
   if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
   if (!domain.isPlain && !domain.certificate) return <State tone="busy">waits for its certificate</State>;
@@ -62,7 +63,11 @@ const COLUMNS: Column<Row>[] = [
     title: 'Leads to',
     cell: ({ route: { service, port, redirect } }) =>
       service === '' ? (
-        'the console'
+        port === NO_PORT ? (
+          'the names that users deploy'
+        ) : (
+          'the console'
+        )
       ) : redirect === null ? (
         <a href={links.service(service)}>{`${service}:${port}`}</a>
       ) : (
@@ -85,7 +90,7 @@ export function Domains({ domains }: { domains: KnownDomain[] }) {
   const check = useCall('GET /domains', checkedAt === null ? null : {}, [checkedAt, JSON.stringify(domains)]);
   const checked = new Map(check.data?.map((domain) => [domain.name, domain]));
   const rows = domains.flatMap((domain) =>
-    domain.routes.toReversed().map((route) => ({ domain, route, checked: checked.get(domain.name) })),
+    shownRoutes(domain).map((route) => ({ domain, route, checked: checked.get(domain.name) })),
   );
   const faults = faultLines(domains.map((domain) => checked.get(domain.name) ?? domain));
   const notes = faultLines(

@@ -1,7 +1,9 @@
 /** The variables of a service. Any of them may be a password, so none is shown until the user asks. */
+
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
 import { HIDDEN } from '../../../../../protocol/shared/passwords.ts';
+import { limited } from '../../../../../protocol/shared/rights.ts';
 import { ChangeVariable } from '../../actions/variable.tsx';
 import { link } from '../../connection/index.ts';
 import { Button, Section } from '../../parts/index.ts';
@@ -9,7 +11,7 @@ import { Button, Section } from '../../parts/index.ts';
 export function Environment({ service, variables }: { service: ServiceInfo; variables: readonly string[] }) {
   const [isShown, setShown] = useState(false);
   const [chosen, choose] = useState<string | null>(null);
-  const { isReadOnly } = link.value;
+  const { isReadOnly, user } = link.value;
   const values = new Map(
     variables.map((variable) => {
       const [name = '', ...value] = variable.split('=');
@@ -18,7 +20,7 @@ export function Environment({ service, variables }: { service: ServiceInfo; vari
   );
   const actions = (
     <>
-      {!isReadOnly && values.size > 0 && (
+      {!isReadOnly && !limited(user) && values.size > 0 && (
         <Button onClick={() => setShown(!isShown)}>{isShown ? 'Hide values' : 'Show values'}</Button>
       )}
       <Button changes onClick={() => choose('')}>
@@ -26,9 +28,11 @@ export function Environment({ service, variables }: { service: ServiceInfo; vari
       </Button>
     </>
   );
-  const note = isReadOnly
-    ? 'A read-only console shows no values'
-    : isShown && 'Values that look like passwords stay hidden';
+  const note = limited(user)
+    ? 'Only an admin sees the values'
+    : isReadOnly
+      ? 'A read-only console shows no values'
+      : isShown && 'Values that look like passwords stay hidden';
   return (
     <Section title="Environment" note={note} actions={actions}>
       {values.size === 0 ? (

@@ -4,8 +4,10 @@ import { useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
 import { isRestartable } from '../../../../../protocol/shared/restarting.ts';
 import { pastOf } from '../../../../../protocol/shared/restarts.ts';
+import { limited } from '../../../../../protocol/shared/rights.ts';
 import { isGlobal } from '../../actions/effects.ts';
-import { mesh } from '../../connection/index.ts';
+import { link, mesh } from '../../connection/index.ts';
+import { whyNoChange } from '../../frame/view.ts';
 import {
   Age,
   Button,
@@ -161,7 +163,7 @@ const TaskActions = ({ task, onRestart }: Pick<TasksProps, 'onRestart'> & { task
     >
       Logs
     </a>
-    {isRestartable(task) && (
+    {isRestartable(task) && !(limited(link.value.user) && whyNoChange.value) && (
       <a class="button quiet" href={links.shell(task.name)} aria-label={`Shell in ${task.name}`}>
         Shell
       </a>

@@ -92,10 +92,14 @@ function Stack({ name, tab, services }: { name: string; tab: string; services: S
         </Empty>
       </Page>
     );
+  const { cloneOf, expiresAt } = services[0]!;
+  const status = cloneOf
+    ? `isolated clone of ${cloneOf}`
+    : expiresAt && `expires on ${expiresAt.slice(0, 10)}`;
   return (
     <Page
       {...head}
-      status={services[0]?.cloneOf && <span class="muted">isolated clone of {services[0].cloneOf}</span>}
+      status={status && <span class="muted">{status}</span>}
       actions={
         <>
           <a class="button" href={links.logs({ of: `stack:${name}` })}>

@@ -94,6 +94,7 @@ export function ComposeFile({ stack, services }: Props) {
       {data.changed.length > 0 && (
         <Notice tone="warn">Changed since this file was deployed: {listed(data.changed, 10)}</Notice>
       )}
+      {data.deployer && <Notice tone="idle">Written by the user {data.deployer}</Notice>}
       <pre>{data.text}</pre>
     </Section>
   );

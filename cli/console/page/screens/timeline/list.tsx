@@ -10,12 +10,12 @@ import { markOf } from './layout.ts';
 const PAGE = 100;
 
 /** Splits the text of an event into what happened and who asked, which protocol/events.ts puts at its end. */
-function partsOf({ text, by, caller }: EventInfo): { what: string; who: string } {
+function partsOf({ text, by, caller, user }: EventInfo): { what: string; who: string } {
   if (by === null) return { what: plainText(text), who: '' };
-  const at = text.lastIndexOf(`, by an operator on ${by}`);
+  const at = text.lastIndexOf(user ? `, by the user ${user} through ${by}` : `, by an operator on ${by}`);
   return {
     what: plainText(at < 0 ? text : text.slice(0, at)),
-    who: `${plainText(caller ?? 'an operator')} on ${by}`,
+    who: `${plainText(user ? `the user ${user}` : (caller ?? 'an operator'))} on ${by}`,
   };
 }
 

@@ -78,7 +78,7 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
     isNumber: true,
     cell: ({ name, state }) => (
       <Button
-        changes
+        changes="admin"
         aria-label={`Back up now: ${name}`}
         disabled={state === 'running'}
         onClick={() => ask(name)}

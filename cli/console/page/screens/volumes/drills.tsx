@@ -58,7 +58,7 @@ const columnsOf = (ask: (stack: string) => void): Column<DrillInfo>[] => [
     isNumber: true,
     cell: ({ stack }) => (
       <Button
-        changes
+        changes="admin"
         aria-label={`Drill now: ${stack}`}
         disabled={running.value.includes(stack)}
         onClick={() => ask(stack)}

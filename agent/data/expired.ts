@@ -1,0 +1,21 @@
+/** Deletes the volumes of a stack that has expired (rule A9). The duty tries again until none is left. */
+import type { Outcome } from '../../protocol/duties/duty.ts';
+import { volumeInfo } from '../../protocol/queries/volumes.ts';
+import { removeVolumes } from './clone/remove.ts';
+import type { Cloning } from './clone/steps.ts';
+import type { Keeping } from './standby/open.ts';
+import { removeStandbys } from './standby/remove.ts';
+
+export async function deleteExpired(member: Cloning & Keeping, names: readonly string[]): Promise<Outcome> {
+  const faults: string[] = [];
+  for (const name of names) {
+    const volume = member.loop.read((state) => volumeInfo(state, name));
+    // Otherwise the copy would be given up, and stay on that host.
+    const away = volume.copies.find(({ state }) => state !== 'alive' && state !== 'left');
+    if (away) return { ok: false, error: `${away.host}, which has ${name}, is ${away.state}` };
+    // A standby that outlives its volume is kept as a volume of its own.
+    if (volume.services.length === 0) await removeStandbys(member, volume, volume.standby?.copies ?? [], []);
+    faults.push(...(await removeVolumes(member, [name])));
+  }
+  return faults[0] === undefined ? { ok: true } : { ok: false, error: faults[0] };
+}

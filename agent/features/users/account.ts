@@ -1,0 +1,60 @@
+/** Keeps the `authorized_keys` of the account `shoal`, by which users come in (rule A6). The installer makes the account. */
+
+import { hash } from 'node:crypto';
+import { chmodSync, existsSync, readFileSync } from 'node:fs';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { admittedUsers } from '../../../protocol/users/admitted.ts';
+import { writeStateFile } from '../../base/state-file.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import type { Core } from '../../loop/core.ts';
+
+export interface Account {
+  /** Brings the file up to date. Returns why this host admits no users, or null. */
+  update(): string | null;
+  close(): void;
+}
+
+export const usersSocket = (home: string): string => `${home}/run/users.sock`;
+
+/** Names a key as `ssh-keygen -l` does. */
+export const fingerprintOf = (key: string): string =>
+  `SHA256:${hash('sha256', Buffer.from(key.split(' ')[1] ?? '', 'base64'), 'base64').replace(/=$/, '')}`;
+
+/** An sshd may accept variables from its clients, and `NODE_OPTIONS` would run their code. */
+const CLEAN = String.raw`exec /usr/bin/env -i PATH=/usr/bin:/bin SSH_ORIGINAL_COMMAND=\"$SSH_ORIGINAL_COMMAND\"`;
+
+const lineOf = (home: string, key: string): string =>
+  `restrict,command="${CLEAN} /usr/local/bin/shoal __connect --socket ${usersSocket(home)} --as ${fingerprintOf(key)}" ${key}\n`;
+
+function whyNoAccount(): string {
+  const install = 'run `sh /opt/shoal/current/cli/install/install.sh --installed` there';
+  return tryOr(false, () => /^shoal:/m.test(readFileSync('/etc/passwd', 'utf8')))
+    ? `it has an account shoal that the installer has not made: rename that, and ${install}`
+    : `it has no account shoal: ${install}, unless its agent runs in a container`;
+}
+
+export function openAccount({ loop }: Core, home: string | null): Account {
+  let written: string | null = null;
+  const write = (keys: readonly string[]): string | null => {
+    if (home === null) return 'its agent has its own --run-dir, and no --users-dir';
+    if (!existsSync(`${home}/run`)) return whyNoAccount();
+    const [file, text] = [`${home}/.ssh/authorized_keys`, keys.map((key) => lineOf(home, key)).join('')];
+    try {
+      if (text !== written) writeStateFile(file, text, { sync: true });
+      // sshd reads the file as the account, whatever the agent's umask is.
+      if (text !== written) chmodSync(file, 0o644);
+      written = text;
+    } catch (error) {
+      return firstLineOf(error);
+    }
+    return existsSync(usersSocket(home))
+      ? null
+      : 'its socket for users is not open: see the log of its agent';
+  };
+  const update = () => write(loop.read(admittedUsers).flatMap(({ keys }) => keys));
+  return {
+    update,
+    close: home === null ? () => undefined : everySeconds(2, () => existsSync(`${home}/run`) && update()),
+  };
+}

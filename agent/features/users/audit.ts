@@ -1,0 +1,50 @@
+/** Logs the events of users, and has two other operator hosts keep them, so that they outlive this host (rule A6). */
+import type { MeshEvent } from '../../../protocol/events.ts';
+import { obeys } from '../../../protocol/membership/level.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { isOperator } from '../../../protocol/objects/readers.ts';
+import type { State } from '../../../protocol/state.ts';
+import { list, object } from '../../../protocol/wire/shape.ts';
+import type { Log } from '../../base/system/log.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
+import { order } from '../../between/calls/order.ts';
+import { type EventRing, readEvent } from '../../loop/events.ts';
+
+type Parts = Asking & { events: EventRing };
+
+const COPIES = 2;
+const MOST_AT_ONCE = 100;
+
+export const keepEventsCall = order(
+  'keepEvents',
+  object({ events: list(readEvent, MOST_AT_ONCE) }),
+  async ({ events: ring }: Parts, { events }) => {
+    for (const event of events) ring.add(event);
+  },
+);
+
+const keepersOf = (state: State) =>
+  liveHosts(state).filter(
+    (host) => host !== state.self && isOperator(state, host) && obeys(state, host, 'users'),
+  );
+
+/** Returns the function that ends it. */
+export function auditUsers(member: Parts, log: Log): () => void {
+  const unsent: MeshEvent[] = [];
+  const send = async (): Promise<void> => {
+    const events = unsent.splice(0, MOST_AT_ONCE);
+    if (unsent.length > 0) void send();
+    let copies = 0;
+    for (const host of member.loop.read(keepersOf))
+      if (copies < COPIES)
+        copies += await keepEventsCall.give(member, host, { events }, 'events').then(
+          () => 1,
+          () => 0,
+        );
+  };
+  return member.events.onAdded((event) => {
+    if (event.user === null || event.by !== member.loop.read((state) => hostName(state, state.self))) return;
+    log('info', event.text, { user: event.user, event: event.kind });
+    if (unsent.push(event) === 1) setImmediate(send);
+  });
+}

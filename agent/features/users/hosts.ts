@@ -1,0 +1,57 @@
+/** Asks the operator hosts whom they admit, by the call `users`. */
+import { obeys } from '../../../protocol/membership/level.ts';
+import { hostName, presentHosts } from '../../../protocol/membership/view.ts';
+import { isOperator } from '../../../protocol/objects/readers.ts';
+import { admittedUsers } from '../../../protocol/users/admitted.ts';
+import { dictionary, integer, nullable, object, text } from '../../../protocol/wire/shape.ts';
+import { delay } from '../../base/waiting.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
+import { NOTHING, question } from '../../between/calls/question.ts';
+import type { Account } from './account.ts';
+
+export type Admitting = Asking & { account: Account };
+
+/** The stamp of each user that a host admits, by name. */
+type Stamps = Record<string, number>;
+
+export const usersCall = question({
+  call: 'users',
+  wanted: NOTHING,
+  answer: object({ fault: nullable(text(1_000)), stamps: dictionary(integer(), 1_000) }),
+  here: async ({ account, loop }: Admitting) => ({
+    fault: account.update(),
+    stamps: Object.fromEntries(loop.read(admittedUsers).map(({ name, stamp }) => [name, stamp])),
+  }),
+});
+
+const ANSWER_MS = 2_000;
+const CONFIRM_MS = 5_000;
+
+/** Asks until each host that answers `has` a change. A host that admits nobody is named in `notes`. */
+export async function askAccounts(member: Admitting, has: (stamps: Stamps) => boolean = () => true) {
+  const { read } = member.loop;
+  const nameOf = (host: string): string => read((state) => hostName(state, host));
+  const operators = read((state) => presentHosts(state).filter((host) => isOperator(state, host)));
+  const able = operators.filter((host) => read((state) => obeys(state, host, 'users')));
+  const ask = () => usersCall.ask(member, able, ANSWER_MS, {});
+  let asked = await ask();
+  for (
+    const end = performance.now() + CONFIRM_MS;
+    performance.now() < end;
+    asked = await delay(200).then(ask)
+  )
+    if (asked.every((one) => 'reason' in one || has(one.answer.stamps))) break;
+  const answers = asked.flatMap((one) => ('answer' in one ? { host: nameOf(one.host), ...one.answer } : []));
+  return {
+    open: answers.filter(({ fault }) => fault === null).sort((a, b) => (a.host < b.host ? -1 : 1)),
+    unconfirmed: asked
+      .flatMap((one) => ('answer' in one && has(one.answer.stamps) ? [] : nameOf(one.host)))
+      .sort(),
+    notes: [
+      ...answers.flatMap(({ host, fault }) => (fault === null ? [] : `${host} admits no users: ${fault}`)),
+      ...operators
+        .filter((host) => !able.includes(host))
+        .map((host) => `${nameOf(host)} admits no users: run \`shoal host upgrade ${nameOf(host)}\``),
+    ].sort(),
+  };
+}

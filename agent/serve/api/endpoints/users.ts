@@ -1,0 +1,63 @@
+/** Endpoints that list, add and remove users. */
+import { z } from 'zod';
+import { RIGHTS } from '../../../../protocol/contract/rights.ts';
+import { MOST_GRANTS } from '../../../../protocol/objects/types/user.ts';
+import { knownUsers } from '../../../../protocol/objects/users.ts';
+import { isoText } from '../../../../protocol/time.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { lifetime } from '../../../features/inputs/deploy-body.ts';
+import { fingerprintOf } from '../../../features/users/account.ts';
+import { type Admitting, askAccounts } from '../../../features/users/hosts.ts';
+import { command, type Handlers, memberOf, read } from '../../requests/handler.ts';
+
+const names = (most: number) => z.array(z.string().max(most)).max(MOST_GRANTS).optional();
+const userBody = z.strictObject({
+  name: z.string().max(200),
+  keys: z.array(z.string().max(10_000)).max(100),
+  role: z.enum(RIGHTS),
+  stacks: names(100),
+  domains: names(253),
+  access: z.string().max(100).optional(),
+  mounts: names(300),
+  expiresMs: lifetime.optional(),
+});
+
+export const users = {
+  'GET /users': async (request) => {
+    const { open, unconfirmed, notes } = await askAccounts(memberOf(request));
+    const users = read(request, knownUsers).map(({ keys, until, stamp: _, ...user }) => ({
+      ...user,
+      fingerprints: keys.map(fingerprintOf),
+      expiresAt: until === null ? null : isoText(until),
+      hosts: open.flatMap(({ host, stamps }) => (Object.hasOwn(stamps, user.name) ? host : [])),
+    }));
+    const silent = unconfirmed.map((host) => `${host} does not answer, and may admit the users that it knew`);
+    return {
+      data: { users: users.sort((a, b) => (a.name < b.name ? -1 : 1)), notes: [...notes, ...silent] },
+    };
+  },
+  'POST /users': async (request) => {
+    const added = readBody(userBody, request.body);
+    const { name } = added;
+    const { data, ...kept } = await command<{ isNew: boolean; notes: string[] }>(request, {
+      command: 'addUser',
+      added,
+    });
+    const stamp = read(request, knownUsers).find((one) => one.name === name)?.stamp;
+    const { open, unconfirmed, notes } = await askAccounts(
+      memberOf(request),
+      (stamps) => stamps[name] === stamp,
+    );
+    const hosts = open.flatMap(({ host }) => (unconfirmed.includes(host) ? [] : host));
+    return {
+      ...kept,
+      data: { name, isNew: data.isNew, hosts, unconfirmed, notes: [...data.notes, ...notes] },
+    };
+  },
+  'DELETE /users/:name': async (request) => {
+    const name = request.params['name'] ?? '';
+    const answer = await command(request, { command: 'removeUser', name });
+    const { unconfirmed } = await askAccounts(memberOf(request), (stamps) => !Object.hasOwn(stamps, name));
+    return { ...answer, data: { name, unconfirmed, notes: [] } };
+  },
+} satisfies Partial<Handlers<Admitting>>;

@@ -1,0 +1,118 @@
+/** Keeps a user to its stacks on the routes that give the core no command to judge, and records what it does there (rules A6, A7). */
+
+import type { Routes } from '../../../protocol/contract/api.ts';
+import type { Failure } from '../../../protocol/contract/errors.ts';
+import type { User } from '../../../protocol/contract/rights.ts';
+import { ROUTE_TABLE, type Scope } from '../../../protocol/contract/routes.ts';
+import type { Happening } from '../../../protocol/events.ts';
+import { read as readObject } from '../../../protocol/objects/store.ts';
+import { stackFile } from '../../../protocol/objects/types/stack-file.ts';
+import { findService, findStack } from '../../../protocol/services/find.ts';
+import type { Service } from '../../../protocol/services/read.ts';
+import { limited } from '../../../protocol/shared/rights.ts';
+import { shorten } from '../../../protocol/shared/shorten.ts';
+import type { State } from '../../../protocol/state.ts';
+import { firstOf } from '../../../protocol/users/asked.ts';
+import { refusal, refuseService } from '../../../protocol/users/host-access.ts';
+import type { Operations } from '../../between/operations/registry.ts';
+import { findRunning, findTarget } from '../../features/gather/containers.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
+import { command, memberOf, type Request, read } from '../requests/handler.ts';
+
+type Scoped = Request<{ operations: Operations }>;
+
+/** `verb` completes "may not … SERVICE". */
+interface Use {
+  services: Service[];
+  verb: string;
+  event?: Happening | undefined;
+}
+
+/** Each finds what the route's handler will find, since nothing runs in between. */
+const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
+  file(state, { params: { stack = '' }, caller }) {
+    const services = orFail(findStack(state, stack));
+    const gone = readObject(state, stackFile, stack)?.services.find((name) =>
+      services.every((one) => one.name !== name),
+    );
+    const user = limited(caller.user);
+    // That service may have been root.
+    if (user && gone)
+      orFail(refusal(user, `read the file of ${stack}, which has the removed ${gone}`, 'deploy it again'));
+    return { services, verb: 'read the file of' };
+  },
+  service: (state, { params, body }) => ({
+    services: [orFail(findService(state, String(params['service'] ?? Object(body).service)))],
+    verb: 'run a command of',
+  }),
+  task(state, { params: { task = '' } }) {
+    const { service, slot } = orFail(findTarget(state, task));
+    return {
+      services: [service],
+      verb: 'restart',
+      event: slot === null ? undefined : { kind: 'task.restarted', task: `${service.name}.${slot}` },
+    };
+  },
+  container(state, { body }) {
+    const { target, action } = Object(body);
+    const { task, hostId: host, serviceId } = orFail(findRunning(state, String(target)));
+    const event: Happening =
+      action === undefined
+        ? { kind: 'task.exec', task, host }
+        : { kind: 'task.copied', task, host, detail: action === 'write' ? 'to' : 'from' };
+    return {
+      services: [orFail(findService(state, serviceId))],
+      verb: 'enter',
+      event: action === 'look' ? undefined : event,
+    };
+  },
+};
+
+/** A host that cannot write refuses the event, and must serve the request all the same. */
+const record = (request: Pick<Request, 'host' | 'caller'>, event: Happening): void =>
+  void (request.host.member && command(request, { command: 'recordRequest', event }).catch(() => undefined));
+
+function refuseOperation(request: Scoped, user: User): Failure | null {
+  const { operation } = request.params;
+  const found = memberOf(request)
+    .operations.list()
+    .find(({ id }) => id === operation);
+  return !found || found.user === user.name ? null : refusal(user, 'cancel the operation of another');
+}
+
+/** Throws ApiError. */
+export function checkScope(route: keyof Routes, request: Scoped): void {
+  const row = ROUTE_TABLE[route];
+  if (!request.caller.user || !('scope' in row)) return;
+  const user = limited(request.caller.user);
+  if (user && row.scope === 'operation') orFail(refuseOperation(request, user));
+  const use = read(request, (state) => USES[row.scope]?.(state, request));
+  if (!use) return;
+  const { services, verb, event } = use;
+  if (user)
+    orFail(read(request, (state) => firstOf(services, (one) => refuseService(state, user, one, verb))));
+  if (event)
+    record(request, { ...event, service: services[0]?.name ?? null, serviceId: services[0]?.id ?? null });
+}
+
+const REFUSALS = { most: 10, withinMs: 60_000 };
+/** When each user was last refused. Otherwise a loop would push all other events out. */
+const refusedAt = new Map<string, number[]>();
+
+export function recordRefusal(
+  request: Pick<Request, 'host' | 'caller'>,
+  what: string,
+  { code, message }: Failure,
+): void {
+  const name = request.caller.user?.name;
+  if (name === undefined || code !== 'NOT_ALLOWED') return;
+  const recent = (refusedAt.get(name) ?? []).filter((at) => performance.now() - at < REFUSALS.withinMs);
+  if (recent.length >= REFUSALS.most) return;
+  refusedAt.set(name, [...recent, performance.now()]);
+  record(request, {
+    kind: 'request.refused',
+    host: null,
+    detail: shorten(what, 100),
+    cause: shorten(message, 300),
+  });
+}

@@ -1,0 +1,156 @@
+/** `shoal user [ls|add|rm]`: people and CI jobs that come in by an ssh key, with limited rights. */
+import { resolve } from 'node:path';
+import { Option } from 'commander';
+import { RIGHTS, type Right } from '../../protocol/contract/rights.ts';
+import type { UserChange, UserInfo } from '../../protocol/contract/users.ts';
+import { readKeys } from '../../protocol/shared/ssh-keys.ts';
+import { parseExpiry } from '../arguments/expiry.ts';
+import { type Context, show } from '../context.ts';
+import { badRequest, EXIT } from '../failure.ts';
+import { oneLine } from '../output/output.ts';
+import { table } from '../output/table.ts';
+import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';
+import { type CommandModule, collect } from './command.ts';
+
+type Flags = Partial<Record<'stack' | 'domain' | 'mount', string[]>> & {
+  role: Right;
+  access?: string;
+  expires?: number;
+};
+
+const MOST_BYTES = 1024 * 1024;
+const HEAD = ['user', 'role', 'stacks', 'may add', 'keys', 'expires', 'admitted on'];
+
+const rowOf = ({
+  name,
+  role,
+  stacks,
+  domains,
+  access,
+  mounts,
+  fingerprints,
+  expiresAt,
+  hosts,
+}: UserInfo): string[] => [
+  ...[name, role, role === 'admin' ? 'all' : stacks.join(', ')],
+  [...domains.map((one) => (access === null ? one : `${one} (${access})`)), ...mounts].join(', '),
+  fingerprints.join(', '),
+  expiresAt === null ? 'never' : Date.parse(expiresAt) < Date.now() ? 'expired' : expiresAt.slice(0, 10),
+  hosts.join(', '),
+];
+
+function tellNotes(context: Context, notes: readonly string[]): void {
+  for (const note of context.json ? [] : notes) context.tell(`note: ${oneLine(note)}`);
+}
+
+async function list(context: Context): Promise<void> {
+  const envelope = await context.call('GET /users', {});
+  show(context, envelope, ({ users }) =>
+    users.length === 0
+      ? 'no users: `shoal user add` makes one'
+      : table(HEAD, users.map(rowOf), context.style),
+  );
+  tellNotes(context, envelope.data.notes);
+}
+
+/** Reads the file here, so that a private key never leaves this machine. */
+function keysIn(context: Context, file: string): string[] {
+  const name = file === '-' ? 'standard input' : file;
+  if (/^(?:ssh|ecdsa|sk)-\S+ AAAA/.test(file))
+    throw badRequest('give the file of the key, or - and the key on standard input');
+  try {
+    const text = readTextFile(file === '-' ? STDIN : resolve(context.io.cwd, file), MOST_BYTES);
+    const keys = readKeys(text);
+    if ('why' in keys) throw badRequest(`${name}: ${keys.why}`);
+    if (/^[^#\n]*\b(?:from|expiry-time)=|^[^#\n]*\b(?:cert-authority|verify-required)\b/im.test(text))
+      context.tell(`note: ${name}: options such as from= do not apply, since only the key is stored`);
+    return keys;
+  } catch (error) {
+    throw error instanceof TextFileError ? badRequest(`${name}: ${error.message}`) : error;
+  }
+}
+
+/** Returns the exit code. */
+function confirmed(context: Context, { name, unconfirmed }: UserChange): number {
+  if (unconfirmed.length === 0) return EXIT.done;
+  context.tell(
+    `shoal: ${unconfirmed.join(', ')} may admit ${name} as before, until the change gets there: \`shoal user ls\` shows who answers`,
+  );
+  return EXIT.failed;
+}
+
+async function add(context: Context, name: string, file: string, flags: Flags): Promise<number> {
+  const { role, stack: stacks, domain: domains, mount: mounts, access, expires: expiresMs } = flags;
+  const body = { name, keys: keysIn(context, file), role, stacks, domains, mounts, access, expiresMs };
+  const envelope = await context.call('POST /users', { body });
+  const { isNew, hosts, unconfirmed, notes } = envelope.data;
+  const way = hosts.length > 0 ? `, admitted on ${hosts.join(', ')}: \`shoal -H ssh://shoal@HOST ps\`` : '';
+  show(
+    context,
+    envelope,
+    () => `${isNew ? 'added' : 'replaced the keys and rights of'} the user ${name}${way}`,
+  );
+  tellNotes(context, [
+    ...notes,
+    ...(isNew ? unconfirmed.map((host) => `${host} admits ${name} once it hears of it`) : []),
+  ]);
+  if (hosts.length > 0) return isNew ? EXIT.done : confirmed(context, envelope.data);
+  context.tell(`shoal: no host admits ${name} yet`);
+  return EXIT.failed;
+}
+
+async function remove(context: Context, name: string): Promise<number> {
+  const envelope = await context.call('DELETE /users/:name', { params: { name } });
+  show(
+    context,
+    envelope,
+    () => `removed the user ${name}; its services run on, and it may know their secrets`,
+  );
+  return confirmed(context, envelope.data);
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal user add ci ci.pub --role deploy --stack shop', 'let a CI job deploy one stack'],
+  [
+    'shoal user add support support.pub --role read --stack shop',
+    'let somebody see the mesh, and the logs of a stack',
+  ],
+  ['shoal user rm ci', 'end its access on all hosts'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command.helpCommand('help [command]', 'show the help of a command');
+  command
+    .command('ls', { isDefault: true })
+    .description('list the users, and the hosts that admit them')
+    .action(() => act(list));
+  command
+    .command('add')
+    .description('add a user, or replace all its keys and rights')
+    .argument('<name>', 'name of the user, for events')
+    .argument('<file>', 'its public ssh keys, one a line; - is standard input')
+    .addOption(
+      new Option('--role <role>', 'what it may do; an admin is root on all hosts')
+        .choices(RIGHTS)
+        .makeOptionMandatory(),
+    )
+    .option(
+      '--stack <stack>',
+      "a stack that it may use; 'pr-*' stands for all that begin so (repeatable)",
+      collect,
+    )
+    .option(
+      '--domain <domain>',
+      "a domain that it may give to services; '*.example.com' for any name below (repeatable)",
+      collect,
+    )
+    .option('--access <rule>', 'the access rule that each such domain gets')
+    .option('--mount <folder>', 'a folder of the hosts that it may mount (repeatable)', collect)
+    .option('--expires <duration>', 'how long it is admitted, such as 180d', parseExpiry)
+    .action((name: string, file: string, flags: Flags) => act((context) => add(context, name, file, flags)));
+  command
+    .command('rm')
+    .description('remove a user, and end its open logs and shells')
+    .argument('<name>', 'name of the user')
+    .action((name: string) => act((context) => remove(context, name)));
+};

@@ -1,0 +1,83 @@
+/** Lists the users with their rights, and removes one. */
+import { useState } from 'preact/hooks';
+import type { UserInfo } from '../../../../../protocol/contract/users.ts';
+import { call } from '../../connection/index.ts';
+import {
+  Button,
+  type Column,
+  Confirm,
+  Empty,
+  Failed,
+  Loading,
+  listed,
+  Notice,
+  Page,
+  Section,
+  Sentence,
+  Table,
+  useCall,
+} from '../../parts/index.ts';
+
+const COLUMNS: Column<UserInfo>[] = [
+  { title: 'User', cell: ({ name }) => <strong>{name}</strong> },
+  { title: 'Role', cell: ({ role }) => role },
+  { title: 'Stacks', cell: ({ role, stacks }) => (role === 'admin' ? 'all' : stacks.join(', ')) },
+  { title: 'May add', isMinor: true, cell: ({ domains, mounts }) => [...domains, ...mounts].join(', ') },
+  { title: 'Expires', isMinor: true, cell: ({ expiresAt }) => expiresAt?.slice(0, 10) ?? 'never' },
+  { title: 'Admitted on', isMinor: true, cell: ({ hosts }) => listed(hosts) || 'no host' },
+];
+
+export function Screen() {
+  const { data, error, reload } = useCall('GET /users', {});
+  const [asked, setAsked] = useState<string | null>(null);
+  const [late, setLate] = useState<string[]>([]);
+  const remove = async (name: string) => {
+    const answer = await call('DELETE /users/:name', { params: { name } });
+    setLate(answer.data.unconfirmed.map((host) => `${host} may admit ${name} until the removal gets there`));
+    reload();
+  };
+  const button = ({ name }: UserInfo) => (
+    <Button changes aria-label={`Remove ${name}`} onClick={() => setAsked(name)}>
+      Remove
+    </Button>
+  );
+  return (
+    <Page title="Users">
+      {[...late, ...(data?.users.length ? data.notes : [])].map((note) => (
+        <Notice key={note} tone="warn">
+          <Sentence text={note} />
+        </Notice>
+      ))}
+      <Section title="People and CI jobs" note="they come in by ssh keys">
+        {error && <Failed error={error} retry={reload} />}
+        {!error && !data && <Loading />}
+        {data && (
+          <Table
+            label="Users"
+            rows={data.users}
+            keyOf={({ name }) => name}
+            columns={[...COLUMNS, { title: '', cell: button }]}
+            empty={
+              <Empty
+                title="No users"
+                command={['shoal', 'user', 'add', 'ci', 'ci.pub', '--role', 'deploy', '--stack', 'shop']}
+              />
+            }
+          />
+        )}
+      </Section>
+      {asked && (
+        <Confirm
+          title={`Remove the user ${asked}?`}
+          verb="Remove the user"
+          isDanger
+          command={['shoal', 'user', 'rm', asked]}
+          run={() => remove(asked)}
+          onClose={() => setAsked(null)}
+        >
+          <p>Its open logs and shells end. Its services run on.</p>
+        </Confirm>
+      )}
+    </Page>
+  );
+}
