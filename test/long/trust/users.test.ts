@@ -137,7 +137,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and 
     for (const line of [
       /shop_app was changed \(image.*through h1/,
       /run in shop_db.1, by the user ci through h1/,
-      /POST \/deploy was refused/,
+      /a request was refused: .*privileged/,
     ])
       expect(events).toMatch(line);
   });
