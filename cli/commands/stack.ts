@@ -104,7 +104,7 @@ export const define: CommandModule['define'] = (command, act) => {
   ).action((stack: string) => act((context) => config(context, stack)));
   command
     .command('rm')
-    .description('remove stacks; the data of their volumes stays')
+    .description('remove stacks; the data of their volumes stays, until the date of a stack with --expires')
     .argument('<stack...>', 'names of the stacks')
     .action((names: string[]) =>
       act(async (context) => {

@@ -226,7 +226,7 @@ const defineDeletion = (command: Command, act: Act): void => {
     );
   command
     .command('prune')
-    .description('delete all volumes that no service uses')
+    .description('delete all volumes that no service uses; data that is set aside stays')
     .option('--yes', 'do not ask')
     .action(({ yes = false }: { yes?: boolean }) => act((context) => prune(context, yes)));
 };

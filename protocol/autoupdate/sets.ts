@@ -5,6 +5,7 @@ import { writesData } from '../data/volumes/of-slot.ts';
 import { isBuilt } from '../services/options/built.ts';
 import { isJob, type Service } from '../services/read.ts';
 import { readSettings, STAYS_OUT } from '../shared/auto-update.ts';
+import { checkOf } from '../shared/check.ts';
 import { readDependsOn } from '../shared/depends-on.ts';
 import { familiarImage, isImageId, withoutDigest } from '../shared/image-name.ts';
 import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, PULL_POLICY_LABEL, UPDATE_LABEL } from '../shared/labels.ts';
@@ -61,7 +62,7 @@ export const runsToEnd = ({ spec }: Specified, members: readonly Specified[]): b
 
 function hasHealthCheck({ spec }: Specified): boolean {
   const [kind = 'NONE'] = spec.TaskTemplate.ContainerSpec.Healthcheck?.Test ?? [];
-  return kind !== 'NONE';
+  return kind !== 'NONE' || checkOf(spec) !== undefined;
 }
 
 /** Returns one line on a member that must not be updated automatically, and on how to fix that; null if there is none. */
@@ -71,7 +72,7 @@ export function faultOf({ members }: UpdateSet<Specified>): string | null {
     const isUnchecked = asksUpdates(member) && !hasHealthCheck(member);
     const fault =
       isUnchecked && !(isChecked && runsToEnd(member, members))
-        ? 'it has no health check to tell a broken image by: write `healthcheck` with a `test`'
+        ? 'it has no health check to tell a broken image by: write `healthcheck` with a `test`, or `x-shoal: {check: PATH}`'
         : (imageFault(member) ?? dataFault(member));
     if (fault) return refusalText(member, members, fault);
   }

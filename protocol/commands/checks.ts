@@ -3,13 +3,10 @@ import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { refuseBelowLevel } from '../membership/level.ts';
 import { hasNoNetwork } from '../services/options/network-mode.ts';
-import { CHECK_FORMS, readCheck } from '../shared/check.ts';
+import { CHECK_FORMS, checkOf, readCheck } from '../shared/check.ts';
 import { failure } from '../shared/errors.ts';
 import { CHECK_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
-
-const checkOf = (spec: ServiceSpec): string | undefined =>
-  spec.TaskTemplate.ContainerSpec.Labels?.[CHECK_LABEL];
 
 export function refuseChecks(state: State, specs: readonly ServiceSpec[]): Failure | null {
   const checked = specs.filter((spec) => checkOf(spec) !== undefined);

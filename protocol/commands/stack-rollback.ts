@@ -20,6 +20,7 @@ import { findStack, isFailure } from '../services/find.ts';
 import { versionNumbered, versionsOf, withMade } from '../services/history.ts';
 import { type Awaited, NEXT_GROUP } from '../services/next-release.ts';
 import { isAtStop, portsOf, readService, type Service } from '../services/read.ts';
+import { checkOf } from '../shared/check.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
@@ -51,7 +52,8 @@ function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
 /** A migration may be a plain service with `restart: "no"`. A server with that policy may have crashed, but it has a port or a check. */
 function runsOnce({ table }: State, service: Service, all: readonly Service[]): boolean {
   const { spec, slots, schedule } = service;
-  const mayServe = portsOf(spec).length > 0 || spec.TaskTemplate.ContainerSpec.Healthcheck !== undefined;
+  const mayServe =
+    portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? checkOf(spec)) !== undefined;
   const hasEnded = slots
     .flatMap((slot) => entriesOf(table, 'claim', slot))
     .some(({ body }) => body.finished && (body.exitCode === 0 || !mayServe));

@@ -5,7 +5,7 @@ import { foldersOf } from '../data/volumes/folders.ts';
 import { hasData } from '../data/volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../data/volumes/of-slot.ts';
 import { soleWriterOf } from '../data/volumes/writers.ts';
-import { defaultPort, routedPorts } from '../domains/routes.ts';
+import { checkLabel } from '../domains/check-port.ts';
 import type { ContainerOptions, ContainerPlan, ObservedContainer, PortPlan, VolumePlan } from '../engine.ts';
 import { filePlans } from '../files/uses.ts';
 import { hostName } from '../membership/view.ts';
@@ -15,10 +15,8 @@ import { dnsOf } from '../services/options/dns.ts';
 import { containerOptions } from '../services/options/index.ts';
 import { isRemote, type Mount } from '../services/options/mounts.ts';
 import { hostPortsOf, isGlobal, type Service, shortName } from '../services/read.ts';
-import { readCheck } from '../shared/check.ts';
 import { isFolder } from '../shared/folder.ts';
 import {
-  CHECK_LABEL,
   JOINED_LABEL,
   NODE_LABEL,
   ONE_OFF_LABEL,
@@ -52,7 +50,7 @@ export function containerPlan(
   const files = filePlans(service.spec);
   const own = {
     ...ownLabels(state, service, work),
-    ...checkLabel(service),
+    ...checkLabel(service.spec),
     ...(joined.length > 0 && { [JOINED_LABEL]: joinedText(joined) }),
   };
   const run = ownRun(state, service, work.slot) ?? dueTaskIn(state, service, work.slot);
@@ -92,14 +90,6 @@ function relabelling({ spec }: Service, fill: Fill): Pick<ContainerPlan, 'relabe
   const isOneOff = spec.Labels?.[ONE_OFF_LABEL] !== undefined;
   const all = relabelsOf(spec).map(([source, how]) => [fill(source), isOneOff ? 'z' : how]);
   return all.length > 0 ? { relabels: Object.fromEntries(all) } : {};
-}
-
-/** A container keeps the port of its check. Otherwise a release with another port would make all old tasks unhealthy (rule C31). */
-function checkLabel({ spec }: Service): Record<string, string> {
-  const check = readCheck(spec.TaskTemplate.ContainerSpec.Labels?.[CHECK_LABEL] ?? '');
-  return check
-    ? { [CHECK_LABEL]: `${check.port ?? routedPorts(spec)[0] ?? defaultPort(spec)}${check.path}` }
-    : {};
 }
 
 const filledLabels = (labels: Record<string, string> | undefined, fill: Fill): Record<string, string> =>

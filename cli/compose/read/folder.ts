@@ -18,7 +18,7 @@ export class TooLarge extends Error {}
 
 /** Room for the path and the permissions of each file. */
 const ENTRY_BYTES = 1_100;
-const MOST_FILES = 400;
+export const MOST_FILES = 400;
 
 const OTHERS_READ = 0o004;
 

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { MOST_BYTES as MOST_OF_KIND } from '../../../protocol/shared/files.ts';
 import { isSystemPath } from '../../../protocol/shared/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
-import { type Packed, packPath, TooLarge } from '../read/folder.ts';
+import { MOST_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
@@ -67,7 +67,7 @@ const pack = (path: string, most: number, { at, source }: MountDraft, report: Re
     return packed;
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error;
-    const limit = `only files of ${MOST_BYTES / 1024} KB together travel with their services, and private ones of ${MOST_OF_KIND.secret / 1024} KB`;
+    const limit = `only ${MOST_FILES} files of ${MOST_BYTES / 1024} KB together travel with their services, and private ones of ${MOST_OF_KIND.secret / 1024} KB`;
     note(
       report,
       at,

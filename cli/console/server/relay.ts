@@ -30,7 +30,7 @@ export async function relay(
   if (isReadOnly && isChange(request))
     throw new CommandError({
       code: 'NOT_ALLOWED',
-      message: 'This console is read-only: start `shoal console` without --read-only to make changes.',
+      message: 'This console is read-only: for changes, run `shoal console` yourself, without --read-only.',
     });
   if (request.type !== 'power') return askAgent(request, channel, uplink.serving());
   if (!plugs || !Object.hasOwn(plugs.list(), request.host))

@@ -1,6 +1,7 @@
 /** Derives the specification of a cloned service. Only the labels that are listed here are inherited, so later ones stay behind too (rule Q1). */
 
 import type { ServiceSpec } from '../../contract/spec.ts';
+import { checkLabel } from '../../domains/check-port.ts';
 import { networksOf } from '../../network/circles.ts';
 import { attachmentsOf } from '../../services/attachments.ts';
 import { joinsOf } from '../../services/options/joins.ts';
@@ -121,6 +122,7 @@ export function cloneSpec(cloning: Cloning, service: Service): ServiceSpec {
         ...container,
         Labels: {
           ...picked(container.Labels, OF_CONTAINERS),
+          ...checkLabel(service.spec),
           ...(joins.length > 0 && { [JOINS_LABEL]: joins.join(' ') }),
           [CLONE_LABEL]: cloning.stack,
         },

@@ -12,7 +12,8 @@ import { stateStream } from './state-stream.ts';
 const ERRORS: Record<ErrorCode, string> = {
   BAD_REQUEST: 'The method, a parameter or the body is wrong.',
   BAD_SPEC: 'The specification of a service is wrong.',
-  NOT_ALLOWED: 'The caller may only read, this host has joined as a worker, or a registry refuses the login.',
+  NOT_ALLOWED:
+    'The caller may only read, the user lacks the role or the stack, this host has joined as a worker, or a registry refuses the login.',
   NOT_FOUND: 'There is no such route, or nothing has this name.',
   ALREADY_A_MEMBER: 'This host is in a mesh already.',
   NAME_TAKEN: 'Another object has this name.',

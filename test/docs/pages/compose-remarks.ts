@@ -30,7 +30,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
     build: see('Build without a registry', 'images-and-registries.md#build-without-a-registry'),
     configs: FILES,
     container_name: ALIASES,
-    depends_on: `Orders the first start, not updates. ${see('Start order', 'deploy.md#start-order')}`,
+    depends_on: `Orders the first start, and the updates of one deploy. ${see('Start order', 'deploy.md#start-order')}`,
     devices: DEVICES,
     dns: see('Names outside the mesh', 'service-discovery.md#names-outside-the-mesh'),
     env_file: VARIABLES,

@@ -16,7 +16,7 @@ export const metrics = (): Blocks => [
   'The agent also reports its own process, by the usual `process_*` and `nodejs_*` metrics of the Prometheus client for Node.js.',
   '## Queries over several agents',
   'Every agent reports all hosts, services and certificates of the mesh, so take the highest value of those. ' +
-    'Restarts, DNS queries and `process_*` belong to one agent, so add those up.',
+    'Restarts, requests, DNS queries and `process_*` belong to one agent, so add those up.',
   fenced(
     'promql',
     'max by (service) (shoal_service_tasks_desired) - max by (service) (shoal_service_tasks_running)',

@@ -64,9 +64,10 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       command: [
         'sh',
         '-c',
-        `trap '${send('stop')}; exit' TERM; ${send('start')}; while :; do sleep 0.5; done`,
+        `trap '${send('stop')}; exit' TERM; ${send('start')}; httpd -p 8000 -h /etc; while :; do sleep 0.5; done`,
       ],
       healthcheck: { test: ['CMD', 'true'], interval: '1s' },
+      'x-shoal': { check: '8000/hostname' },
       deploy: on(index),
       ...more,
     });

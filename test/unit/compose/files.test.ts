@@ -86,7 +86,7 @@ describe('a file beside the compose file', () => {
     const { contents, uses, notes } = loaded(file, { beside: { 'x.conf': new Uint8Array(1000 * 1024 + 1) } });
     expect({ contents, uses }).toEqual({ contents: {}, uses: undefined });
     expect(notes).toEqual([
-      './x.conf stays where it is: only files of 1000 KB together travel with their services, and private ones of 500 KB; put it into a volume or, if everybody may read it, into the image',
+      './x.conf stays where it is: only 400 files of 1000 KB together travel with their services, and private ones of 500 KB; put it into a volume or, if everybody may read it, into the image',
       'only hosts that have ./x.conf can run web',
     ]);
   });

@@ -113,6 +113,9 @@ it('a deploy is refused where an update could do harm, or could never come', () 
   const withData = (labels = {}) => service('db', { Mounts, labels });
   for (const Healthcheck of [undefined, { Test: ['NONE'] }, { Retries: 1 }])
     expect(plan([app(undefined, {}, { Healthcheck })])).toMatch(/shop_app cannot be .* no health check/);
+  expect(plan([app(undefined, {}, { Healthcheck: undefined, Labels: { 'shoal.check': '/up' } })])).toBe(
+    'accepted',
+  );
   expect(plan([app(undefined, {}, { Mounts })])).toMatch(/shop_app cannot be .*with_volumes: true/);
   expect(plan([app('with_volumes'), withData()])).toMatch(
     /shop_db has the image of shop_app .*update: false/,

@@ -32,7 +32,7 @@ const APP = service(
   'app',
   {
     Mounts: [volume('data'), bind('/srv/uploads'), bind('/etc/localtime')],
-    Labels: { 'traefik.enable': 'true', 'shoal.host': 'shop.test' },
+    Labels: { 'traefik.enable': 'true', 'shoal.host': 'shop.test:3000', 'shoal.check': '/up' },
   },
   {
     Labels: { 'shoal.depends-on': 'shop_db:service_started', 'traefik.enable': 'true' },
@@ -78,6 +78,7 @@ describe('a clone', () => {
     expect(specs.map((spec) => breachOf(spec, 'try'))).toEqual([undefined, undefined]);
     expect(JSON.stringify(specs)).not.toMatch(/traefik|shop\.test|8080|shoal\.backup/);
     const app = specs.find(({ Name }) => Name === 'try_app')!;
+    expect(app.TaskTemplate.ContainerSpec.Labels?.['shoal.check']).toBe('3000/up');
     expect(app.Labels?.['shoal.depends-on']).toBe('try_db:service_started');
     give({ command: 'deploy', stack: 'try', services: specs, exact: true });
     expect(plan()).toMatchObject(refusal('`shoal rm --stack try`'));
