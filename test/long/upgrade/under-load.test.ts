@@ -15,6 +15,9 @@ import { prepareRelease, shoalOf, treeOf } from './released.ts';
 
 const ready = await prepareRelease('0.3.0');
 
+/** Each backup reads the shop's images too, and a try that meets the restart of an agent is made again. */
+const BACKUP_MS = 4 * HEAL_MS;
+
 const protection = (to: string): string => `
 volumes:
   db: {x-shoal: {copies: 1, every: 5s}}
@@ -39,7 +42,7 @@ describe.skipIf(!ready.ok)('the shop on three hosts of 0.3.0', () => {
   /** Waits for a sync and a backup from now on. A standby that begins anew, or on another host, fails. */
   async function untilProtected(keeper?: string): Promise<string> {
     const since = Date.now();
-    await until('a new backup', HEAL_MS, async () =>
+    await until('a new backup', BACKUP_MS, async () =>
       (await backups()).backups.some(({ at }) => Date.parse(at) > since),
     );
     return until('a new sync', HEAL_MS, async () => {
