@@ -1,7 +1,7 @@
 import type { ContainerOptions, Requirement } from '../../engine.ts';
 import type { Check } from '../../wire/shape.ts';
 
-/** What a setting gives access to. A deployer may set `stack`, keep `mesh`, and not touch a service with `host` (rule A7). */
+/** The reach of a setting. A deployer may change a `stack` setting, must leave a `mesh` setting as it is, and may not change a service with a `host` setting (rule A7). */
 export type Reach = 'stack' | 'mesh' | 'host';
 
 /** A key of the specification that shoal passes to the engine. */
