@@ -1,4 +1,4 @@
-/** Runs the programs that configure the kernel. They get whole lists on standard input, and no shell is used. */
+/** Runs the programs that configure the host. They get whole lists on standard input, and no shell is used. */
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { statSync } from 'node:fs';
@@ -16,6 +16,7 @@ const PACKAGES = {
   conntrack: 'conntrack',
   nsenter: 'util-linux',
   'firewall-cmd': 'firewalld',
+  sshd: 'openssh-server',
   wg: 'wireguard-tools',
   'wireguard-go': 'wireguard-go',
 } as const;

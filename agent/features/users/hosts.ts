@@ -19,8 +19,8 @@ export const usersCall = question({
   wanted: NOTHING,
   answer: object({ fault: nullable(text(1_000)), stamps: dictionary(integer(), 1_000) }),
   here: async ({ account, loop }: Admitting) => ({
-    fault: account.update(),
     stamps: Object.fromEntries(loop.read(admittedUsers).map(({ name, stamp }) => [name, stamp])),
+    fault: await account.update(),
   }),
 });
 

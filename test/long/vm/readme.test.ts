@@ -35,6 +35,8 @@ const [SET_UP = '', ADD_FIRST = '', ADD_SECOND = '', , DEPLOY = '', EXPOSE = '']
 const DOMAIN = 'shop.example.com';
 const OUTLASTED = /shoal keeps trying|did not answer GET /;
 
+const OWN_KEYS = String.raw`printf 'Match User shoal\nAuthorizedKeysFile .ssh/authorized_keys\n' >>/etc/ssh/sshd_config; systemctl reload ssh; sync`;
+
 /** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
 const TRACES = `ls -d /opt/shoal /var/lib/shoal* /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
 { systemctl list-unit-files; ps --deselect --ppid 2 -o args; docker ps --all; docker network ls; ip link; ip rule; nft list ruleset
@@ -204,7 +206,12 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it("let a deployer's key reach its stack, and no shell", async () => {
-    await done('shoal user add ci ~/user.pub --role deploy --stack shop');
+    // The machines' sshd reads one file of keys for all accounts.
+    await typed('shoal user add ci ~/user.pub --role deploy --stack shop');
+    await poll(async () => (await typed('shoal user ls')).stderr).toContain(
+      'its sshd reads no keys of users',
+    );
+    await Promise.all(bed.hosts().map(({ index }) => inside(index, OWN_KEYS)));
     await poll(() => done('shoal user ls')).toContain('h1, h2');
     expect(await done(asDeployer(2, 'exec shop_db echo in'))).toBe('in');
     expect((await typed(asDeployer(1, 'invite'))).stderr).toContain('has the role deploy');
