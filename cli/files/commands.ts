@@ -54,7 +54,7 @@ const set = async (
   return isOver ? EXIT.done : settleAll(context, updated, waitOptions, envelope);
 };
 
-export const listFiles = async (context: Context, kind: StoredFile['kind'], none: string): Promise<void> => {
+const listFiles = async (context: Context, kind: StoredFile['kind'], none: string): Promise<void> => {
   const envelope = await context.call('GET /files/:kind', { params: { kind } });
   const hasExposed = envelope.data.some(({ exposedTo }) => exposedTo);
   const head = [kind, 'size', 'changed', 'services', ...(hasExposed ? ['exposed to'] : [])];

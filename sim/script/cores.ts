@@ -152,7 +152,7 @@ export function wait(cores: Cores, ms: Millis): void {
   }
 }
 
-export function fireTimers(cores: Cores, core: Core): void {
+function fireTimers(cores: Cores, core: Core): void {
   const due = core.timers.filter(({ at }) => at <= cores.now).sort((a, b) => a.at - b.at);
   core.timers = core.timers.filter(({ at }) => at > cores.now);
   for (const { timer, token } of due) feed(cores, core, { kind: 'timer', timer, token });

@@ -16,7 +16,7 @@ export const ALONE_LABEL = 'sim.writes-alone';
 /** Half of the files keep the usual name. */
 const NAMES = ['db', 'db', 'pg', 'sql'];
 
-export const volumeOfStore = (stack: string): string => `${stack}_rows`;
+const volumeOfStore = (stack: string): string => `${stack}_rows`;
 
 export function storeFile(random: Random, stack: string, name = pick(random, NAMES)): Command {
   const ContainerSpec = {

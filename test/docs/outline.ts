@@ -28,7 +28,7 @@ function anchorsIn(prose: string): Set<string> {
   return anchors;
 }
 
-export function outlineOf(text: string): Outline {
+function outlineOf(text: string): Outline {
   const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
   const prose = text.replace(BLOCK, blank);
   return {

@@ -59,7 +59,7 @@ export async function dockerBed(): Promise<Bed & { daemon: TestDockerd }> {
   };
 }
 
-export async function processBed(): Promise<Bed & { dir: string }> {
+async function processBed(): Promise<Bed & { dir: string }> {
   const dir = mkdtempSync(join(tmpdir(), 'shoal-process-'));
   const stranger = openEngine(`process:${dir}`, { mesh: () => 'mesh-other', host: 'host-other' });
   await new Promise<void>((resolve) => stranger.start((event) => event.event === 'inventory' && resolve()));

@@ -20,7 +20,7 @@ export interface Opening {
   place?: (rules: readonly string[]) => number | null | undefined;
 }
 
-export const USER_CHAIN = 'DOCKER-USER';
+const USER_CHAIN = 'DOCKER-USER';
 
 /** The comment of our rules, by which they are found again. */
 export const MARK = 'shoal';

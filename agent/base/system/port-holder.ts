@@ -16,7 +16,7 @@ const HOLDING = { tcp: '0A', udp: '07' } as const;
  * Returns null if the port is free, or if its process is not visible because it belongs to another user or runs
  * outside our container.
  */
-export async function portHolder(protocol: Protocol, port: number): Promise<PortHolder | null> {
+async function portHolder(protocol: Protocol, port: number): Promise<PortHolder | null> {
   const tables = await Promise.all([protocol, `${protocol}6`].map(readTable));
   const sockets = new Set(
     tables

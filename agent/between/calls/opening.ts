@@ -90,5 +90,4 @@ export const isUnknownCall = (error: unknown): boolean =>
   error instanceof CallRefused && /^(this|the) agent .*does not know /.test(error.message);
 
 /** True if the peer itself reset the stream. A lost connection gives another error. */
-export const isReset = (error: unknown): boolean =>
-  error instanceof Error && error.name === 'StreamResetError';
+const isReset = (error: unknown): boolean => error instanceof Error && error.name === 'StreamResetError';

@@ -3,7 +3,7 @@ import type { Repository } from '../../../protocol/contract/backups.ts';
 import { addressFault, kindOfAddress } from '../../../protocol/shared/backups.ts';
 
 /** a tmpfs of the container */
-export const SECRETS = '/run/restic';
+const SECRETS = '/run/restic';
 /** the place of a folder repository in the container */
 export const FOLDER = '/repository';
 

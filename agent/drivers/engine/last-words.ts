@@ -13,7 +13,7 @@ export async function lastLineOf(lines: AsyncIterable<LogLine>): Promise<string 
 }
 
 /** The line without colours and other control characters. */
-export const plainLine = (text: string): string =>
+const plainLine = (text: string): string =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these characters are removed
   oneLine(stripVTControlCharacters(text).replace(/[\x00-\x1f\x7f-\x9f]+/g, ' '));
 

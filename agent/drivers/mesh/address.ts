@@ -13,7 +13,7 @@ export function toMultiaddr(address: string, port: number, publicKey?: Uint8Arra
   return multiaddr(`${host}/tcp/${port}${peer}`);
 }
 
-export const peerIdOf = (publicKey: Uint8Array): string =>
+const peerIdOf = (publicKey: Uint8Array): string =>
   peerIdFromPublicKey(publicKeyFromRaw(publicKey)).toString();
 
 /**

@@ -88,7 +88,7 @@ export function redial(dialler: Dialler, host: HostId): void {
 }
 
 /** Returns the current link or opens a new link. Rejects with one line when the host is unknown or does not answer. */
-export function linkTo(dialler: Dialler, host: HostId): Promise<Link> {
+function linkTo(dialler: Dialler, host: HostId): Promise<Link> {
   const current = activeLink(dialler.table, host);
   if (current) return Promise.resolve(current);
   const under = dialler.onDemand.get(host);

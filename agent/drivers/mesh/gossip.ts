@@ -24,7 +24,7 @@ import type { Link } from './links.ts';
 export const FLOOD_TOPIC = 'shoal/1';
 
 /** Largest flooded message. gossipsub's own envelope must fit into its limit too. */
-export const MAX_FLOOD_BYTES = MAX_FRAME_BYTES - 1024;
+const MAX_FLOOD_BYTES = MAX_FRAME_BYTES - 1024;
 
 /** A neighbour's stream is closed when this much is unread, so that the backlog does not fill our memory. */
 const MAX_BACKLOG_BYTES = 16 * 1024 * 1024;

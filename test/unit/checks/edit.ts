@@ -8,7 +8,6 @@ import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
 import type { Entry } from '../../../protocol/records/kind.ts';
 import type { Row } from '../../../protocol/records/row.ts';
 import { removeRow } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -53,8 +52,3 @@ export const dropRow = (host: Host, row: Row): Row => removeRow(stateOf(host).ta
 
 export const rowsOf = (host: Host, kind: string): Row[] =>
   [...stateOf(host).table.rows.values()].filter((row) => row.kind === kind);
-
-/** Writes a claim as the host itself, without its core. */
-export function writeClaim(host: Host, slot: string, generation: string, body: ClaimBody): void {
-  writeRow(stateOf(host), 'claim', slot, generation, body);
-}

@@ -215,7 +215,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
 }
 
 /** Reads a container from the list alone. `Status` reads like "Up 3 minutes (unhealthy)" or "Exited (137) 2 seconds ago". */
-export function fromListed(listed: Listed): ObservedContainer {
+function fromListed(listed: Listed): ObservedContainer {
   const container: ObservedContainer = {
     id: listed.Id,
     name: nameOf(listed),

@@ -15,7 +15,7 @@ export { OnDemand } from './on-demand.tsx';
 export { Page, Section } from './page.tsx';
 export { HostStatus, Notice, ServiceStatus, State, TaskStatus } from './state.tsx';
 export { type Column, Facts, Table } from './table.tsx';
-export { hostTone, serviceTone, TASK_TONES, type Tone } from './tones.ts';
+export { hostTone, TASK_TONES, type Tone } from './tones.ts';
 export { TroubleNotice } from './trouble.tsx';
 export { useCall } from './use-call.ts';
 export { byName, commandLine, compareNames, count, duration, listed, messageOf } from './words.ts';
