@@ -9,10 +9,10 @@ export const LAZY_DISK = 'sync; sysctl vm.dirty_writeback_centisecs=0 vm.dirty_e
 
 export const NO_RECOMMENDS = `echo 'APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/99provider`;
 
-/** Starts workers of 30 MB, each smaller than the agent, until the kernel has killed a process. */
+/** Starts workers of 30 MB, each smaller than the agent, until the kernel has killed six processes. It may take systemd's four for logins first. */
 const WORKERS = `for i in $$(seq 90); do
   dd if=/dev/zero bs=30M count=1 2>/dev/null | sleep 999 &
-  while read name count; do [ $$name != oom_kill ] || [ $$count = 0 ] || exit 0; done </proc/vmstat
+  while read name count; do [ $$name != oom_kill ] || [ $$count -lt 6 ] || exit 0; done </proc/vmstat
 done; sleep 60`;
 
 export const HOG = JSON.stringify({

@@ -5,7 +5,7 @@ import type { StackRollback } from '../../../protocol/contract/stacks.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { statusOf } from '../../../protocol/overview/status.ts';
 import { stackConfig, stackHistory } from '../../../protocol/queries/stacks.ts';
-import { SCHEDULE_LABEL } from '../../../protocol/shared/labels.ts';
+import { CHECK_LABEL, SCHEDULE_LABEL } from '../../../protocol/shared/labels.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {
   alive,
@@ -235,6 +235,19 @@ describe('the rollback of a stack', () => {
     const before = starts(mesh);
     expect(rollBack(mesh).stays).toMatchObject([{ service: 'migrate' }]);
     expect([images(mesh), starts(mesh) - before]).toEqual([['db:1'], 1]);
+  });
+
+  it('takes a crashed server without restarts for no migration, if the agent checks it', () => {
+    const mesh = releaseMesh();
+    for (const Image of ['app:1', 'app:fail-1'])
+      deploy(mesh, {
+        ...service(Image),
+        TaskTemplate: {
+          ContainerSpec: { Image, Labels: { [CHECK_LABEL]: '80/health' } },
+          RestartPolicy: { Condition: 'none' },
+        },
+      });
+    expect([rollBack(mesh).stays, imagesOf(mesh, 'app')]).toEqual([[], ['app:1']]);
   });
 
   it('takes back only the last of two deploys of one file whose tags have moved', () => {
