@@ -42,7 +42,10 @@ const ACTS: Record<string, Act> = {
   'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
   'public-dns': async (member, action: ZoneAction) =>
     (await import('../features/domains/zones/act.ts')).actOnZone(member, action),
-  room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
+  room: async (member, questions: Question[]) => ({
+    ok: true,
+    result: await askWhatIf(member, questions, { isForAlert: true }),
+  }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,
     result: await (await import('../data/standby/act.ts')).act(member, action),

@@ -20,8 +20,14 @@ let last: Promise<unknown> = Promise.resolve();
 
 export type Supposing = Keeping & { images: Pick<Images, 'platforms'> };
 
-export async function askWhatIf(member: Supposing, questions: readonly Question[]): Promise<WhatIf> {
+/** `isForAlert`: fails while a host's images are not known, since an alert would show no note on that. */
+export async function askWhatIf(
+  member: Supposing,
+  questions: readonly Question[],
+  { isForAlert = false } = {},
+): Promise<WhatIf> {
   const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbys(member)]);
+  if (isForAlert && notes.length > 0) throw new Error(notes[0]);
   const computing = last.then(() =>
     inSlices(member.loop.read((state) => whatIf(state, questions, copies, times))),
   );

@@ -115,6 +115,10 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and 
 
   it('let CI release the shop without a failed order, but not make it privileged', async () => {
     ok(await shoal(ci, `context add ${[1, 2, 3].map((index) => `ssh://shoal@${at(index)}`).join(' ')}`));
+    // The refusal comes first, so that other hosts have its event long before h1 dies.
+    shop.edit('compose.yml', '    image: nginx\n', '    image: nginx\n    privileged: true\n');
+    expect(await shoal(ci, 'deploy')).toMatchObject(refused('may not give shop_web `privileged`'));
+    shop.edit('compose.yml', '    privileged: true\n', '');
     await publish('2');
     const customers = startCustomers(bed.hosts());
     const orders = await customers
@@ -122,9 +126,6 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and 
       .finally(() => customers.stop());
     expect(failuresOf(orders)).toEqual([]);
     expect(ok(await shoal(ci, 'exec shop_db psql -U shop -Atc \\l'))).toContain('shop');
-    shop.edit('compose.yml', '    image: nginx\n', '    image: nginx\n    privileged: true\n');
-    expect(await shoal(ci, 'deploy')).toMatchObject(refused('may not give shop_web `privileged`'));
-    shop.edit('compose.yml', '    privileged: true\n', '');
   });
 
   it('take the next host when one dies, which keeps who did what', async () => {
