@@ -23,7 +23,7 @@ export const explainEnd = ({ name, host, user }: SshAddress, cause: unknown, wor
       );
     if (last.includes('Permission denied') && user === 'shoal')
       return unreachable(
-        `${name} accepts none of our keys: an admin sees by \`shoal user ls\` whether ${host} admits yours; if it does, its sshd needs the line \`AllowUsers shoal\` beside any such line, or \`AllowGroups shoal\``,
+        `${name} accepts none of our keys: an admin sees by \`shoal user ls\` whether ${host} admits yours; if it does, the log of its sshd says why`,
       );
     if (last.includes('Permission denied')) return unreachable(`${name} accepts none of our keys: ${last}`);
     return unreachable(`ssh cannot connect to ${name}: ${last}`);

@@ -20,16 +20,16 @@ let last: Promise<unknown> = Promise.resolve();
 
 export type Supposing = Keeping & { images: Pick<Images, 'platforms'> };
 
-/** `isForAlert`: fails while a host's images are not known, since an alert would show no note on that. */
+/** `isForAlert`: all images count as available while those of a host are not known, since an alert has no note on that. */
 export async function askWhatIf(
   member: Supposing,
   questions: readonly Question[],
   { isForAlert = false } = {},
 ): Promise<WhatIf> {
   const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbys(member)]);
-  if (isForAlert && notes.length > 0) throw new Error(notes[0]);
+  const known: ImageCopies = isForAlert && notes.length > 0 ? new Map() : copies;
   const computing = last.then(() =>
-    inSlices(member.loop.read((state) => whatIf(state, questions, copies, times))),
+    inSlices(member.loop.read((state) => whatIf(state, questions, known, times))),
   );
   last = computing.catch(() => undefined);
   const answer = await computing;

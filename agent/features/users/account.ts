@@ -8,7 +8,7 @@ import { writeStateFile } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Core } from '../../loop/core.ts';
-import { whySshdRefuses } from './sshd.ts';
+import { obstacleIn, sshdSettings } from './sshd.ts';
 
 export interface Account {
   /** Brings the file up to date. Returns why this host admits no users, or null. */
@@ -28,11 +28,11 @@ const CLEAN = String.raw`exec /usr/bin/env -i PATH=/usr/bin:/bin SSH_ORIGINAL_CO
 const lineOf = (home: string, key: string): string =>
   `restrict,command="${CLEAN} /usr/local/bin/shoal __connect --socket ${usersSocket(home)} --as ${fingerprintOf(key)}" ${key}\n`;
 
-const accounts = (): string => tryOr('', () => readFileSync('/etc/passwd', 'utf8'));
+const textOf = (file: string): string => tryOr('', () => readFileSync(file, 'utf8'));
 
 function whyNoAccount(): string {
   const install = 'run `sh /opt/shoal/current/cli/install/install.sh --installed` there';
-  return /^shoal:/m.test(accounts())
+  return /^shoal:/m.test(textOf('/etc/passwd'))
     ? `it has an account shoal that the installer has not made: rename that, and ${install}`
     : `it has no account shoal: ${install}, unless its agent runs in a container`;
 }
@@ -57,7 +57,11 @@ export function openAccount({ loop }: Core, home: string | null): Account {
   };
   const update = () => write(loop.read(admittedUsers).flatMap(({ keys }) => keys));
   return {
-    update: async () => update() ?? (home && accounts().includes(`:${home}:`) ? whySshdRefuses(home) : null),
+    update: async () =>
+      update() ??
+      (home && textOf('/etc/passwd').includes(`:${home}:`)
+        ? obstacleIn(await sshdSettings(), home, textOf('/etc/group'))
+        : null),
     close: home === null ? () => undefined : everySeconds(2, () => existsSync(`${home}/run`) && update()),
   };
 }

@@ -1,31 +1,39 @@
 /** Asks this host's sshd whether its settings let users in. */
 import { matchesGlob, resolve } from 'node:path';
 import { run } from '../../base/system/tools.ts';
-import { delay } from '../../base/waiting.ts';
+import { settledWithin } from '../../base/waiting.ts';
 
-const ANSWER_MS = 1_500;
+/** The caller has 2 s for all, so a slow sshd's answer serves the next call. */
+const ANSWER_MS = 500;
 
-/** Returns what keeps the account out, and how to fix it. `settings` is the output of `sshd -T`. */
-export function obstacleIn(settings: string, home: string): string | null {
+/** Returns what keeps the account out, and how to fix it. `settings` is the output of `sshd -T`, and `groups` the text of /etc/group. */
+export function obstacleIn(settings: string, home: string, groups: string): string | null {
   const lines = settings.split('\n').map((line) => line.split(' '));
   const lacks = (key: string, fits: (value: string) => boolean): boolean => {
-    const values = lines.flatMap(([first, ...rest]) => (first === key.toLowerCase() ? rest : []));
+    const values = lines.flatMap(([first, ...rest]) => (first?.toLowerCase() === key ? rest : []));
     return values.length > 0 && !values.some(fits);
   };
-  const list = ['AllowUsers', 'AllowGroups'].find((key) =>
-    lacks(key, (pattern) => matchesGlob('shoal', pattern.replace(/@.*/, ''))),
-  );
-  if (list)
-    return `its sshd refuses the account shoal: add \`${list} shoal\` to sshd_config, and reload sshd`;
+  if (lacks('allowusers', (pattern) => matchesGlob('shoal', pattern.replace(/@.*/, ''))))
+    return 'its sshd refuses the account shoal: add shoal to the line `AllowUsers` of sshd_config, and reload sshd';
+  const own = ['shoal', ...(groups.match(/^[^:\n]+(?=:.*[:,]shoal(?:,|$))/gm) ?? [])];
+  if (lacks('allowgroups', (pattern) => own.some((group) => matchesGlob(group, pattern))))
+    return 'its sshd refuses the account shoal: add shoal to the line `AllowGroups` of sshd_config, and reload sshd';
   const isOurs = (file: string): boolean =>
     resolve(home, file.replace('%h', home)) === `${home}/.ssh/authorized_keys`;
-  return lacks('AuthorizedKeysFile', isOurs)
+  return lacks('authorizedkeysfile', isOurs)
     ? 'its sshd reads no keys of users: end sshd_config with the lines `Match User shoal` and `AuthorizedKeysFile .ssh/authorized_keys`, and reload sshd'
     : null;
 }
 
-/** An sshd that is missing or gives no answer counts as no obstacle. */
-export async function whySshdRefuses(home: string): Promise<string | null> {
-  const asked = run('sshd', ['-T', '-C', 'user=shoal,host=localhost,addr=127.0.0.1']).catch(() => '');
-  return obstacleIn(await Promise.race([asked, delay(ANSWER_MS).then(() => '')]), home);
+let lastSettings = '';
+
+/** Returns nothing if sshd is missing or fails. */
+export async function sshdSettings(): Promise<string> {
+  const asked = run('sshd', ['-T', '-C', 'user=shoal,host=localhost,addr=127.0.0.1'])
+    .catch(() => '')
+    .then((settings) => {
+      lastSettings = settings;
+    });
+  await settledWithin(asked, ANSWER_MS);
+  return lastSettings;
 }

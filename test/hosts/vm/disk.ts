@@ -45,7 +45,6 @@ export async function makeDisk(host: Host, gateway: string, laptop: Laptop): Pro
     'resolv.conf': `nameserver ${gateway}\n`,
     'systemd/network/cable.network': `[Match]\nName=en*\n[Network]\nAddress=${host.address}/24\nGateway=${gateway}\n`,
     'ssh/authorized_keys': readFileSync(join(laptop.dir, 'user.pub'), 'utf8'),
-    // That file admits the laptop as any account, and the account for users must have only its own keys.
     'ssh/host_key': readFileSync(join(laptop.dir, 'host'), 'utf8'),
   };
   mkdirSync(host.dir, { recursive: true });

@@ -73,7 +73,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and 
         'h3 admits no users: it has an account shoal that the installer has not made',
       ),
     });
-    expect(await shoal(ci, `-H ssh://shoal@${at(3)} ps`)).toMatchObject(refused('AllowUsers shoal'));
+    expect(await shoal(ci, `-H ssh://shoal@${at(3)} ps`)).toMatchObject(refused('the log of its sshd'));
     await inside(3, 'userdel shoal && sh /opt/shoal/current/cli/install/install.sh --installed');
     await expect.poll(async () => (await shoal(admin, 'user ls')).stdout).toContain('h1, h2, h3');
     expect(ok(await shoal(admin, 'user ls'))).toContain(

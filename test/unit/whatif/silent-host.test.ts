@@ -1,18 +1,26 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { askWhatIf, type Supposing } from '../../../agent/data/standby/whatif.ts';
+import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
 import type { State } from '../../../protocol/state.ts';
-import { stateOf } from '../../../sim/mesh/mesh.ts';
+import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../mesh/releases.ts';
 
-it('a host that does not tell its images gives the command a note, and the alert no answer', async () => {
-  const mesh = releaseMesh(1);
-  release(mesh, mesh.hosts[0]!, [service('app:1')]);
+it('a host that does not list its images lacks them for the command, with a note, but not for an alert', async () => {
+  const mesh = releaseMesh(2);
+  release(mesh, mesh.hosts[0]!, [service('app:1', 2)]);
+  runFor(mesh, 10_000);
   const state = stateOf(mesh.hosts[0]!);
-  const member = {
-    loop: { read: <T>(ask: (state: State) => T) => ask(state) },
-    images: { platforms: () => Promise.reject(new Error('the engine is busy')) },
-  } as unknown as Supposing;
-  const questions = [{ lose: [state.self], drain: [] }];
-  expect((await askWhatIf(member, questions)).notes.join()).toContain('are not known');
-  await expect(askWhatIf(member, questions, { isForAlert: true })).rejects.toThrow('are not known');
+  const member = { loop: { read: <T>(ask: (state: State) => T) => ask(state) } } as unknown as Supposing;
+  const spy = vi.spyOn(platformsCall, 'ask').mockResolvedValue([
+    {
+      host: state.self,
+      answer: { copies: [{ image: 'app:1', hasDigest: false, platform: 'linux/amd64' }], emulated: [] },
+    },
+    { host: stateOf(mesh.hosts[1]!).self, reason: 'it is busy' },
+  ]);
+  onTestFinished(() => spy.mockRestore());
+  const ask = async (isForAlert: boolean) =>
+    JSON.stringify(await askWhatIf(member, [{ lose: [state.self], drain: [] }], { isForAlert }));
+  expect(await ask(false)).toMatch(/has no image app:1.*are not known/);
+  expect(await ask(true)).not.toContain('has no image');
 });
