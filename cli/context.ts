@@ -41,6 +41,8 @@ export interface Io {
   stdin?: Source;
   env: Readonly<Record<string, string | undefined>>;
   cwd: string;
+  /** runs before each request that may change something */
+  onChange?: () => void;
 }
 
 export interface GlobalOptions {
@@ -137,7 +139,7 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
     // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its exit code.
     say: (text) => void io.stdout.write(`${style.safe(text)}\n`),
     tell,
-    ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' })),
+    ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' }), io.onChange),
   };
 };
 

@@ -11,6 +11,7 @@ import { createContext, type GlobalOptions, type Io, type Reach } from './contex
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './failure.ts';
 import { escaped } from './output/harmless.ts';
 import { endNow } from './process/ending.ts';
+import { warnOnInterrupt } from './process/interrupt.ts';
 import { OWN, versionText } from './process/own-version.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
@@ -152,6 +153,7 @@ if (import.meta.main) {
     stderr,
     env,
     cwd: process.cwd(),
+    onChange: warnOnInterrupt,
     // Opened only by commands that read it. Otherwise every command would keep the process waiting for input.
     get stdin() {
       return process.stdin;

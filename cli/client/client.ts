@@ -104,7 +104,7 @@ const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
 const isChange = (route: string): boolean =>
-  !isQuestion(route) && !/^POST \/(deploy\/(plan|local-files)|whatif)$/.test(route);
+  !isQuestion(route) && !/^POST \/(deploy\/(plan|local-files)|images\/fit|whatif)$/.test(route);
 
 const FORBIDDEN = ['EACCES', 'EPERM'];
 
@@ -348,11 +348,12 @@ const startExec = async (way: Way, route: Route, body: object): Promise<Duplex> 
 };
 
 /** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
-export const createClient = (agent: string | Way): Client => {
+export const createClient = (agent: string | Way, onChange?: () => void): Client => {
   const way = typeof agent === 'string' ? bySocket(agent) : agent;
   async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
   async function call(route: string, input: LooseInput): Promise<Envelope<unknown>> {
     await way.ready();
+    if (isChange(route)) onChange?.();
     const deadline = createDeadline(
       input.deadlineMs ?? (isQuestion(route) ? DEADLINE_MS : CHANGE_DEADLINE_MS),
     );

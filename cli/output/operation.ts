@@ -5,7 +5,7 @@ import type { Envelope } from '../../protocol/contract/api.ts';
 import type { OperationLine } from '../../protocol/contract/operations.ts';
 import type { Context } from '../context.ts';
 import { agentTooOld, CommandError, ConnectionFault, isUnknownRoute, unreachable } from '../failure.ts';
-import { endOnInterrupt } from '../process/interrupt.ts';
+import { endOnInterrupt, MAY_HAVE_ACTED } from '../process/interrupt.ts';
 import { tellDetached } from '../wait/detachable.ts';
 import { createWaitDisplay, type WaitDisplay } from '../wait/wait-display.ts';
 import { harmless } from './harmless.ts';
@@ -54,8 +54,11 @@ export async function showOperation<T, Own extends object = never>(
   const stopListening = endOnInterrupt(async () => {
     isInterrupted = true;
     progress.clear();
-    if (cancels?.()) await cancel(context, await begun.promise).then(onCancel);
-    else if (id !== null) tellDetached(context);
+    const isCancelled = cancels?.();
+    const operation = isCancelled ? await begun.promise : id;
+    if (operation === null) context.tell(MAY_HAVE_ACTED);
+    else if (isCancelled) await cancel(context, operation).then(onCancel);
+    else tellDetached(context);
   });
   try {
     for await (const each of lines) {
@@ -110,8 +113,7 @@ export const cancelOperation = (context: Context, operation: string): Promise<vo
     context.call('POST /operations/:operation/cancel', { params: { operation }, deadlineMs: CANCEL_MS }),
   );
 
-async function cancel(context: Context, operation: string | null): Promise<void> {
-  if (operation === null) return;
+async function cancel(context: Context, operation: string): Promise<void> {
   try {
     await cancelOperation(context, operation);
   } catch (error) {

@@ -1,0 +1,57 @@
+/** What a command says at Ctrl-C, while the agent has not answered a request. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+import { MAY_HAVE_ACTED } from '../../cli/process/interrupt.ts';
+import { type Answers, SILENCE, startFakeAgent } from './fake-agent.ts';
+import { LAUNCHER } from './hosts.ts';
+
+const FILE = 'services: { web: { image: busybox } }';
+const DEPLOYED = [{ service: 'shop_web', id: 's1', result: 'created', changed: [] }];
+
+/** Runs a command, and presses Ctrl-C once it has sent the request `at`. */
+async function interrupt(line: string, at: keyof Answers, answers: Answers = {}) {
+  const agent = await startFakeAgent(answers);
+  onTestFinished(agent.close);
+  const child = spawn(LAUNCHER, ['--socket', agent.socket, ...line.split(' ')]);
+  agent.answers[at] = () => {
+    child.kill('SIGINT');
+    return SILENCE;
+  };
+  child.stdin.end(FILE);
+  const [err, [code, signal]] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+  return { err, end: code ?? signal };
+}
+
+it.each([
+  ['the order', 'POST /deploy', {}],
+  ['a later request', 'POST /stacks/:stack/config', { 'POST /deploy': () => DEPLOYED }],
+] as const)('a deploy that is interrupted in %s says that it may have acted', async (_, at, answers) => {
+  expect(await interrupt('deploy --json -f - shop', at, answers)).toEqual({
+    err: `${MAY_HAVE_ACTED}\n`,
+    end: 'SIGINT',
+  });
+});
+
+it('an operation that has no id yet says so too', async () => {
+  expect(await interrupt('stack restore shop', 'POST /stacks/:stack/restore')).toEqual({
+    err: `${MAY_HAVE_ACTED}\n`,
+    end: 130,
+  });
+});
+
+it('a wait says only that the change goes on', async () => {
+  const answers = { 'POST /deploy': () => DEPLOYED, 'GET /tasks': () => SILENCE };
+  expect(await interrupt('deploy -f - shop', 'GET /services', answers)).toEqual({
+    err: expect.stringMatching(/^stopped waiting; the change goes on: .*\n$/),
+    end: 130,
+  });
+});
+
+it('a dry run says nothing', async () => {
+  expect(await interrupt('deploy --dry-run -f - shop', 'POST /deploy/plan')).toEqual({
+    err: '',
+    end: 'SIGINT',
+  });
+});
