@@ -106,7 +106,8 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
   it('shows the last line of a task that does not become healthy', async () => {
     const command = ['sh', '-c', 'echo no database yet; exec sleep 1000'];
     const healthcheck = { test: 'false', interval: '5s', start_period: '5m' };
-    const { err } = await deploy(write('sick', { web: { image: WEB_IMAGE, command, healthcheck } }));
+    const cwd = write('sick', { web: { image: WEB_IMAGE, command, healthcheck } });
+    const { err } = await deploy(cwd, '--timeout', '1m');
     expect(err).toMatch(/^shoal: .*not healthy yet, last line: no database yet/m);
   });
 
