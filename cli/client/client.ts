@@ -53,6 +53,8 @@ export type CallInput<R extends Route> = ([ParamNames<R>] extends [never]
     deadlineMs?: number;
     /** aborts the call, which then rejects */
     abandon?: AbortSignal;
+    /** with this body the route changes nothing */
+    isPreview?: boolean;
   };
 
 interface LooseInput {
@@ -61,6 +63,7 @@ interface LooseInput {
   body?: unknown;
   deadlineMs?: number;
   abandon?: AbortSignal;
+  isPreview?: boolean;
 }
 
 export interface Client {
@@ -104,7 +107,8 @@ const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
 const isChange = (route: string): boolean =>
-  !isQuestion(route) && !/^POST \/(deploy\/(plan|local-files)|images\/fit|whatif)$/.test(route);
+  !isQuestion(route) &&
+  !/^POST \/(deploy\/(plan|local-files)|images\/(fit|:image\/built)|whatif)$/.test(route);
 
 const FORBIDDEN = ['EACCES', 'EPERM'];
 
@@ -353,7 +357,7 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
   async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
   async function call(route: string, input: LooseInput): Promise<Envelope<unknown>> {
     await way.ready();
-    if (isChange(route)) onChange?.();
+    if (isChange(route) && !input.isPreview) onChange?.();
     const deadline = createDeadline(
       input.deadlineMs ?? (isQuestion(route) ? DEADLINE_MS : CHANGE_DEADLINE_MS),
     );
@@ -370,15 +374,21 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
       deadline.stop();
     }
   }
+  const startFiles = (route: Route, body: CopyRequest | VolumeDataRequest): Promise<Duplex> => {
+    if (body.action === 'write') onChange?.();
+    return startExec(way, route, body);
+  };
   return {
     call,
     logs: (input) => streamLines(way, 'GET /services/:service/logs', input, isLogLine),
     events: (input) => streamLines(way, 'GET /events', input, isEvent),
-    operation: (route, input) =>
-      streamLines(way, route, input as LooseInput, (line): line is never => isObject(line)),
+    operation: (route, input) => {
+      if (isChange(route)) onChange?.();
+      return streamLines(way, route, input as LooseInput, (line): line is never => isObject(line));
+    },
     exec: (body) => startExec(way, 'POST /exec', body),
-    copy: (body) => startExec(way, 'POST /copy', body),
-    volumeData: (body) => startExec(way, 'POST /volume-data', body),
+    copy: (body) => startFiles('POST /copy', body),
+    volumeData: (body) => startFiles('POST /volume-data', body),
     imageData: (body) => startExec(way, 'POST /image-data', body),
     close: way.close,
   };

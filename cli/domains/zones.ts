@@ -74,7 +74,7 @@ function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
 async function take(context: Context, name: string, isSure: boolean): Promise<number> {
   const request = { params: { name }, deadlineMs: DEADLINE_MS };
   const call = (replace?: string[]) =>
-    context.call('POST /domains/:name/take', { ...request, body: { replace } });
+    context.call('POST /domains/:name/take', { ...request, body: { replace }, isPreview: !replace });
   const { data } = await call();
   context.tell(`before: ${oneLine(data.before.join(', ')) || 'no records'}`);
   context.tell(`after:  ${data.after.join(', ')}`);

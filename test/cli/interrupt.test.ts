@@ -41,6 +41,11 @@ it('an operation that has no id yet says so too', async () => {
   });
 });
 
+it('a restore of a volume says so too', async () => {
+  const { err } = await interrupt('volume restore shop_db', 'POST /volume-data');
+  expect(err).toBe(`${MAY_HAVE_ACTED}\n`);
+});
+
 it('a wait says only that the change goes on', async () => {
   const answers = { 'POST /deploy': () => DEPLOYED, 'GET /tasks': () => SILENCE };
   expect(await interrupt('deploy -f - shop', 'GET /services', answers)).toEqual({
@@ -49,8 +54,11 @@ it('a wait says only that the change goes on', async () => {
   });
 });
 
-it('a dry run says nothing', async () => {
-  expect(await interrupt('deploy --dry-run -f - shop', 'POST /deploy/plan')).toEqual({
+it.each([
+  ['deploy --dry-run -f - shop', 'POST /deploy/plan'],
+  ['domains zone take shop.test', 'POST /domains/:name/take'],
+] as const)('`%s` says nothing while it only asks', async (line, at) => {
+  expect(await interrupt(line, at)).toEqual({
     err: '',
     end: 'SIGINT',
   });
