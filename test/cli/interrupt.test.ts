@@ -1,4 +1,4 @@
-/** What a command says at Ctrl-C, while the agent has not answered a request. */
+/** Tests the warning that a command prints when Ctrl-C comes before the agent has answered. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
