@@ -17,6 +17,8 @@ export interface Ran {
   out: Buffer;
   /** standard error */
   words: string;
+  /** false: the script has not started */
+  hasBegun: boolean;
 }
 
 export interface Shell {
@@ -79,7 +81,8 @@ async function execute({ context, doing }: Job, name: string, argv: string[], in
   await Promise.race([isHeard, sleep(LAST_WORDS_MS)]);
   child.stderr.destroy();
   const begin = all.indexOf(`${BEGIN}\n`);
-  return { code, out: begin < 0 ? Buffer.alloc(0) : all.subarray(begin + BEGIN.length + 1), words };
+  const hasBegun = begin >= 0;
+  return { code, out: hasBegun ? all.subarray(begin + BEGIN.length + 1) : Buffer.alloc(0), words, hasBegun };
 }
 
 /** All scripts for one host share a connection, so that ssh asks for a passphrase or password only once. */
@@ -98,7 +101,7 @@ function sendBySsh(job: Job, address: SshAddress): Send {
     const ran = await execute(job, address.name, argv, inputs).catch((error) => {
       throw explainEnd(address, error, '');
     });
-    if (ran.code === SSH_FAILED) throw explainEnd(address, ran.code, ran.words);
+    if (ran.code === SSH_FAILED) throw explainEnd(address, ran.code, ran.words, ran.hasBegun);
     return ran;
   };
 }

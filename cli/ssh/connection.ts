@@ -46,16 +46,18 @@ export const connectBySsh = async (
   connectSeconds = CONNECT_SECONDS,
 ): Promise<Duplex> => {
   const child = spawn('ssh', argumentsOf(address, CONNECT, connectSeconds), { env, signal: over });
-  const ended = endOf(child, address);
+  let isConnected = false;
+  const ended = endOf(child, (cause, words) => explainEnd(address, cause, words, isConnected));
   const early = await Promise.race([joined(child), ended]);
   if (early !== undefined) throw early ?? explainEnd(address, 0, '');
+  isConnected = true;
   return duplexOf(child, ended);
 };
 
 /** Resolves when ssh has ended: with the reason of its failure, or with null if it succeeded. */
 const endOf = async (
   child: ChildProcessWithoutNullStreams,
-  address: SshAddress,
+  explain: (cause: unknown, words: string) => CommandError,
 ): Promise<CommandError | null> => {
   let words = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -68,9 +70,9 @@ const endOf = async (
     const [code] = await once(child, 'exit');
     if (code === 0) return null;
     await Promise.race([isHeard, sleep(LAST_WORDS_MS)]);
-    return explainEnd(address, code, words);
+    return explain(code, words);
   } catch (error) {
-    return explainEnd(address, error, words);
+    return explain(error, words);
   }
 };
 

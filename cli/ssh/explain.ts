@@ -7,7 +7,13 @@ const SSH_FAILED = 255;
 const NO_SUCH_COMMAND = 127;
 
 /** `words`: standard error of ssh and the remote command. */
-export const explainEnd = ({ name, host, user }: SshAddress, cause: unknown, words: string): CommandError => {
+export const explainEnd = (
+  address: SshAddress,
+  cause: unknown,
+  words: string,
+  wasConnected = false,
+): CommandError => {
+  const { name, host, user } = address;
   if (cause instanceof Error) {
     const isMissing = 'code' in cause && cause.code === 'ENOENT';
     return unreachable(
@@ -17,6 +23,10 @@ export const explainEnd = ({ name, host, user }: SshAddress, cause: unknown, wor
   const lines = words.split('\n').flatMap((line) => line.trim() || []);
   const last = (lines.at(-1) ?? 'it gave no reason').replace(/^ssh: /, '');
   if (cause === SSH_FAILED) {
+    if (wasConnected)
+      return unreachable(
+        `the connection to ${name} broke off${lines.length > 0 ? ` (${last})` : ''}: check what was done before you repeat a change`,
+      );
     if (last.includes('Host key verification failed'))
       return unreachable(
         `this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``,

@@ -6,9 +6,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createClient } from '../../cli/client/client.ts';
 import { readSshAddress } from '../../cli/ssh/address.ts';
+import { JOINED } from '../../cli/ssh/connection.ts';
 import { bySsh } from '../../cli/ssh/way.ts';
 import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
@@ -180,5 +181,19 @@ describe.skipIf(withoutSshd)('an agent that ssh does not reach is explained in o
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toMatch(words);
     expect(err.trimEnd().split('\n')).toHaveLength(1);
+  });
+
+  it('the connection breaks off after the request', async () => {
+    const bin = mkdtempSync(join(tmpdir(), 'shoal-ssh-'));
+    onTestFinished(() => rmSync(bin, { recursive: true }));
+    // Its parent is the process of our sshd that serves this connection.
+    const script = `#!/bin/sh\nprintf '${JOINED}'\nread -r request\nkill -KILL $PPID\n`;
+    writeFileSync(join(bin, 'shoal'), script, { mode: 0o755 });
+    sshd = await startSshd({ PATH: `${bin}:${SHELL}` });
+    const { code, err } = await shoal(['-H', sshd.address, 'scale', 'web=2'], { env: sshd.env });
+    expect(code).toBe(1);
+    expect(err).toMatch(
+      /^shoal: the connection to \S+ broke off.*: check what was done before you repeat a change\n$/,
+    );
   });
 });
