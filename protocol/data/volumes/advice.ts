@@ -3,13 +3,14 @@
 import type { HostId } from '../../identity.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/view.ts';
 import { isRemovedHost } from '../../records/merge.ts';
+import { backupSettingsOf } from '../../services/backups.ts';
 import { isFolder } from '../../shared/folder.ts';
 import { isSetAside } from '../../shared/standby.ts';
 import type { State } from '../../state.ts';
 import { isoText } from '../../time.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
-import { isRemoteVolume } from './of-slot.ts';
+import { isOfSource, isRemoteVolume, usersOf } from './of-slot.ts';
 import { takeoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -57,11 +58,19 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
   });
 }
 
+const hasScheduledBackup = (state: State, volume: string): boolean =>
+  usersOf(state, volume)
+    .flatMap(({ spec }) => backupSettingsOf(spec))
+    .some(({ volume: only, exclude = [] }) =>
+      only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume),
+    );
+
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const again = rejoinAdvice(state, volume, lost);
   const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
-  const rest = `\`shoal volume restore ${volume} --host HOST\` reads a backup${other ? `, or ${other}` : ''}`;
+  const flags = hasScheduledBackup(state, volume) ? '--at latest' : '--host HOST';
+  const rest = `\`shoal volume restore ${volume} ${flags}\` reads a backup${other ? `, or ${other}` : ''}`;
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }
 

@@ -6,6 +6,7 @@ import { withMissingAdvice } from '../../../protocol/data/volumes/advice.ts';
 import type { VolumeFindings } from '../../../protocol/data/volumes/search.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { BACKUP_LABEL } from '../../../protocol/shared/labels.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../sim/workload/search.ts';
@@ -121,6 +122,37 @@ it('the advice on a lost volume names the older copy, and no command that delete
   runFor(mesh, 30_000);
   expect(message()).toContain('waits for h3, which has its data but is no longer in the mesh');
   expect(message()).toMatch(older);
+});
+
+it.each([
+  ['of its stack', {}, '--at latest'],
+  ['of its own', { volume: 'data' }, '--at latest'],
+  ['that excludes it', { exclude: ['data'] }, '--host HOST'],
+])('the removal of a host advises the right restore for a volume with a backup %s', (_, settings, flags) => {
+  const mesh = readyMesh(2);
+  const backup = [
+    { to: 's3:s3.test/backups', credentials: 'key', schedule: '@daily', password: 'key', ...settings },
+  ];
+  const spec = {
+    ...db('s_db', 'data', ['node.hostname==h2']),
+    Labels: { [BACKUP_LABEL]: JSON.stringify(backup) },
+  };
+  const files = [{ kind: 'secret', name: 'key', bytes: new Uint8Array([120]), isFolder: false }] as const;
+  said(
+    mesh,
+    withFindings(mesh, hostOf(mesh, 1), {
+      command: 'deploy',
+      stack: 's',
+      services: [spec],
+      files: [...files],
+    }),
+  );
+  atRest(mesh, 30_000);
+  cutPower(hostOf(mesh, 2));
+  runFor(mesh, 30_000);
+  expect(said(mesh, { command: 'removeHost', host: 'h2' })).toContain(
+    `\`shoal volume restore data ${flags}\` reads a backup`,
+  );
 });
 
 it('a global service names the hosts that lack its external volume', () => {
