@@ -49,7 +49,7 @@ export const loadImage = (
   { repository, saved, host }: { repository: Repository; saved: Manifest['images'][number]; host: HostId },
   report: Report,
   signal: AbortSignal,
-): Promise<unknown> => {
+): Promise<{ isKept?: boolean } | undefined> => {
   const { image, snapshot, path } = saved;
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
@@ -59,7 +59,7 @@ function writeAt(member: Restoring, host: HostId, body: Wanted, report: Report, 
   const failure = (on: string, error: unknown) =>
     new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);
   const step = { call: 'readBackup', body, here: writeFromBackup(member, body, signal), failure };
-  return stepAt<{ note?: string } | undefined>(member, host, step, report, signal).finally(() =>
-    report({ progress: [] }),
+  return stepAt<{ note?: string; isKept?: boolean } | undefined>(member, host, step, report, signal).finally(
+    () => report({ progress: [] }),
   );
 }

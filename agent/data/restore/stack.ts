@@ -81,18 +81,16 @@ async function restore(work: Work): Promise<RestoredStack> {
   const { steps, able } = await planSteps(work);
   const at = secondOf(manifest.at);
   const filled: string[] = [];
+  let images = manifest.images.map(({ image }) => imageItem(image));
   try {
     if (!dryRun) {
       report({ message: `the backup is of ${secondOf(dataAtOf(manifest))}` });
       await restoreVolumes(work, steps, filled);
-      await restoreImages(work, able);
+      images = await restoreImages(work, able);
       cancelled.throwIfAborted();
     }
     const { items, services } = await restoreDefinition(routes, definition, dryRun);
     const volumes = steps.map((step) => volumeItem(member, step));
-    const images = manifest.images.map(
-      ({ image }): StackItem => ({ type: 'image', name: image, result: 'restored', detail: null }),
-    );
     const notes = [...notesOf(work, steps), ...services.flatMap(({ result }) => result.notes ?? [])];
     return { stack: definition.stack, at, items: [...volumes, ...images, ...items], notes, services };
   } catch (error) {
@@ -152,18 +150,28 @@ async function restoreVolumes(work: Work, steps: readonly Step[], filled: string
 }
 
 /** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
-async function restoreImages(work: Work, able: readonly HostId[]): Promise<void> {
+async function restoreImages(work: Work, able: readonly HostId[]): Promise<StackItem[]> {
   const { member, repository, manifest, definition, report, cancelled } = work;
   const built = definition.stored.services.flatMap(({ spec }) =>
     isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
   );
+  const items: StackItem[] = [];
   for (const saved of manifest.images) {
     report({ step: `restoring the image ${saved.image}` });
     const hosts = built.includes(saved.image) ? [member.identity.host] : able;
     const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
     await Promise.allSettled(loads);
-    await Promise.all(loads);
+    const answers = await Promise.all(loads);
+    const keepers = hosts.filter((_, at) => answers[at]?.isKept).map((host) => peerOf(member, host).name);
+    items.push(imageItem(saved.image, keepers, keepers.length > 0 && keepers.length === hosts.length));
   }
+  return items;
+}
+
+/** `keepers`: the hosts that had an image of this name, which may differ from the saved one */
+function imageItem(name: string, keepers: readonly string[] = [], isKept = false): StackItem {
+  const detail = keepers.length > 0 ? `the present image stays on ${keepers.join(', ')}` : null;
+  return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
 }
 
 function volumeItem(member: Restoring, step: Step): StackItem {

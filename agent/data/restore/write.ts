@@ -71,8 +71,10 @@ export const writeFromBackup =
     const [writing, { target }] = [{ member, wanted, report, signal }, wanted];
     if (!('image' in target))
       return { note: await (target.isFile ? writeFile : writeFolder)(writing, target) };
-    await writeImage(writing, target.image);
-    return {};
+    member.images.hold(target.image);
+    const isKept = await member.engine.hasImage(target.image);
+    if (!isKept) await writeImage(writing, target.image);
+    return { isKept };
   };
 
 /** Returns a function that shows a line, at most twice a second. */
@@ -212,9 +214,7 @@ function refuseFull(folder: string, bytes: number): void {
 
 async function writeImage({ member, wanted, report, signal }: Writing, image: string): Promise<void> {
   const { repository, snapshot, path } = wanted;
-  const { engine, images } = member;
-  images.hold(image);
-  if (await engine.hasImage(image)) return;
+  const { engine } = member;
   const archive = new PassThrough().on('error', () => undefined);
   const show = pacedLine(report);
   let length = 0;

@@ -252,6 +252,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     expect(await shoal('volume', 'ls')).not.toMatch(/^blog_\w+ /m);
     const said = await tried('stack', 'restore', 'blog', ...flags, '--at', first.at);
     expect(said).toMatch(/^1 .*blog_cache +missing +not in this backup.*login +docker.io +restored/s);
+    expect(said).toMatch(/^image +\S+ +restored +the present image stays on h1$/m);
     await expect.poll(() => inside(LOOK), { timeout: HEAL_MS }).toBe(first.look);
     expect(readdirSync(folder).sort()).toEqual(['README', 'photo']);
     expect(await running(bed, 'blog_cache')).toEqual([]);
@@ -269,6 +270,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     expect(said).toMatch(
       /^0 .*the copy of blog_data on h2 may be newer.*blog_data +restored +\S+ MiB on h1/s,
     );
+    expect(said).toMatch(/^image +\S+ +kept +the present image stays on h1$/m);
     expect([await inside('cat /data/note'), await inside('cat /data/photo', 'blog_web')]).toEqual([
       'second',
       'a newer photo',
