@@ -10,7 +10,7 @@ import type { State } from '../../state.ts';
 import { isoText } from '../../time.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
-import { isOfSource, isRemoteVolume, usersOf } from './of-slot.ts';
+import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
 import { takeoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -58,8 +58,10 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
   });
 }
 
+/** Backups leave out a volume with a driver or options. */
 const hasScheduledBackup = (state: State, volume: string): boolean =>
   usersOf(state, volume)
+    .filter(({ spec }) => !madeOf(spec).some(([source, made]) => made && isOfSource(source, volume)))
     .flatMap(({ spec }) => backupSettingsOf(spec))
     .some(({ volume: only, exclude = [] }) =>
       only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume),
@@ -69,8 +71,8 @@ const hasScheduledBackup = (state: State, volume: string): boolean =>
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const again = rejoinAdvice(state, volume, lost);
   const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
-  const flags = hasScheduledBackup(state, volume) ? '--at latest' : '--host HOST';
-  const rest = `\`shoal volume restore ${volume} ${flags}\` reads a backup${other ? `, or ${other}` : ''}`;
+  const at = hasScheduledBackup(state, volume) ? ' --at latest' : '';
+  const rest = `\`shoal volume restore ${volume}${at} --host HOST\` reads a backup${other ? `, or ${other}` : ''}`;
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }
 
