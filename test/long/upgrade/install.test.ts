@@ -137,7 +137,9 @@ describe.skipIf(!ready.ok)('a package', () => {
   /** Cuts the file of Node short, as a power cut before the disk has it all would. */
   async function unpacksADamagedProgramAgain(): Promise<void> {
     const agent = await agentAt(first);
-    const damage = `${LOAD_INSTALLER}; stop_agent; truncate -s 80M /opt/shoal/current/node_modules/.bin/node.v24`;
+    // Nobody may write a program while it runs, and the agent's last threads and children end after it.
+    const cut = 'until truncate -s 80M /opt/shoal/current/node_modules/.bin/node.v24; do sleep 0.2; done';
+    const damage = `${LOAD_INSTALLER}; stop_agent; timeout 30 sh -c '${cut}' || exit`;
     const failure = { code: 1, stderr: expect.stringContaining('is damaged') };
     // The second time the program gets its former folder back.
     for (let times = 0; times < 2; times++) {
