@@ -77,10 +77,31 @@ export const socketFlags = (hosts: readonly Host[]): string[] =>
 
 export const launchBrowser = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM });
 
-/** Opens a printed link in a browser profile of its own. */
-export async function openLink(browser: Browser, url: string, faults: string[] = []): Promise<Page> {
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+/**
+ * Opens a tab in a browser profile of its own. Node fetches its files, since Chromium gives up requests, also to 127.0.0.1,
+ * when a test beside it raises or ends a host (`ERR_NETWORK_CHANGED`). The WebSocket is the browser's own.
+ */
+export async function newTab(browser: Browser): Promise<Page> {
+  const page = await browser.newPage({
+    viewport: { width: 1440, height: 900 },
+    // Chromium does not count a page from Node as local, and would refuse its WebSocket.
+    permissions: ['local-network-access'],
+  });
   page.setDefaultTimeout(WAIT_MS);
+  await page.route('http://127.0.0.1:*/**', (route) =>
+    route
+      .fetch()
+      .then((response) => route.fulfill({ response }))
+      .catch(() => route.abort())
+      // The tab may be closed by now.
+      .catch(() => undefined),
+  );
+  return page;
+}
+
+/** Opens a printed link in a new tab. */
+export async function openLink(browser: Browser, url: string, faults: string[] = []): Promise<Page> {
+  const page = await newTab(browser);
   page.on('pageerror', (error) => faults.push(error.stack ?? error.message));
   page.on('console', (message) => {
     if (/Content Security Policy|Trusted/.test(message.text())) faults.push(message.text());
