@@ -8,7 +8,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { Reporter, SerializedError, TestModule, TestSpecification, Vitest } from 'vitest/node';
 import { sourcesOf } from './git.ts';
 import { append } from './record.ts';
-import { type Failure, type Outcome, ofFailures, sumOf } from './summary.ts';
+import { type Failure, type FileTime, type Outcome, ofFailures, sumOf } from './summary.ts';
 
 const OUTSIDE = 'outside of any test';
 
@@ -40,6 +40,16 @@ function failuresIn(module: TestModule): Failure[] {
 const isOf = (module: TestModule, error: SerializedError): boolean =>
   error['VITEST_TEST_PATH'] === module.moduleId;
 
+function timesOf(module: TestModule): Omit<FileTime, 'file'> {
+  const { collectDuration, duration } = module.diagnostic();
+  const ms = collectDuration + duration;
+  const { processorMs } = module.meta();
+  if (processorMs === undefined) return { ms };
+  const tests = [...module.children.allTests()];
+  const testsMs = tests.reduce((sum, test) => sum + (test.diagnostic()?.duration ?? 0), 0);
+  return { ms, setUpMs: Math.max(0, ms - testsMs), processorMs };
+}
+
 function outcomeOf(module: TestModule, unhandled: readonly SerializedError[]): Outcome {
   const file = relative(process.cwd(), module.moduleId);
   const count = (state: 'passed' | 'skipped' | 'pending'): number =>
@@ -49,13 +59,12 @@ function outcomeOf(module: TestModule, unhandled: readonly SerializedError[]): O
     ...failuresIn(module),
     ...late.map((error) => ({ test: `${file} > ${OUTSIDE}`, reason: reasonOf(error) })),
   ];
-  const { collectDuration, duration } = module.diagnostic();
   const isSkipped = count('passed') + failures.length === 0;
   return {
     passed: count('passed'),
     skipped: count('skipped') + count('pending'),
     failures,
-    files: [{ file, ms: collectDuration + duration, ...(isSkipped && { isSkipped }) }],
+    files: [{ file, ...timesOf(module), ...(isSkipped && { isSkipped }) }],
   };
 }
 

@@ -11,6 +11,10 @@ export interface FileTime {
   file: string;
   /** The time of loading, hooks and tests. */
   ms: number;
+  /** The part of that outside the tests: loading, and the hooks that raise and take down hosts. */
+  setUpMs?: number;
+  /** Only long files measure this, by `cost.ts`. */
+  processorMs?: number;
   /** Set if all its tests were skipped, so that the file has proved nothing. */
   isSkipped?: true;
 }

@@ -1,6 +1,7 @@
 // The control groups of a bed's containers, which the kernel keeps after a host was killed.
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { countContainers } from './processor-time.ts';
 import { HEAL_MS, until } from './run.ts';
 
 const ROOT = '/sys/fs/cgroup';
@@ -14,6 +15,7 @@ export function cgroupOf(bedName: string, index: number): string {
 /** Removes the groups of one host, or of the whole bed. Their processes must have ended. */
 export async function removeCgroups(bedName: string, index?: number): Promise<void> {
   const path = index === undefined ? `${BEDS}/${bedName}` : cgroupOf(bedName, index);
+  if (index === undefined) countContainers(path);
   for (const group of groupsAt(path)) await until(`${group} is empty`, HEAL_MS, () => removed(group));
 }
 
