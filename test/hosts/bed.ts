@@ -8,7 +8,6 @@ import { removeCgroups } from './cgroups.ts';
 import { enginePidOf, findEngine, startEngine, stopEngine } from './engine.ts';
 import { imageArchive, loadImages } from './images.ts';
 import * as network from './network.ts';
-import { fetchNewerDocker } from './newer-docker.ts';
 import { initPidOf, isOn, kill, powerOff, powerOn, runInside } from './power.ts';
 import { messageOf, PLAIN_ENV, type Result, type RunOptions, run } from './run.ts';
 import type { AgentLaunch, Host } from './state.ts';
@@ -28,10 +27,10 @@ export interface BedOptions {
   agents?: boolean;
   /** more flags for these agents */
   flags?: string[];
-  /** hosts with a Docker much newer than the machine's own. Default: none; all with SHOAL_TEST_DOCKER=newer. */
-  newerDocker?: number[];
-  /** hosts with the newer Docker and the containerd image store, Docker 29's default. Default: none; all with SHOAL_TEST_DOCKER=containerd. */
-  containerdStore?: number[];
+  /** Hosts with the machine's own Docker, 20.10 on Debian 12. The others have a current one with the containerd image store. */
+  oldDocker?: number[];
+  /** Hosts with the current Docker and its classic image store, as after an upgrade of Docker. */
+  classicStore?: number[];
   /** real programs whose images every host gets, under the names of the official images */
   apps?: readonly App[];
   /** hosts whose volumes lie on xfs, in a loop file */
@@ -127,7 +126,6 @@ export async function createBed(
     hosts: upTo(hosts).map((index) => ({
       index,
       address: network.firstAddress(subnet, index),
-      newerDocker: false,
       cut: false,
       loss: 0,
       ...more(index),
@@ -138,17 +136,22 @@ export async function createBed(
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
 
+function dockerOf({ oldDocker = [], classicStore = [] }: BedOptions, index: number): states.Docker {
+  if (oldDocker.includes(index)) return 'old';
+  if (classicStore.includes(index)) return 'classic';
+  const chosen = states.DOCKER.safeParse(process.env.SHOAL_TEST_DOCKER || 'containerd');
+  if (!chosen.success)
+    throw new Error(`SHOAL_TEST_DOCKER must be one of ${states.DOCKER.options.join(', ')}`);
+  return chosen.data;
+}
+
 /** Raises a bed with all hosts on and their engines answering. */
 export async function raiseBed(options: BedOptions): Promise<Bed> {
   const { name = 'shoal', hosts, agents = false, flags = [], apps = [], xfs = [] } = options;
   const indexes = upTo(hosts);
-  const { newerDocker = process.env.SHOAL_TEST_DOCKER === 'newer' ? indexes : [] } = options;
-  const { containerdStore = process.env.SHOAL_TEST_DOCKER === 'containerd' ? indexes : [] } = options;
-  if (newerDocker.length + containerdStore.length > 0) await fetchNewerDocker();
   const { subnet } = await createBed(name, hosts, {
     more: (index) => ({
-      newerDocker: newerDocker.includes(index) || containerdStore.includes(index),
-      containerdStore: containerdStore.includes(index),
+      docker: dockerOf(options, index),
       ...(agents && { agent: { extraFlags: flags, env: {} } }),
     }),
   });

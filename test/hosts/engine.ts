@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { cgroupOf } from './cgroups.ts';
 import { hasEnded, initPidOf, kill, runsInside, startInside } from './power.ts';
 import { HEAL_MS, until } from './run.ts';
-import { type BedState, hostOf, hostStateOf, update } from './state.ts';
+import { type BedState, type Docker, hostOf, hostStateOf, update } from './state.ts';
 
 // A bed cannot reach any registry. This proxy refuses at once, since a pull without any answer would take minutes;
 // Swarm, which tests compare with, would ask a registry before every task.
@@ -14,6 +14,12 @@ const ENGINE_ENV = {
   HTTPS_PROXY: 'http://127.0.0.1:9',
   NO_PROXY: '10.0.0.0/8,127.0.0.0/8',
   DOCKER_SERVICE_PREFER_OFFLINE_IMAGE: '1',
+};
+
+const STORE_FLAGS: Record<Docker, string[]> = {
+  containerd: ['--feature', 'containerd-snapshotter=true'],
+  classic: ['--feature', 'containerd-snapshotter=false'],
+  old: [],
 };
 
 /** Starts dockerd on a host that has power, and waits until it answers. */
@@ -35,7 +41,7 @@ export async function startEngine(state: BedState, index: number): Promise<void>
     // The groups lie in a folder of the bed, so that what a killed host leaves there can be found.
     ...['--exec-opt', 'native.cgroupdriver=cgroupfs', '--cgroup-parent', `/${cgroupOf(state.name, index)}`],
     ...['--log-level', 'warn'],
-    ...(hostStateOf(state, index).containerdStore ? ['--feature', 'containerd-snapshotter=true'] : []),
+    ...STORE_FLAGS[hostStateOf(state, index).docker ?? 'old'],
   ];
   const pid = await startInside(initPid, { argv, logFile: host.engineLogFile, cwd: '/', env: ENGINE_ENV });
   update(state.name, index, (it) => {

@@ -44,7 +44,7 @@ function number(text: string): number {
   return Number(found);
 }
 
-type UpOptions = { agents: boolean; network?: string; apps?: true; containerd?: string; vm?: true };
+type UpOptions = { agents: boolean; network?: string; apps?: true; oldDocker?: string; vm?: true };
 
 /** A wrong command line: exit code 2. */
 class UsageError extends Error {}
@@ -54,7 +54,7 @@ program
   .argument('[hosts]', 'how many', '5')
   .option('--no-agents', 'engines only')
   .option('--network <kind>', 'of the containers: vxlan, host-gw or none')
-  .option('--containerd <hosts>', 'as 2,3: these have a newer Docker with the containerd image store')
+  .option('--old-docker <hosts>', "as 2,3: these have the machine's own Docker, and not a current one")
   .option('--apps', `with images of ${ALL_APPS.join(', ')}, made once from Debian's packages`)
   .option(
     '--vm',
@@ -66,9 +66,9 @@ program
       throw new Error(`bed ${bedName()} is up: take it down first, or give --name NAME before 'up'`);
     }
     const size = number(count);
-    if (options.vm && options.containerd !== undefined)
+    if (options.vm && options.oldDocker !== undefined)
       throw new UsageError(
-        "--containerd: virtual machines have Debian's Docker, so leave out one of the flags",
+        "--old-docker: virtual machines have Debian's Docker, so leave out one of the flags",
       );
     if (options.vm && options.apps && !options.agents)
       throw new UsageError(
@@ -88,13 +88,12 @@ const networkFlags = ({ network }: UpOptions): string[] =>
 
 async function upHosts(size: number, options: UpOptions): Promise<void> {
   const { agents } = options;
-  const containerdStore = options.containerd?.split(',').map(number);
-  if (containerdStore?.some((index) => index > size))
-    throw new UsageError(`--containerd ${options.containerd}: there are only ${size} hosts`);
-  const stores = containerdStore && { containerdStore };
+  const oldDocker = options.oldDocker?.split(',').map(number) ?? [];
+  if (oldDocker.some((index) => index > size))
+    throw new UsageError(`--old-docker ${options.oldDocker}: there are only ${size} hosts`);
   const flags = ['--rebalance', 'on', ...networkFlags(options)];
   const apps = options.apps ? ALL_APPS : [];
-  const raised = await raiseBed({ name: bedName(), hosts: size, agents, flags, apps, ...stores });
+  const raised = await raiseBed({ name: bedName(), hosts: size, agents, flags, apps, oldDocker });
   await prepareImages(raised);
   if (agents) await formMesh(raised);
 }

@@ -1,8 +1,7 @@
-// A Docker much newer than the machine's own, for single hosts of a bed. Nothing of it is installed on the machine.
+// The Docker of test hosts, which is much newer than the machine's own. Nothing of it is installed on the machine.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf, must } from './run.ts';
-import { type Availability, available } from './setup.ts';
+import { must } from './run.ts';
 import { BEDS_DIR } from './state.ts';
 
 const CACHE = join(BEDS_DIR, '.newer-docker');
@@ -29,18 +28,6 @@ export async function fetchNewerDocker(): Promise<void> {
     if (!existsSync(NEWER_USR)) throw error;
   } finally {
     rmSync(work, { recursive: true, force: true });
-  }
-}
-
-/** Checks like `available`, for tests that need a newer Docker. If it cannot be fetched, they are skipped. */
-export async function newerAvailable(): Promise<Availability> {
-  const found = available();
-  if (!found.ok) return found;
-  try {
-    await fetchNewerDocker();
-    return found;
-  } catch (error) {
-    return { ok: false, why: `no newer Docker can be fetched: ${messageOf(error)}` };
   }
 }
 

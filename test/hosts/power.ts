@@ -43,7 +43,7 @@ echo $!`;
 export async function powerOn(state: BedState, index: number): Promise<number> {
   const host = hostOf(state, index);
   const unshare = ['unshare', '--mount', '--uts', '--net', '--pid', '--propagation', 'private'];
-  const usr = hostStateOf(state, index).newerDocker ? NEWER_USR : '';
+  const usr = hostStateOf(state, index).docker === 'old' ? '' : NEWER_USR;
   const init = [INIT, marker(state.name, index), host.name, usr];
   // The output ends once the first process has closed it, so the host is complete when this returns.
   const started = await run([...unshare, 'sh', '-c', START_INIT, ...init]);

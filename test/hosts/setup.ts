@@ -1,7 +1,8 @@
 // Checks and installs what a machine needs for beds of real hosts.
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
-import { run } from './run.ts';
+import { fetchNewerDocker, NEWER_USR } from './newer-docker.ts';
+import { messageOf, run } from './run.ts';
 
 /** Each command that is needed, with its Debian package. */
 const NEEDED: Readonly<Record<string, string>> = {
@@ -30,6 +31,7 @@ export function available(): Availability {
   const why = obstacle();
   if (why !== undefined) return { ok: false, why };
   const packages = missing();
+  if (!existsSync(NEWER_USR)) packages.push('a current Docker');
   if (packages.length === 0) return { ok: true };
   return { ok: false, why: `${packages.join(', ')} not installed: run npm run hosts -- setup` };
 }
@@ -43,9 +45,22 @@ export async function setUp(
   more: Readonly<Record<string, string>> = {},
 ): Promise<Availability> {
   const packages = missing({ ...NEEDED, ...more });
-  if (obstacle() !== undefined || packages.length === 0) return available();
-  const why = await install(say, packages, 'test hosts');
+  if (obstacle() !== undefined) return available();
+  const notInstalled = packages.length === 0 ? undefined : await install(say, packages, 'test hosts');
+  const why = notInstalled ?? (await fetchDocker(say));
   return why === undefined ? available() : { ok: false, why };
+}
+
+/** Fetches the Docker of the test hosts unless it is there, and returns the reason if that fails. */
+async function fetchDocker(say: (line: string) => void): Promise<string | undefined> {
+  if (existsSync(NEWER_USR)) return undefined;
+  say("fetching Debian's newest Docker for test hosts");
+  try {
+    await fetchNewerDocker();
+    return undefined;
+  } catch (error) {
+    return `no current Docker can be fetched: ${messageOf(error)}`;
+  }
 }
 
 /** Installs Debian packages, and returns the reason if that fails. */

@@ -22,12 +22,15 @@ const launch = z.object({
   tree: z.string().optional(),
 });
 
+/** Debian's newest Docker with the containerd or the classic image store, or the old Docker of this machine. */
+export const DOCKER = z.enum(['containerd', 'classic', 'old']);
+export type Docker = z.infer<typeof DOCKER>;
+
 const hostState = z.object({
   index: z.number(),
   address: z.string(),
-  newerDocker: z.boolean(),
-  /** true: its Docker keeps images in the containerd image store */
-  containerdStore: z.boolean().optional(),
+  /** Absent on a virtual machine, which installs its own. */
+  docker: DOCKER.optional(),
   /** The host's first process, or its QEMU, while it has power; absent when it is off. */
   initPid: z.number().optional(),
   enginePid: z.number().optional(),

@@ -108,7 +108,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
   }
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: 'clones', hosts: 2, agents: true, apps: ['postgres'], newerDocker: [2] });
+    bed = await raiseBed({ name: 'clones', hosts: 2, agents: true, apps: ['postgres'], oldDocker: [1] });
     await Promise.all([prepareImages(bed), prepareResticImage(bed), must('init')]);
     await tell(bed.host(2), 'join', await must('invite', '--role', 'worker'));
     await scene.untilAllAlive(bed);

@@ -79,9 +79,9 @@ describe.skipIf(!composed.ok)('callers', () => {
     await scene.untilAllAlive(bed);
     await asAlice('scale', '--detach', 'shop_db=0');
     await expect
-      .poll(async () => (await lastEvent(2, 'service.updated', shoalOf('0.2')))?.text)
+      .poll(async () => (await lastEvent(2, 'service.updated', shoalOf()))?.text)
       .toMatch(/by an operator on h1 \(alice\)$/);
-    ok(await bed.exec(2, [shoalOf('0.2'), 'rm', 'shop_db']));
+    ok(await bed.exec(2, [shoalOf(), 'rm', 'shop_db']));
     await expect
       .poll(() => lastEvent(1, 'service.removed'))
       .toMatchObject({ by: 'h2', caller: null, seenBy: ['h1', 'h2'] });

@@ -81,7 +81,7 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
   const WAIT = { timeout: scene.HEAL_MS };
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-clients', 2, { newerDocker: [2] });
+    bed = await scene.mesh('e2e-clients', 2, { oldDocker: [1] });
     writeFileSync(join(bed.host(1).dir, 'token'), 'token');
     await scene.deploy(bed, 1, 's', STACK);
   });

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest';
 import type { Bed } from '../../hosts/bed.ts';
-import { NEWER_USR, newerAvailable } from '../../hosts/newer-docker.ts';
+import { NEWER_USR } from '../../hosts/newer-docker.ts';
 import { registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { restore } from '../../hosts/restore.ts';
 import { mesh } from '../../hosts/scenario.ts';
@@ -12,7 +12,7 @@ import { available } from '../../hosts/setup.ts';
 import { replay } from '../../hosts/swarm/replay.ts';
 import { play } from '../../hosts/swarm/transcript.ts';
 
-const newer = await newerAvailable();
+const newer = available();
 const registry = await registryAvailable();
 const DEBIAN = '/usr/bin';
 const NEWEST = join(NEWER_USR, 'bin');

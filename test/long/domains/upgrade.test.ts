@@ -34,7 +34,7 @@ it.skipIf(!released.ok)(
     await startReleasedAgent(bed, 1);
     await tell(host, 'init');
     await deploy(bed, 1, 'shop', 'services: {web: {image: "shoal/web:test"}}', '--detach');
-    ok(await bed.exec(1, [shoalOf('0.2'), 'expose', '--detach', 'shop_web', 'http://a.test']));
+    ok(await bed.exec(1, [shoalOf(), 'expose', '--detach', 'shop_web', 'http://a.test']));
     await untilAnswer('/');
     const [id = ''] = await proxy();
 

@@ -1,4 +1,5 @@
 // Logs and images do not fill the disks. Host 1 has the machine's Docker, and host 2 a newer one with the containerd image store.
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,14 +9,14 @@ import type { Brought } from '../../../protocol/images/removal.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { cli, deploy, HEAL_MS, idsOf, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: logs and images on real hosts, because ${ready.why}`);
-const hasNewer = ready.ok && (await newerAvailable()).ok;
+const hasNewer = ready.ok && available().ok;
 const released = await prepareRelease();
 
 const HOSTS = [1, 2];
@@ -78,7 +79,7 @@ async function prune(): Promise<void> {
 
 describe.skipIf(!ready.ok)('the disks of hosts', () => {
   beforeAll(async () => {
-    bed = await mesh('disks', 2, hasNewer ? { newerDocker: [2] } : {});
+    bed = await mesh('disks', 2, { oldDocker: [1], classicStore: [2] });
     const archive = join(bed.host(2).dir, 'images.tar');
     ok(await bed.docker(2, 'save', '-o', archive, BUSYBOX_IMAGE, WEB_IMAGE));
     await restartEngine(2, {});

@@ -1,4 +1,5 @@
 // Only the layers that a host lacks travel. Host 1 has the machine's Docker, host 2 a newer one, and host 3 the containerd image store.
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -12,11 +13,11 @@ import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { must, run } from '../../hosts/run.ts';
 import { HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
-const ready = await newerAvailable();
+const ready = available();
 if (!ready.ok) console.warn(`left out: layers on real hosts, because ${ready.why}`);
 const OLD = '3940b113';
 const hasHistory = (await run(['git', '-C', REPO, 'cat-file', '-e', OLD])).code === 0;
@@ -92,7 +93,7 @@ async function deploy(
 
 describe.skipIf(!ready.ok)('an image with one changed line', () => {
   beforeAll(async () => {
-    bed = await mesh('layers', 3, { newerDocker: [2], containerdStore: [3] });
+    bed = await mesh('layers', 3, { oldDocker: [1], classicStore: [2] });
     expect((await bed.docker(3, 'info')).stdout).toContain('io.containerd.snapshotter');
     cwd = join(bed.host(1).dir, 'site');
     mkdirSync(cwd);

@@ -1,4 +1,5 @@
 // Builds in the containerd image store, and images for another processor (rule N23). Host 2 has that store, host 1 the classic one.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -8,17 +9,12 @@ import { BUILDX, configWithBuildx } from '../../hosts/buildx.ts';
 import { running } from '../../hosts/containers.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { cli, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
-const needs = [
-  await newerAvailable(),
-  await registryAvailable(),
-  await BUILDX.fetch(),
-  await prepareRelease(),
-];
+const needs = [available(), await registryAvailable(), await BUILDX.fetch(), await prepareRelease()];
 for (const need of needs)
   if (!need.ok) console.warn(`left out: platforms on real hosts, because ${need.why}`);
 const [OWN, FOREIGN] =
@@ -76,7 +72,7 @@ async function importForeign(host: number, image: string): Promise<void> {
 
 describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', () => {
   beforeAll(async () => {
-    bed = await mesh('platforms', 2, { containerdStore: [2] });
+    bed = await mesh('platforms', 2, { oldDocker: [1] });
     expect((await bed.docker(2, 'info')).stdout).toContain('io.containerd.snapshotter');
     cwd = join(bed.host(1).dir, 'site');
     mkdirSync(cwd);

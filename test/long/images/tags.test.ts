@@ -1,18 +1,17 @@
 // A tag that moves, with real registries and engines: every host runs the release that was deployed, and no other.
+
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type Ran, shoal } from '../../cli/run.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { type Registry, registryAvailable, registryOf, writeLogin } from '../../hosts/registry.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: images of a registry, because ${ready.why}`);
-const hasNewer = ready.ok && (await newerAvailable()).ok;
 
 const STACK = 'shop';
 const SERVICE = 'shop_app';
@@ -39,7 +38,7 @@ describe.skipIf(!ready.ok)('images of a registry', () => {
     });
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-tags', 2, hasNewer ? { newerDocker: [2] } : {});
+    bed = await scene.mesh('e2e-tags', 2, { oldDocker: [1], classicStore: [2] });
     registry = registryOf(bed, 5000);
   });
 

@@ -1,21 +1,21 @@
 // Published ports obey the administrator's rules in DOCKER-USER as a port of `docker run -p` does, with an old Docker and a new one.
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { gatewayOf } from '../../hosts/network.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { fetchFrom, placed } from '../../hosts/reach.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { setUp } from '../../hosts/setup.ts';
+import { available, setUp } from '../../hosts/setup.ts';
 import { load } from '../../hosts/state.ts';
 import { installUfw } from '../../hosts/ufw.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
 const tools = await setUp(console.warn, { caddy: 'caddy', python3: 'python3' });
-const ready = tools.ok && (await newerAvailable()).ok && (await prepareRelease()).ok;
+const ready = tools.ok && available().ok && (await prepareRelease()).ok;
 
 const SHOP = `
 services:
@@ -74,7 +74,7 @@ describe.skipIf(!ready)('rules in DOCKER-USER', () => {
   };
 
   beforeAll(async () => {
-    bed = await scene.mesh('long-docker-user', 2, { newerDocker: [2] });
+    bed = await scene.mesh('long-docker-user', 2, { oldDocker: [1] });
     const { subnet } = load(bed.name);
     client = gatewayOf(subnet);
     drop = `DOCKER-USER -i eth0 ! -s 10.77.${subnet}.0/25 -j DROP`;

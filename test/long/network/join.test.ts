@@ -102,7 +102,7 @@ describe.skipIf(!available().ok)('join', () => {
   }, async (test) => {
     const release = await prepareRelease();
     if (!release.ok) test.skip(release.why);
-    const hosts = [await bare(), await bare(shoalOf('0.2')), await bare()] as const;
+    const hosts = [await bare(), await bare(shoalOf()), await bare()] as const;
     const addresses = await Promise.all(hosts.map((host) => internet.putBehindNat(host, true)));
     await Promise.all(hosts.map((host, at) => start(host, '--advertise', addresses[at] ?? '')));
     await form(...hosts);

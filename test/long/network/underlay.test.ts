@@ -1,15 +1,16 @@
 // The overlay network beside systemd-networkd, a VPN, a second device and a changing MTU. Plain routing rules stand in for Tailscale.
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { gatewayOf } from '../../hosts/network.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { placed } from '../../hosts/reach.ts';
 import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 import { load } from '../../hosts/state.ts';
 
-const ready = await newerAvailable();
+const ready = available();
 
 const SHOP = `
 services:
@@ -45,7 +46,7 @@ describe.skipIf(!ready.ok)("a host's own networks", () => {
   };
 
   beforeAll(async () => {
-    bed = await scene.mesh('long-underlay', 2, { newerDocker: [2] });
+    bed = await scene.mesh('long-underlay', 2, { oldDocker: [1] });
     await scene.deploy(bed, 1, 'shop', SHOP);
     await until('the port answers', scene.HEAL_MS, async () => (await visit()) === 'open');
   });

@@ -6,7 +6,7 @@ import { prepareRelease, shoalOf } from '../upgrade/released.ts';
 const ready = await prepareRelease();
 
 async function started(name: string): Promise<Host> {
-  const host = { ...(await createHost(name)), ...(name.startsWith('old') && { launcher: shoalOf('0.2') }) };
+  const host = { ...(await createHost(name)), ...(name.startsWith('old') && { launcher: shoalOf() }) };
   await startAgent(host, ['--socket', host.socket, '--engine', 'none']);
   return host;
 }

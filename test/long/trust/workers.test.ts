@@ -29,7 +29,7 @@ const labelled = (...labels: string[]) => ({ extraFlags: labels.flatMap((label) 
 
 describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
   let bed: Bed;
-  let program = shoalOf('0.2');
+  let program = shoalOf();
 
   const shoal = (args: string[], input = '') => bed.exec(OPERATOR, [program, ...args], { input });
   const deploy = async (name: string, constraint: string, ...more: string[]) => {
@@ -51,7 +51,7 @@ describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
       startReleasedAgent(bed, WORKER, labelled('vault=yes')),
     ]);
     ok(await shoal(['init']));
-    ok(await bed.exec(WORKER, [shoalOf('0.2'), 'join', ok(await shoal(['invite', '--role', 'worker']))]));
+    ok(await bed.exec(WORKER, [shoalOf(), 'join', ok(await shoal(['invite', '--role', 'worker']))]));
   });
 
   afterAll(() => bed?.down());

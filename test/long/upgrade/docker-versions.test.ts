@@ -1,15 +1,16 @@
 // Hosts with an old and with a much newer Docker in one mesh. Newer ones protect their containers by their own rules,
 // and forward DNS questions in their own way.
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
-import { newerAvailable } from '../../hosts/newer-docker.ts';
 import { DNS_ADDRESS } from '../../hosts/power.ts';
 import { fetchFrom, fromOutside, namesFrom, type Placed, placed } from '../../hosts/reach.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
-const ready = await newerAvailable();
+const ready = available();
 if (!ready.ok) console.warn(`left out: hosts with different versions of Docker, because ${ready.why}`);
 
 const [OLD, NEWER] = [1, 2];
@@ -56,7 +57,7 @@ describe.skipIf(!ready.ok)('an old and a newer Docker in one mesh', () => {
   };
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-versions', 2, { newerDocker: [NEWER] });
+    bed = await scene.mesh('e2e-versions', 2, { oldDocker: [1] });
   });
 
   beforeEach(async () => {

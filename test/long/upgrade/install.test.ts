@@ -242,7 +242,7 @@ describe.skipIf(!ready.ok)('a package', () => {
   }
 
   it.skipIf(!release.ok)('upgrades 0.2 and goes back to it, and touches no container', async () => {
-    ok(await install(packageOf('0.2'), '--init', '--start', '--', '--label', 'disk=ssd'));
+    ok(await install(packageOf(), '--init', '--start', '--', '--label', 'disk=ssd'));
     ok(await inside(first, 'shoal deploy -f - shop', [], WEB));
     const [old, before, since] = [await agentAt(first), await containersOf(bed), Date.now()];
     const expectRunning = async (agent: typeof old, folder: string): Promise<void> => {
@@ -268,7 +268,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     for (const wayBack of ['sh /opt/shoal/current/cli/install/install.sh "$@"', LINE]) {
       expect(ok(await install(pack, '--start'))).toContain(`the agent of ${TODAY} runs`);
       await expectRunning({ ...old, version: VERSION, build: BUILD }, `${VERSION}-${BUILD}`);
-      ok(await inside(first, wayBack, [packageOf('0.2'), '--start']));
+      ok(await inside(first, wayBack, [packageOf(), '--start']));
       await expectRunning(old, '0.1.0');
     }
     expect(await containersOf(bed)).toEqual(before);

@@ -63,7 +63,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.2', () => {
   let tree: string;
 
   const shoal = async (index: number, args: string[], input = '') =>
-    ok(await bed.exec(index, [index === RELEASED ? shoalOf('0.2') : 'shoal', ...args], { input }));
+    ok(await bed.exec(index, [index === RELEASED ? shoalOf() : 'shoal', ...args], { input }));
   const api = (index: number) => scene.api(bed.host(index));
   const backupOf = async (index: number) =>
     (await api(index).call('GET /backup', { query: { keys: true } })).data;

@@ -7,25 +7,20 @@ import { must, run } from '../../hosts/run.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
-/** `pack` runs in a checkout of the commit, and writes `file` into `$work/made`. */
-const RELEASES = {
-  '0.2': { commit: '3940b113', file: 'shoal-0.1.0.tgz', pack: 'npm pack --pack-destination "$work/made"' },
-  '0.3.0': {
-    commit: '8504f90f',
-    file: `shoal-0.3.0-linux-${process.arch}.tgz`,
-    pack: `node_modules/.bin/node cli/install/release.ts "$work/made" --only ${process.arch}`,
-  },
-};
+/** The commits of the previous release, which mixes with today's, and of the one before it, which does not. */
+const RELEASES = { '0.3.0': '8504f90f', '0.4.0': 'b4f8590a' };
+const PREVIOUS = '0.4.0';
 export type Release = keyof typeof RELEASES;
 
 const CACHE = join(BEDS_DIR, '.releases');
-const folderOf = (name: Release): string => join(CACHE, RELEASES[name].commit);
+const folderOf = (name: Release): string => join(CACHE, RELEASES[name]);
+const fileOf = (name: Release): string => `shoal-${name}-linux-${process.arch}.tgz`;
 /** The path of a release's package. Call `prepareRelease` before you read it. */
-export const packageOf = (name: Release): string => join(folderOf(name), RELEASES[name].file);
+export const packageOf = (name: Release = PREVIOUS): string => join(folderOf(name), fileOf(name));
 /** the unpacked program of that package */
-export const treeOf = (name: Release): string => join(folderOf(name), 'package/dist');
+export const treeOf = (name: Release = PREVIOUS): string => join(folderOf(name), 'package/dist');
 /** the command line of that program */
-export const shoalOf = (name: Release): string => join(treeOf(name), 'cli/shoal');
+export const shoalOf = (name: Release = PREVIOUS): string => join(treeOf(name), 'cli/shoal');
 
 /** npm compresses as hard as it can, which takes half a minute on an idle core. */
 export const PACK_MS = 900_000;
@@ -35,13 +30,14 @@ const scriptOf = (name: Release): string => `set -e
   [ ! -e "$2" ] || exit 0
   work="$2-work"; rm -rf "$work"; trap 'rm -rf "$work"' EXIT; mkdir -p "$work/made"
   git clone --quiet --shared --no-checkout "$1" "$work/source"; cd "$work/source"
-  git checkout --quiet --detach ${RELEASES[name].commit}
-  npm ci --omit=dev --prefer-offline; ${RELEASES[name].pack}
-  cd ../made; tar -xzf ${RELEASES[name].file}; mv "$work/made" "$2"`;
+  git checkout --quiet --detach ${RELEASES[name]}
+  npm ci --omit=dev --prefer-offline
+  node_modules/.bin/node cli/install/release.ts "$work/made" --only ${process.arch}
+  cd ../made; tar -xzf ${fileOf(name)}; mv "$work/made" "$2"`;
 
 /** Makes the package unless it is cached. Without real hosts or the history, it says why. Throws if npm fails. */
-export async function prepareRelease(name: Release = '0.2'): Promise<Availability> {
-  const [hosts, folder, { commit }] = [available(), folderOf(name), RELEASES[name]];
+export async function prepareRelease(name: Release = PREVIOUS): Promise<Availability> {
+  const [hosts, folder, commit] = [available(), folderOf(name), RELEASES[name]];
   if (!hosts.ok || existsSync(folder)) return hosts;
   const found = await run(['git', '-C', REPO, 'cat-file', '-e', `${commit}^{commit}`]).catch(() => null);
   if (found?.code !== 0)
@@ -65,11 +61,11 @@ export const npmEnv = (): Record<string, string> =>
   );
 
 /**
- * Starts the agent of release 0.2 on a host whose agent does not run. The host keeps it through power losses, until
+ * Starts the agent of the previous release on a host whose agent does not run. The host keeps it through power losses, until
  * `bed.startAgent` gives it today's. Call `prepareRelease` first.
  */
 export const startReleasedAgent = (
   bed: Bed,
   index: number,
   launch: Partial<AgentLaunch> = {},
-): Promise<void> => bed.startAgent(index, { ...launch, tree: treeOf('0.2') });
+): Promise<void> => bed.startAgent(index, { ...launch, tree: treeOf() });

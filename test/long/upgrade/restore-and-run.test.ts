@@ -68,11 +68,11 @@ describe.skipIf(!available().ok)('restore and run', () => {
   it.skipIf(!released.ok)(
     "the command line of 0.2 works with today's agent, and the reverse says what to do",
     async () => {
-      expect(ok(await type(1, `${shoalOf('0.2')} run web -- echo hello`))).toBe('hello');
+      expect(ok(await type(1, `${shoalOf()} run web -- echo hello`))).toBe('hello');
       await bed.stopAgent(2);
       await startReleasedAgent(bed, 2);
       await scene.untilAllAlive(bed);
-      ok(await type(2, `${shoalOf('0.2')} backup old.json`));
+      ok(await type(2, `${shoalOf()} backup old.json`));
       // The old agent refuses a large request before it has arrived.
       ok(
         await type(1, 'for n in 1 2 3 4 5 6; do head -c 300000 /dev/urandom | shoal config set c$n -; done'),

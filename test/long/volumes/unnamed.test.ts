@@ -102,7 +102,7 @@ async function expectBeganEmpty(db: Container, volume: string, host: number): Pr
 
 describe.skipIf(!ready.ok)('volumes without a name', () => {
   beforeAll(async () => {
-    bed = await raiseBed({ name: `unnamed-${process.pid}`, hosts: 2, newerDocker: [2], apps: ['redis'] });
+    bed = await raiseBed({ name: `unnamed-${process.pid}`, hosts: 2, oldDocker: [1], apps: ['redis'] });
     await prepareImages(bed);
     for (const version of [1, 2]) {
       const folder = join(bed.host(1).dir, `app${version}`);
