@@ -121,7 +121,8 @@ export async function createBed(
     isVirtual,
     subnet,
     owner: { pid: process.pid, startTicks: startTicksOf(process.pid) },
-    isOfTest: process.env.VITEST !== undefined,
+    // No later run reuses a name with this process's id, so `npm test` must remove such a bed if it is left behind.
+    isOfTest: process.env.VITEST !== undefined || name.endsWith(`-${process.pid}`),
     groups: [],
     hosts: upTo(hosts).map((index) => ({
       index,

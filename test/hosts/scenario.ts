@@ -10,7 +10,6 @@ import { type Container, running } from './containers.ts';
 import { formMesh, tell } from './mesh.ts';
 import { answering, endpointsAt } from './names.ts';
 import { HEAL_MS } from './run.ts';
-import { checkNotInUse } from './teardown.ts';
 
 export { HEAL_MS } from './run.ts';
 
@@ -23,15 +22,8 @@ export async function mesh(name: string, hosts: number, more: Partial<BedOptions
   return bed;
 }
 
-/** Finds a free name, so that two runs of the tests on one machine do not disturb each other. */
-export function freeName(name: string): string {
-  try {
-    checkNotInUse(name);
-    return name;
-  } catch {
-    return `${name}-${process.pid}`;
-  }
-}
+/** Makes a bed's name that no other process uses, so that two runs on one machine never collide. */
+export const freeName = (name: string): string => `${name}-${process.pid}`;
 
 /** Runs the shoal CLI in this process with the agent of a host: the output that a user sees, without starting Node. */
 export const cli = (host: Host, ...args: string[]): Promise<Ran> => shoal(args, { socket: host.shoalSocket });

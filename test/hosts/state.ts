@@ -81,8 +81,8 @@ export interface Host {
 }
 
 export function bedDir(name: string): string {
-  if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) {
-    throw new Error(`bed name '${name}': use up to 31 of a-z, 0-9 and -, and begin with a letter`);
+  if (!/^[a-z][a-z0-9-]{0,39}$/.test(name)) {
+    throw new Error(`bed name '${name}': use up to 40 of a-z, 0-9 and -, and begin with a letter`);
   }
   return join(BEDS_DIR, name);
 }
