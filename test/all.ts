@@ -13,10 +13,11 @@ import { isSame, nameOf, type Sources, sourcesOf } from './git.ts';
 import { abandonedBeds } from './hosts/abandoned.ts';
 import { available, setUp } from './hosts/setup.ts';
 import { tearDown } from './hosts/teardown.ts';
-import { type LongPlan, openLongRun, recordsOf } from './long-run.ts';
+import { type LongPlan, planLongRun } from './long-run.ts';
 import { foldersIn, needsHosts, type Plan, planOf, type Settings } from './plan.ts';
-import { append, filesLeft, runsIn, stateOf, totalOf } from './record.ts';
+import { flakyIn, validResults } from './record.ts';
 import {
+  costsOf,
   durationOf,
   listOf,
   type Outcome,
@@ -76,7 +77,9 @@ function runVitest(args: readonly string[], { env, deadlineMinutes }: Settings):
   });
 }
 
-async function runTests(folders: readonly string[], plan: Plan | LongPlan): Promise<Outcome> {
+const isLongPlan = (plan: Plan): plan is LongPlan => 'files' in plan;
+
+async function runTests(folders: readonly string[], plan: Plan): Promise<Outcome> {
   const paths = folders.map((name) => `test/${name}/`);
   const run = `vitest run ${paths.join(' ')}`;
   say(`\n> ${run}`);
@@ -84,13 +87,10 @@ async function runTests(folders: readonly string[], plan: Plan | LongPlan): Prom
   const file = join(dir, 'outcome.json');
   try {
     const reporters = ['--reporter=./test/reporter.ts', '--reporter=default'];
-    const isLong = 'record' in plan;
-    const env = { ...plan.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: isLong ? plan.record : '' };
+    const isLong = isLongPlan(plan);
+    const env = { ...plan.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: isLong ? '1' : '' };
     const chosen = isLong ? plan.files.filter((one) => paths.some((path) => one.startsWith(path))) : paths;
-    const outcome = outcomeOf(run, file, await runVitest([...reporters, ...chosen], { ...plan, env }));
-    const others = outcome.failures.filter(({ test }) => !test.startsWith('test/'));
-    if (isLong) append(plan.record, { others: interrupted.signal.aborted ? [] : others });
-    return outcome;
+    return outcomeOf(run, file, await runVitest([...reporters, ...chosen], { ...plan, env }));
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -147,9 +147,19 @@ function conclude(total: Outcome, lines: readonly string[], sources: Sources, ms
     total.failures.push({ test: 'SHOAL_TEST_SKIPS=fail', reason: 'all tests of a file were skipped' });
   const note = isSame(sources, sourcesOf(ROOT)) ? '' : ', but the sources have changed meanwhile';
   const last = `${durationOf(ms)} on ${nameOf(sources)}${note}\n${summary(total)}`;
-  const parts = [slowest(total.files), skipped, listOf(total.failures), lines.join('\n'), last];
+  const times = costsOf(total.files) || slowest(total.files);
+  const parts = [times, skipped, listOf(total.failures), lines.join('\n'), last];
   say(`\n${parts.filter(Boolean).join('\n\n')}`);
   return total.failures.length === 0 ? 0 : 1;
+}
+
+/** Counts the recorded passes too, and names each file that has passed only after it had failed. */
+function concludeLong(plan: LongPlan, ran: Outcome, lines: string[], sources: Sources, ms: number): number {
+  const total = sumOf([ran, ...plan.reused.map(({ outcome }) => outcome)]);
+  const files = total.files.map(({ file }) => file);
+  const flaky = flakyIn(validResults(ROOT, files)).map((file) => `passed only after it had failed: ${file}`);
+  const reused = plan.reused.length > 0 ? [`files that had passed before: ${plan.reused.length}`] : [];
+  return conclude(total, [...lines, ...reused, ...flaky], sources, ms);
 }
 
 function refuse(line: string): number {
@@ -162,22 +172,16 @@ async function main(args: readonly string[]): Promise<number> {
   if (typeof request === 'string') return refuse(request);
   const isLong = request.words[0] === 'long';
   const plan = isLong
-    ? openLongRun(ROOT, request, say)
+    ? planLongRun(ROOT, request, say)
     : planOf(request.words, foldersIn(import.meta.dirname));
   if (typeof plan === 'string') return refuse(plan);
   if (plan === null) return 0;
   const sources = sourcesOf(ROOT);
   const { total, lines } = await runAll(plan);
-  const run = 'record' in plan ? runsIn(recordsOf(ROOT)).find(({ path }) => path === plan.record) : undefined;
-  if (run === undefined) return conclude(total, lines, sources, performance.now() - started);
-  const left = filesLeft(run).length;
-  if (left > 0)
-    lines.push(
-      `'npm test long --continue' runs the files that have not passed: ${left} of ${run.files.length}`,
-    );
-  for (const file of run.hadFailed)
-    if (stateOf(run, file) === 'passed') lines.push(`passed only after it had failed: ${file}`);
-  return conclude(totalOf(run), lines, run.sources, run.ms);
+  const ms = performance.now() - started;
+  return isLongPlan(plan)
+    ? concludeLong(plan, total, lines, sources, ms)
+    : conclude(total, lines, sources, ms);
 }
 
 process.exitCode = await main(process.argv.slice(2));

@@ -14,9 +14,12 @@ const names = (paths: readonly string[], file: string): boolean =>
     (path) => path === file || (path.endsWith('/') && file.startsWith(path) && !file.endsWith('.md')),
   );
 
-/** Follows imports through helpers, but not through the product: tests run most of it as processes. */
-export function usedBy(root: string, topic: string): Set<string> {
-  const used = new Set(globSync(`test/long/${topic}/**/*.ts`, { cwd: root }));
+/**
+ * Lists the files that match a pattern, with what they import or read. It follows imports through helpers, but not through
+ * the product: tests run most of it as processes.
+ */
+export function usedBy(root: string, pattern: string): Set<string> {
+  const used = new Set(globSync(pattern, { cwd: root }));
   for (const file of used) {
     if (!isHelper(file) || !file.endsWith('.ts') || !existsSync(join(root, file))) continue;
     const text = readFileSync(join(root, file), 'utf8');
@@ -26,6 +29,9 @@ export function usedBy(root: string, topic: string): Set<string> {
   }
   return used;
 }
+
+export const usedByTopic = (root: string, topic: string): Set<string> =>
+  usedBy(root, `test/long/${topic}/**/*.ts`);
 
 /** A script or data file that no test imports belongs to the nearest helpers: those in its folder, or in one above. */
 function neighboursOf(file: string, uses: Uses): string[] {

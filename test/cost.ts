@@ -6,12 +6,6 @@ import { afterAll } from 'vitest';
 import { startCounting } from './hosts/processor-time.ts';
 import { available } from './hosts/setup.ts';
 
-declare module 'vitest' {
-  interface TaskMeta {
-    processorMs?: number;
-  }
-}
-
 if (available().ok) {
   const stopCounting = startCounting();
   // This hook is the first one of the file, so it runs after the others have taken the hosts down.

@@ -4,15 +4,16 @@ import { spawnSync } from 'node:child_process';
 export interface Request {
   /** Folders, or `long` and its topics. */
   words: string[];
-  continues: boolean;
+  /** With `--again`: recorded passes don't count. */
+  isAgain: boolean;
   /** With `--changed`: the commit to compare with, or null for the default. */
   changed?: string | null;
   isDryRun: boolean;
 }
 
-const FLAGS = ['changed', 'continue', 'dry-run'];
+const FLAGS = ['again', 'changed', 'dry-run'];
 const PREFIX = 'npm_config_';
-const USAGE = 'npm test long [TOPIC...] [--continue], or npm test long --changed [COMMIT]';
+const USAGE = 'npm test long [TOPIC...] [--again], or npm test long --changed [COMMIT]';
 
 /** Returns the variables without those that stand for flags or settings of npm. */
 const withoutNpm = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
@@ -31,7 +32,7 @@ export function keptFlags(env: NodeJS.ProcessEnv, settings: () => readonly strin
     .filter(([name, value]) => name.startsWith(PREFIX) && value)
     .map(([name, value]) => ({ name: name.slice(PREFIX.length).replaceAll('_', '-'), value }));
   // A variable with a value is usually meant for a build tool, as `nodedir` is.
-  const likely = set.filter(({ name, value }) => value === 'true' || /^c[ho]/.test(name));
+  const likely = set.filter(({ name, value }) => value === 'true' || name.startsWith('ch'));
   const known = likely.length > 0 ? settings() : [];
   return likely
     .filter(({ name }) => FLAGS.includes(name) || !known.includes(name))
@@ -45,11 +46,10 @@ export function requestOf(args: readonly string[]): Request | string {
   const unknown = flags.find((flag) => !FLAGS.includes(flag.slice(2)) && !flag.startsWith('--changed='));
   if (unknown !== undefined) return `npm test: there is no flag ${unknown}; use ${USAGE}`;
   if (flags.length > 0 && words[0] !== 'long') return `npm test: ${flags[0]} goes with 'long': ${USAGE}`;
-  const request = { words, continues: flags.includes('--continue'), isDryRun: flags.includes('--dry-run') };
+  const request = { words, isAgain: flags.includes('--again'), isDryRun: flags.includes('--dry-run') };
   const changed = flags.find((flag) => flag.startsWith('--changed'));
   if (changed === undefined) return request;
   const commits = [changed.slice('--changed='.length), ...words.slice(1)].filter(Boolean);
-  if (request.continues || commits.length > 1)
-    return `npm test long: --changed takes one commit and nothing else; use ${USAGE}`;
+  if (commits.length > 1) return `npm test long: --changed takes one commit; use ${USAGE}`;
   return { ...request, words: ['long'], changed: commits[0] ?? null };
 }

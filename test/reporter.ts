@@ -1,14 +1,21 @@
 /**
- * Writes down for `npm test` how a run of vitest ended, to the file that SHOAL_TEST_OUTCOME names. The result of each
- * file also goes into the record that SHOAL_TEST_RECORD names.
+ * Writes down for `npm test` how a run of vitest ended, to the file that SHOAL_TEST_OUTCOME names. If
+ * SHOAL_TEST_RECORD is set, the result of each file also goes into the record of long tests.
  */
 import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Reporter, SerializedError, TestModule, TestSpecification, Vitest } from 'vitest/node';
-import { sourcesOf } from './git.ts';
+import { fingerprintsOf } from './fingerprint.ts';
 import { append } from './record.ts';
 import { type Failure, type FileTime, type Outcome, ofFailures, sumOf } from './summary.ts';
+
+declare module 'vitest' {
+  interface TaskMeta {
+    /** Set by `cost.ts`. */
+    processorMs?: number;
+  }
+}
 
 const OUTSIDE = 'outside of any test';
 
@@ -68,13 +75,6 @@ function outcomeOf(module: TestModule, unhandled: readonly SerializedError[]): O
   };
 }
 
-function record(module: TestModule, unhandled: readonly SerializedError[]): void {
-  const path = process.env['SHOAL_TEST_RECORD'];
-  if (!path) return;
-  const file = relative(process.cwd(), module.moduleId);
-  append(path, { file, outcome: outcomeOf(module, unhandled), sources: sourcesOf(process.cwd()) });
-}
-
 function write(
   modules: readonly TestModule[],
   unhandled: readonly SerializedError[],
@@ -88,6 +88,8 @@ export default class OutcomeReporter implements Reporter {
   readonly #left = new Set<string>();
   readonly #ended: TestModule[] = [];
   #vitest: Vitest | undefined;
+  /** The fingerprints at the start of the run. Empty if the run is not recorded. */
+  #fingerprints = new Map<string, string>();
 
   onInit(vitest: Vitest): void {
     this.#vitest = vitest;
@@ -95,6 +97,17 @@ export default class OutcomeReporter implements Reporter {
 
   onTestRunStart(files: readonly TestSpecification[]): void {
     for (const { moduleId } of files) this.#left.add(moduleId);
+    const paths = files.map(({ moduleId }) => relative(process.cwd(), moduleId));
+    if (process.env['SHOAL_TEST_RECORD']) this.#fingerprints = fingerprintsOf(process.cwd(), paths);
+  }
+
+  /** A file whose sources have changed during the run has proved neither version, so it is not recorded. */
+  #record(module: TestModule, unhandled: readonly SerializedError[]): void {
+    const root = process.cwd();
+    const file = relative(root, module.moduleId);
+    const fingerprint = this.#fingerprints.get(file);
+    if (fingerprint === undefined || fingerprint !== fingerprintsOf(root, [file]).get(file)) return;
+    append(root, { file, fingerprint, outcome: outcomeOf(module, unhandled) });
   }
 
   /** A run that is killed has told what it had found by then. */
@@ -102,7 +115,7 @@ export default class OutcomeReporter implements Reporter {
     const unhandled = (this.#vitest?.state.getUnhandledErrors() ?? []) as SerializedError[];
     this.#ended.push(module);
     this.#left.delete(module.moduleId);
-    record(module, unhandled);
+    this.#record(module, unhandled);
     const left = [...this.#left].map((id) => ({ test: relative(process.cwd(), id), reason: 'did not end' }));
     write(this.#ended, unhandled, left);
   }
@@ -110,7 +123,7 @@ export default class OutcomeReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
     // An error may have come after the end of its file.
     for (const module of modules)
-      if (unhandled.some((error) => isOf(module, error))) record(module, unhandled);
+      if (unhandled.some((error) => isOf(module, error))) this.#record(module, unhandled);
     const others = unhandled.filter((error) => !modules.some((module) => isOf(module, error)));
     write(
       modules,

@@ -67,6 +67,28 @@ export function slowest(files: readonly FileTime[]): string {
   return ['slowest files:', ...lines].join('\n');
 }
 
+/**
+ * Lists what each long file has cost, the most processor time first. Waiting is the time that its processor time does not
+ * explain, so it includes the wait for a free core. Returns '' if no file was measured.
+ */
+export function costsOf(files: readonly FileTime[]): string {
+  const measured = files.filter(({ processorMs }) => processorMs !== undefined);
+  if (measured.length === 0) return '';
+  const rows = measured.map(({ file, ms, setUpMs = 0, processorMs = 0 }) => ({
+    file,
+    times: [ms, setUpMs, processorMs, Math.max(0, ms - processorMs)],
+    processorMs,
+  }));
+  rows.sort((a, b) => b.processorMs - a.processorMs);
+  const titles = ['total', 'set-up', 'processor', 'waiting'];
+  const sums = titles.map((_, column) => rows.reduce((sum, { times }) => sum + times[column]!, 0));
+  const cells = (texts: string[]): string => texts.map((text) => text.padStart(11)).join('');
+  const line = (times: number[], name: string): string =>
+    `${cells(times.map((ms) => `${Math.round(ms / 1000)} s`))}  ${name}`;
+  const lines = rows.map(({ times, file }) => line(times, file));
+  return [cells(titles), ...lines, line(sums, `${rows.length} files`)].join('\n');
+}
+
 /** Names the files whose tests were all skipped. */
 export function unproved(files: readonly FileTime[]): string {
   const lines = files.filter(({ isSkipped }) => isSkipped).map(({ file }) => `    ${file}`);

@@ -2,13 +2,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { topicsOf, usedBy } from '../changed.ts';
+import { topicsOf, usedByTopic } from '../changed.ts';
 import { foldersIn, topicsIn } from '../plan.ts';
 import { SLOW_TOPICS, TOPICS, UNTESTED, VM } from '../topics.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const known = topicsIn(foldersIn(join(ROOT, 'test')));
-const uses = new Map([...known, VM].map((topic) => [topic, usedBy(ROOT, topic)]));
+const uses = new Map([...known, VM].map((topic) => [topic, usedByTopic(ROOT, topic)]));
 const picked = (...files: string[]): string[] => [...topicsOf(files, uses).keys()];
 const allButVm = known.filter((topic) => topic !== VM);
 

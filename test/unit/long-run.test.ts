@@ -1,16 +1,16 @@
-/** `npm test long` in a small clone: which files run at first, with `--continue` and with `--changed`. */
+/** `npm test long` in a small clone: which files run at first, after recorded passes, and with `--changed`. */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { fingerprintsOf } from '../fingerprint.ts';
 import { type Request, requestOf } from '../flags.ts';
-import { sourcesOf } from '../git.ts';
 import { isAbandoned } from '../hosts/abandoned.ts';
 import { startTicksOf } from '../hosts/teardown.ts';
-import { type LongPlan, openLongRun, recordsOf } from '../long-run.ts';
-import { append, runsIn, totalOf } from '../record.ts';
-import { type Outcome, ofFailures, summary } from '../summary.ts';
+import { type LongPlan, planLongRun } from '../long-run.ts';
+import { append, flakyIn, validResults } from '../record.ts';
+import { type Outcome, ofFailures } from '../summary.ts';
 
 const [A, B, C, D] = [
   'test/long/data/a.test.ts',
@@ -46,95 +46,77 @@ function commit(): void {
 }
 
 const open = (...args: string[]) =>
-  openLongRun(root, requestOf(['long', ...args]) as Request, (line) => said.push(line));
+  planLongRun(root, requestOf(['long', ...args]) as Request, (line) => said.push(line));
 
-/** Plays a run that is killed after these results. */
-function play(args: string[], results: Record<string, Outcome>, at = Date.now()): LongPlan {
-  const plan = open(...args) as LongPlan;
-  append(plan.record, { runner: ENDED }, at);
+const filesToRun = (...args: string[]): string[] => (open(...args) as LongPlan).files;
+
+function record(results: Record<string, Outcome>): void {
+  const fingerprints = fingerprintsOf(root, Object.keys(results));
   for (const [file, outcome] of Object.entries(results))
-    append(plan.record, { file, outcome, sources: sourcesOf(root) }, at + 60_000);
-  return plan;
+    append(root, { file, fingerprint: fingerprints.get(file)!, outcome });
 }
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'shoal-long-run-'));
   said = [];
   for (const file of [A, B, C, D, 'agent/drivers/notify/mail.ts']) write(file, file);
+  write(A, "import { up } from '../../hosts/bed.ts';\nread('docs/install.md');");
+  write('test/hosts/bed.ts', "import { run } from '../receivers.ts';");
   write('.gitignore', '.test-runs/\n');
   git('init', '--initial-branch', 'main');
   commit();
 });
-afterEach(() => rmSync(root, { recursive: true }));
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(root, { recursive: true });
+});
 
-describe('--continue', () => {
-  it('runs the files that have failed, were skipped or did not end, and adds up the whole run', () => {
-    const first = play([], { [A]: PASSED, [B]: FAILED, [C]: SKIPPED }, 0);
-    expect(first.files).toEqual([A, B, C, D]);
-    appendFileSync(first.record, '\n{"file":"cut off');
-    expect(runsIn(recordsOf(root)).map(totalOf)[0]?.failures.at(-1)).toEqual({
-      test: '1 of 4 files did not end',
-      reason: D,
-    });
-    expect(play(['--continue'], { [B]: PASSED, [C]: PASSED, [D]: PASSED }).files).toEqual([B, C, D]);
-    expect(said.at(-1)).toContain(
-      '1 of 4 files have passed; left to run: 1 that did not end, 1 that failed and 1 that',
-    );
-    expect(runsIn(recordsOf(root)).map((run) => [summary(totalOf(run)), run.ms])).toEqual([
-      ['8 passed, 0 failed', 120_000],
-    ]);
-    expect(runsIn(recordsOf(root))[0]?.hadFailed).toEqual(new Set([B]));
-    expect(open('--continue')).toMatchObject({ files: [], runs: [] });
+describe('recorded results', () => {
+  it('runs the files that have failed, were skipped or did not end', () => {
+    expect(filesToRun()).toEqual([A, B, C, D]);
+    record({ [A]: PASSED, [B]: FAILED, [C]: SKIPPED });
+    appendFileSync(join(root, '.test-runs/long.jsonl'), '\n{"file":"cut off');
+    expect(open()).toMatchObject({ files: [B, C, D], reused: [{ file: A, outcome: PASSED }] });
+    record({ [B]: PASSED, [C]: PASSED });
+    expect(open()).toMatchObject({ files: [D], runs: [['long/vm']] });
+    expect(open('data')).toMatchObject({ files: [], runs: [] });
+    expect(flakyIn(validResults(root, [A, B, C, D]))).toEqual([B]);
   });
 
-  it('runs a file again that has passed while the sources were changed', () => {
-    const { record } = play(['data'], { [A]: PASSED });
-    write(B, 'mended');
-    append(record, { file: B, outcome: PASSED, sources: sourcesOf(root) });
-    write(B, B);
-    expect(open('--continue')).toMatchObject({ files: [B] });
-  });
-
-  it('keeps to the topics of its run, also after a run of others', () => {
-    play(['vm', 'data'], { [A]: PASSED }, 0);
-    play(['duties'], { [C]: PASSED });
-    expect(play(['--continue'], {})).toMatchObject({ files: [B, D], runs: [['long/data'], ['long/vm']] });
-    expect(open('duties', '--continue')).toMatchObject({ files: [] });
-    expect(open('data', '--continue')).toContain(
-      "no such run to continue; start anew with 'npm test long data'",
-    );
-  });
-
-  it('keeps a failure that belongs to no file', () => {
-    const { record } = play(['data'], { [A]: PASSED });
-    append(record, { others: FAILED.failures });
-    play(['--continue'], { [B]: PASSED });
-    expect(runsIn(recordsOf(root)).map((run) => summary(totalOf(run)))).toEqual(['4 passed, 1 failed']);
+  it('runs everything with --again, and a failure then ends the pass', () => {
+    record({ [A]: PASSED, [B]: PASSED });
+    expect(open('data', '--again')).toMatchObject({ files: [A, B], reused: [] });
+    record({ [A]: FAILED });
+    expect(filesToRun('data')).toEqual([A]);
   });
 
   it.each([
-    ['a commit', commit],
-    ['an edit', () => write(A, 'other')],
-    ['an edit of an untracked file', () => write('new.ts', 'two')],
-    ['a deletion', () => rmSync(join(root, B))],
-  ])('refuses after %s', (_what, change) => {
-    write('new.ts', 'one');
-    play([], {});
-    change();
-    expect(open('--continue')).toMatch(
-      /^npm test long: the run was on commit \w{8} with .* start anew with 'npm test long'$/,
-    );
+    ['docs/how-it-works.md', []],
+    ['agent/README.md', []],
+    ['test/hosts/volumes.test.ts', []],
+    ['test/unit/mesh/scenario.ts', []],
+    [B, [B]],
+    ['docs/install.md', [A]],
+    ['test/receivers.ts', [A]],
+    ['test/hosts/apps/nginx/setup.sh', [A]],
+    ['test/long/data/script.sh', [A, B]],
+    ['protocol/new.ts', [A, B, C, D]],
+    ['examples/shop/.env', [A, B, C, D]],
+    ['package-lock.json', [A, B, C, D]],
+  ])('a commit to %s repeats %j', (file, repeated) => {
+    record({ [A]: PASSED, [B]: PASSED, [C]: PASSED, [D]: PASSED });
+    write(file, 'changed');
+    expect(filesToRun()).toEqual(repeated);
+    commit();
+    expect(filesToRun()).toEqual(repeated);
   });
 
-  it('refuses while the run goes on', () => {
-    open();
-    expect(open('--continue')).toContain(`process ${process.pid} still runs`);
-  });
-
-  it('refuses outside git, where a new run still starts', () => {
-    rmSync(join(root, '.git'), { recursive: true });
-    expect(play([], {}).files).toHaveLength(4);
-    expect(open('--continue')).toContain('needs a git clone');
+  it('does not count a pass with another Docker', () => {
+    record({ [C]: PASSED });
+    vi.stubEnv('SHOAL_TEST_LOGS', '/tmp/logs');
+    expect(filesToRun('duties')).toEqual([]);
+    vi.stubEnv('SHOAL_TEST_DOCKER', 'another');
+    expect(filesToRun('duties')).toEqual([C]);
   });
 });
 

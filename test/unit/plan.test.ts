@@ -32,8 +32,8 @@ it('runs virtual machines alone and last, with more time', () => {
 });
 
 it.each([
-  ['long data', { words: ['long', 'data'], continues: false, isDryRun: false }],
-  ['long --continue', { words: ['long'], continues: true }],
+  ['long data', { words: ['long', 'data'], isAgain: false, isDryRun: false }],
+  ['long --again', { words: ['long'], isAgain: true }],
   ['long --changed', { words: ['long'], changed: null }],
   ['long --changed HEAD~2', { words: ['long'], changed: 'HEAD~2' }],
   ['long HEAD~2 --changed', { words: ['long'], changed: 'HEAD~2' }],
@@ -45,8 +45,7 @@ it.each([
 it.each([
   ['long --cont', 'there is no flag --cont;'],
   ['--changed', "--changed goes with 'long'"],
-  ['long --changed --continue', 'takes one commit and nothing else'],
-  ['long data --changed=v1', 'takes one commit and nothing else'],
+  ['long data --changed=v1', 'takes one commit'],
 ])('refuses the flags of npm test %s', (line, said) => {
   expect(requestOf(line.split(' '))).toContain(said);
 });
@@ -54,7 +53,7 @@ it.each([
 it.each([
   [{ npm_config_changed: 'true' }, ['--changed']],
   [{ npm_config_changed: 'HEAD~1' }, ['--changed=HEAD~1']],
-  [{ npm_config_continue: 'true', npm_config_dry_run: 'true' }, ['--continue', '--dry-run']],
+  [{ npm_config_again: 'true', npm_config_dry_run: 'true' }, ['--again', '--dry-run']],
   [{ npm_config_resume: 'true', npm_config_change: 'v1' }, ['--resume', '--change=v1']],
   [{ npm_config_yes: 'true', npm_config_color: 'always', npm_config_nodedir: '/usr', CI: 'true' }, []],
 ])('restores the flags that npm has kept as %o', (env, flags) => {

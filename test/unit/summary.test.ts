@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { begin, filesLeft, pathOf, runsIn } from '../record.ts';
+import { passesIn, validResults } from '../record.ts';
 import {
+  costsOf,
   listOf,
   type Outcome,
   ofFailures,
@@ -62,6 +63,20 @@ describe('slowest', () => {
   });
 });
 
+describe('costsOf', () => {
+  it('lists the measured files by their processor time, with the sums', () => {
+    const waits = { file: 'waits', ms: 30_000, setUpMs: 4_000, processorMs: 5_000 };
+    const computes = { file: 'computes', ms: 10_000, setUpMs: 1_000, processorMs: 15_000 };
+    const table = costsOf([waits, computes, { file: 'not measured', ms: 1_000 }]);
+    expect(table.split('\n').map((line) => line.trim().split(/ {2,}/))).toEqual([
+      ['total', 'set-up', 'processor', 'waiting'],
+      ['10 s', '1 s', '15 s', '0 s', 'computes'],
+      ['30 s', '4 s', '5 s', '25 s', 'waits'],
+      ['40 s', '5 s', '20 s', '25 s', '2 files'],
+    ]);
+  });
+});
+
 describe('listOf', () => {
   it('has the first lines of each reason', () => {
     const reason = Array.from({ length: 40 }, (_, i) => `line ${i}`).join('\n\n');
@@ -101,11 +116,10 @@ describe('a run of vitest', () => {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
     const file = join(dir, 'real.json');
     const reporter = join(ROOT, 'test/reporter.ts');
-    begin(dir, { topics: [], files: Object.keys(files), sources: { commit: '', changes: '' } });
     const { status } = spawnSync(
       join(ROOT, 'node_modules/.bin/vitest'),
       ['run', '--root', dir, '--globals', `--reporter=${reporter}`],
-      { cwd: dir, env: { ...process.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: pathOf(dir, []) } },
+      { cwd: dir, env: { ...process.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: '1' } },
     );
     outcome = outcomeOf('run', file, status ?? 1);
   }, 120_000);
@@ -119,9 +133,8 @@ describe('a run of vitest', () => {
   });
 
   it('records as passed only a file with a passed test and no error', () => {
-    expect(runsIn(dir).flatMap(filesLeft)).toEqual(
-      Object.keys(files).filter((name) => name !== 'good.test.ts'),
-    );
+    const results = validResults(dir, Object.keys(files));
+    expect(passesIn(results).map(({ file }) => file)).toEqual(['good.test.ts']);
   });
 
   it('has a time for each file', () => {
