@@ -132,9 +132,7 @@ describe.skipIf(!ready.ok)('connections', () => {
     const check = `import('${REPO}/agent/drivers/network/tcp-flows.ts').then((it) => it.checkTcpFlows()).then((lines) => console.log(lines.join()))`;
     const said = async (...before: string[]) => ok(await world.bed.exec(1, [...before, NODE, '-e', check]));
     expect(await said()).toBe('');
-    expect(await said('setpriv', '--bounding-set', '-net_raw')).toMatch(
-      /are not told .*raw socket: EPERM.* needs NET_ADMIN, NET_RAW/,
-    );
+    expect(await said('setpriv', '--bounding-set', '-net_raw')).toContain('NET_RAW');
   });
 
   describe.each(['off', 'on'])('with encryption %s', (setting) => {

@@ -1,15 +1,11 @@
 // Many hosts join at the same moment, as a tool such as Ansible makes them. The agents share this machine's cores.
-import { availableParallelism } from 'node:os';
 import { afterAll, expect, it } from 'vitest';
 import { createClient } from '../../../cli/client/client.ts';
 import { createHost, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { measured, timed } from '../../hosts/scenario.ts';
 
-/** With less of a core for each agent, handshakes outlast their fixed limit of 3 s. Each agent takes about 100 MB of memory. */
-const AGENTS_A_CORE = 12;
-const JOINERS = Number(
-  process.env['SHOAL_TEST_JOINERS'] ?? Math.min(49, AGENTS_A_CORE * availableParallelism()),
-);
+/** With more than 12 agents a core, handshakes outlast their fixed limit of 3 s. Each agent takes about 100 MB of memory. */
+const JOINERS = Number(process.env['SHOAL_TEST_JOINERS'] ?? 12);
 
 afterAll(endAll);
 

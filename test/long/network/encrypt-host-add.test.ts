@@ -1,6 +1,8 @@
 // `shoal host add` encrypts a new mesh on public addresses, and installs WireGuard's programs. A stand-in plays apt-get.
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { NetworkInfo } from '../../../protocol/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
 import type { Laptop } from '../../hosts/laptop.ts';
@@ -21,14 +23,9 @@ mount --bind /usr/local/bin/fake-apt /usr/bin/apt-get`;
 describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts with public addresses', () => {
   let bed: Bed;
   let laptop: Laptop;
-  async function shoal(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await run([join(REPO, 'cli/shoal'), ...args], {
-      timeoutMs: PACK_MS,
-      env: laptop.env,
-    });
-    console.info(`$ shoal ${args.join(' ')}\n${stderr}${stdout}`);
-    return `${stderr}${stdout}code ${code}`;
-  }
+  const shoal = (...args: string[]) =>
+    run([join(REPO, 'cli/shoal'), ...args], { timeoutMs: PACK_MS, env: laptop.env });
+  const checkup = async (): Promise<NetworkInfo> => JSON.parse(ok(await shoal('doctor', '--json'))).data;
   const add = (host: number, ...flags: string[]) =>
     shoal('host', 'add', `ubuntu@${bed.host(host).address}`, '--advertise', publicOf(host), ...flags);
 
@@ -49,20 +46,29 @@ describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts wi
   afterAll(() => bed?.down());
 
   it('become an encrypted mesh, once WireGuard may be installed', async () => {
-    expect(await add(1)).toMatch(/has no wg .*--no-encrypt.*add --install-packages.*code 1$/s);
-    expect(await add(1, '--install-packages')).toMatch(/slower wireguard-go.*encryption is on.*code 0$/s);
-    expect(await add(2, '--no-encrypt')).toMatch(/the mesh's encryption is on.*code 1$/s);
-    expect(await add(2, '--install-packages')).toMatch(/1 other host are ok\ncode 0$/);
-    expect(await shoal('doctor')).toMatch(/h1 <-> h2 +encrypted.*code 0$/s);
+    expect(await add(1)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/--no-encrypt.*--install-packages/s),
+    });
+    ok(await add(1, '--install-packages'));
+    expect(await add(2, '--no-encrypt')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('shoal network encrypt off'),
+    });
+    ok(await add(2, '--install-packages'));
+    expect((await checkup()).pairs).toMatchObject([{ encryption: 'encrypted' }, { encryption: 'encrypted' }]);
   });
 
-  it('become a plain mesh with --no-encrypt, which is warned of and can change over', async () => {
+  it('become a plain mesh with --no-encrypt, whose public addresses the doctor warns of', async () => {
     for (const host of [2, 1])
       ok(await bed.exec(host, ['shoal', 'leave', '--force'], { env: { ...PLAIN_ENV, SHOAL_SOCKET: '' } }));
-    const made = await add(1, '--new-mesh', '--no-encrypt');
-    expect(made).toMatch(/code 0$/);
-    expect(made).not.toContain('encryption is on');
-    expect(await add(2)).toMatch(/is not encrypted, and uses public addresses.*code 0$/s);
-    expect(await shoal('network', 'encrypt', 'on')).toMatch(/all 2 hosts is encrypted.*code 0$/s);
+    ok(await add(1, '--new-mesh', '--no-encrypt'));
+    expect(await add(2)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('shoal network encrypt on'),
+    });
+    const { pairs, advice } = await checkup();
+    expect(pairs.map(({ encryption }) => encryption)).toEqual([undefined, undefined]);
+    expect(advice).toContainEqual(expect.stringMatching(`${publicOf(1)}.*${publicOf(2)}`));
   });
 });

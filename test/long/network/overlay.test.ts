@@ -1,7 +1,10 @@
 // One overlay network: containers of all hosts reach each other at their own addresses, and others cannot reach them.
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
+import { doctorAt, faultsOf, warningsAt } from '../../hosts/findings.ts';
+import { tell } from '../../hosts/mesh.ts';
 import {
   fetchFrom,
   fetchFromHost,
@@ -33,6 +36,27 @@ services:
 networks: { plaza: { name: plaza, internal: true } }
 `;
 
+const GATE = `
+services:
+  gate:
+    image: shoal/web:test
+    ports: [{ target: 80, published: 9090, mode: host }]
+    deploy: { placement: { constraints: ["node.hostname == h1"] } }
+`;
+
+/** A strict nftables firewall, which lets in only the hosts themselves. */
+const STRICT_NFT = `
+table inet guard {
+  chain input {
+    type filter hook input priority 0; policy drop;
+    iif lo accept
+    ct state established,related accept
+    iifname eth0 tcp dport { 22, 7946 } accept
+    iifname eth0 udp dport 7946-7947 accept
+  }
+  chain forward { type filter hook forward priority 0; policy drop; }
+}`;
+
 /** The rules of ufw once the mesh's ports are open. */
 const STRICT = `
 iptables -A INPUT -i lo -j ACCEPT
@@ -47,7 +71,7 @@ iptables-legacy -N DOCKER-USER || exit 0
 iptables-legacy -I FORWARD -j DOCKER-USER
 iptables-legacy -P FORWARD DROP`;
 
-describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
+describe.skipIf(!ready.ok)('the overlay network of two hosts', () => {
   let bed: Bed;
   /** containers by service, in the order of their hosts */
   const at: Record<string, Placed[]> = {};
@@ -62,18 +86,19 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
       to.map(async ({ address }) => from !== undefined && (await fetchFrom(bed, from, address)) !== null),
     );
 
-  const startAnew = async (host: number, ...extraFlags: string[]): Promise<void> => {
-    await bed.stopAgent(host);
-    await bed.startAgent(host, { extraFlags });
-  };
-  const routesOf = async (host: number): Promise<string> =>
-    ok(await bed.exec(host, ['ip', 'route', 'show', 'proto', '250']));
+  const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: scene.HEAL_MS, interval: 1_000 });
+  const checkNetwork = () => doctorAt(bed.host(1), '--network');
+  const untilWebIsReached = (): Promise<boolean> =>
+    until('the containers of both hosts answer', scene.HEAL_MS, async () => {
+      const web = await find('shop_web');
+      return web.length === 2 && (await reached(web[0], web)).every(Boolean);
+    });
   /** Lists the hosts that the tunnel leads to. */
   const tunnelOf = async (host: number): Promise<string> =>
     ok(await bed.exec(host, ['bridge', 'fdb', 'show', 'dev', 'shoalvx']));
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-network', 3);
+    bed = await scene.mesh('e2e-network', 2);
   });
 
   beforeEach(async () => {
@@ -81,7 +106,7 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     for (const service of ['shop_web', 'blog_api', 'blog_gate', 'club_bar'])
       at[service] = await until(`${service} runs on all`, scene.HEAL_MS, async () => {
         const found = await find(service);
-        return found.length === 3 ? found : undefined;
+        return found.length === 2 ? found : undefined;
       });
     const [from] = at['shop_web'] ?? [];
     await until('all are reached', scene.HEAL_MS, async () =>
@@ -94,14 +119,14 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
   it('leads from every container of a stack to every other, which sees its address', async () => {
     const web = at['shop_web'] ?? [];
     const asked = web.flatMap((from) => web.map((to) => fetchFrom(bed, from, to.address)));
-    expect(web).toHaveLength(3);
+    expect(web).toHaveLength(2);
     expect(await Promise.all(asked)).toEqual(web.flatMap((from) => web.map(() => from.address)));
   });
 
   it('leads from a host to containers of others, and from containers out unless their network is internal', async () => {
     const [first, second] = at['shop_web'] ?? [];
     expect(await fetchFromHost(bed, 1, second!.address)).toMatch(/^10\./);
-    const pinged = ['ping', '-c', '1', '-W', '2', bed.host(3).address];
+    const pinged = ['ping', '-c', '1', '-W', '2', bed.host(2).address];
     ok(await bed.docker(1, 'exec', first!.container.id, ...pinged));
     const { code } = await bed.docker(1, 'exec', at['club_bar']![0]!.container.id, ...pinged);
     expect(code).not.toBe(0);
@@ -116,10 +141,10 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
       [gate, 'club_bar', true],
     ] as const;
     const found = await Promise.all(ways.map(([from, to]) => reached(from, at[to])));
-    expect(found).toEqual(ways.map(([, , isOpen]) => [isOpen, isOpen, isOpen]));
+    expect(found).toEqual(ways.map(([, , isOpen]) => [isOpen, isOpen]));
   });
 
-  it("takes a shortcut, except while it would skip a rule of the host's firewall", async () => {
+  it("takes a shortcut, except while it would skip a rule of the host's firewall, which the doctor names", async () => {
     // Only the server's host takes it.
     const [server, client] = at['shop_web'] ?? [];
     const untilShortcut = (): Promise<unknown> =>
@@ -129,6 +154,7 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
         const counts = ok(await bed.exec(1, ['iptables', '-v', '-S', 'FORWARD']));
         return seen === client!.address && !/-c [1-9]/.test(counts);
       });
+    const advice = async (): Promise<string> => (await checkNetwork()).advice.join();
     await untilShortcut();
     const rule = ['DOCKER-USER', '-d', server!.address, '-p', 'tcp', '-j', 'REJECT'];
     onTestFinished(async () => void (await bed.exec(1, ['iptables', '-D', ...rule])));
@@ -138,8 +164,10 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
       scene.HEAL_MS,
       async () => (await fetchFrom(bed, client!, server!.address)) === null,
     );
+    await poll(advice).toMatch(/h1.*ip filter FORWARD/);
     ok(await bed.exec(1, ['iptables', '-D', ...rule]));
     await untilShortcut();
+    await poll(advice).not.toContain('FORWARD');
   });
 
   it('gives names only to containers that may reach the services', async () => {
@@ -155,16 +183,17 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     const [api, stranger] = [at['blog_api']![0]!, at['shop_web']![0]!];
     const addresses = await namesFrom(bed, api.container, 'gate');
     const ask = (from: Placed) => Promise.all(addresses.map((address) => fetchFrom(bed, from, address)));
-    expect(await ask(api)).toEqual([api.address, api.address, api.address]);
-    expect(await ask(stranger)).toEqual([null, null, null]);
-    expect(ok(await bed.shoal(2, 'dns', addresses[0]!))).toMatch(/blog_gate\.h\d on h\d/);
-    expect(ok(await bed.shoal(2, 'doctor'))).toContain('addresses of 4 services');
+    expect(await ask(api)).toEqual([api.address, api.address]);
+    expect(await ask(stranger)).toEqual([null, null]);
+    const { data } = JSON.parse(await tell(bed.host(2), 'dns', '--json', addresses[0]!));
+    expect(data.service.name).toBe('blog_gate');
+    expect(await doctorAt(bed.host(2))).toMatchObject({ code: 0, entry: { addresses: 4 } });
     // The agent restores a table that is missing, but does not look into it.
     onTestFinished(async () => void (await bed.exec(1, ['nft', 'delete', 'table', 'ip', 'shoal-addresses'])));
     await until('the doctor finds the fault', scene.HEAL_MS, async () => {
       await bed.exec(1, ['nft', 'flush', 'chain', 'ip', 'shoal-addresses', 'tasks']);
-      const { code, stdout } = await bed.shoal(2, 'doctor');
-      return code === 1 && /from h1: .* blog_gate, but not by its address/.test(stdout);
+      const { code, entry } = await doctorAt(bed.host(2));
+      return code === 1 && entry?.faults.some((fault) => /h1.*blog_gate/.test(fault));
     });
   });
 
@@ -183,7 +212,7 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     const id = ok(await bed.docker(1, 'run', '--detach', '--name', 'stranger', 'shoal/busybox:test'));
     const web = at['shop_web'] ?? [];
     const stranger = { address: '', container: { ...web[0]!.container, id } };
-    expect(await reached(stranger, web)).toEqual([false, false, false]);
+    expect(await reached(stranger, web)).toEqual([false, false]);
     // Without Docker's own policy, only our rules protect the containers.
     ok(await bed.exec(2, ['iptables', '-P', 'FORWARD', 'ACCEPT']));
     const { address } = web[1]!;
@@ -223,10 +252,11 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     const ask = `for at in $(seq ${count}); do lookup web >/dev/null || echo missed; sleep 0.1; done`;
     const asking = bed.docker(1, 'exec', first!.container.id, 'sh', '-c', ask);
     for (const index of [1, 2]) {
-      await startAnew(index);
+      await bed.stopAgent(index);
+      await bed.startAgent(index);
       // Restart one at a time, as they answer for each other.
       await until('names are known there again', scene.HEAL_MS, async () => {
-        const { code } = await bed.shoal(index, 'dns', 'web');
+        const { code } = await scene.cli(bed.host(index), 'dns', 'web');
         return code === 0;
       });
     }
@@ -235,92 +265,91 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     await scene.untilAllAlive(bed);
   });
 
-  it('changes to plain routes when both hosts are set to them', async () => {
-    const [first, second] = at['shop_web'] ?? [];
-    onTestFinished(async () => void (await Promise.all([1, 2].map((index) => startAnew(index)))));
-    await Promise.all([1, 2].map((index) => startAnew(index, '--network', 'host-gw')));
-    await until('the route leads straight to the other host', scene.HEAL_MS, async () =>
-      (await routesOf(1)).includes(`via ${bed.host(2).address} dev eth0`),
-    );
-    await until('containers answer by it', scene.HEAL_MS, () => fetchFrom(bed, first!, second!.address));
-    await scene.untilAllAlive(bed);
+  it('is open again after the commands that the doctor prints for a firewall that blocks DNS', async () => {
+    onTestFinished(async () => void (await bed.exec(2, ['nft', 'delete', 'table', 'inet', 'guard'])));
+    ok(await bed.exec(2, ['nft', '-f', '-'], { input: STRICT_NFT }));
+    await poll(async () => (await warningsAt(bed.host(2))).join()).toContain('nft insert');
+    await until('nothing is left to open', scene.HEAL_MS, async () => {
+      const checkup = await doctorAt(bed.host(1));
+      const commands = faultsOf(checkup, 'h2').flatMap((fault) => /nft insert .*$/.exec(fault)?.[0] ?? []);
+      for (const command of commands) ok(await bed.exec(2, ['sh', '-c', command]));
+      return checkup.code === 0;
+    });
+    expect(await namesFrom(bed, at['shop_web']![1]!.container, 'web')).toHaveLength(2);
   });
 
-  it('is repaired after a firewall was reloaded or Docker restarted, with either flavour of iptables', async () => {
-    const [first, , third] = at['shop_web'] ?? [];
-    ok(await bed.exec(3, ['sh', '-c', LEGACY_DOCKER]));
-    // Docker's own chains are gone too, and the doctor would go on reporting that.
-    onTestFinished(async () => {
-      await bed.stopEngine(1);
-      await bed.startEngine(1);
-    });
+  it("is repaired after a firewall was reloaded, and the loss of Docker's chains is reported until Docker restarts", async () => {
+    const [first, second] = at['shop_web'] ?? [];
     ok(await bed.exec(1, ['sh', '-c', 'nft flush ruleset; ip link delete shoalvx']));
-    await until('the other host answers again', scene.HEAL_MS, () => fetchFrom(bed, first!, third!.address));
-    await until('stacks are apart again', scene.HEAL_MS, async () => {
-      const ways = await reached(at['blog_api']?.[0], at['shop_web']);
-      return ways.every((isReached) => !isReached);
-    });
-    await bed.stopEngine(3, 'SIGKILL');
-    await bed.startEngine(3);
-    await until('its containers are reached again', scene.HEAL_MS, async () => {
-      const web = await find('shop_web');
-      return web.length === 3 && (await reached(web[0], web)).every(Boolean);
-    });
+    await until('the other host answers again', scene.HEAL_MS, () => fetchFrom(bed, first!, second!.address));
+    await poll(() => reached(at['blog_api']?.[0], at['shop_web'])).toEqual([false, false]);
+
+    const remedy = 'systemctl restart docker';
+    const gate = async () =>
+      (await scene.tasksAt(bed.host(2))).find(({ service }) => service === 'gate_gate');
+    await scene.deploy(bed, 1, 'gate', GATE, '--detach');
+    await poll(async () => (await gate())?.message).toContain(remedy);
+    const advised = async () =>
+      faultsOf(await checkNetwork(), 'h1').filter((fault) => fault.includes(remedy));
+    await poll(advised).toHaveLength(1);
+    // A policy that drops makes the fault worse, and the doctor says something else.
+    const [harmless] = await advised();
+    ok(await bed.exec(1, ['iptables', '-P', 'FORWARD', 'DROP']));
+    await poll(advised).toEqual([expect.not.stringContaining(harmless!)]);
+
+    await bed.stopEngine(1);
+    await bed.startEngine(1);
+    await poll(async () => (await gate())?.state).toBe('running');
+    await poll(checkNetwork).toMatchObject({ code: 0 });
+  });
+
+  it('is repaired after Docker has crashed, also beside the older flavour of iptables', async () => {
+    ok(await bed.exec(2, ['sh', '-c', LEGACY_DOCKER]));
+    await bed.stopEngine(2, 'SIGKILL');
+    await bed.startEngine(2);
+    await untilWebIsReached();
   });
 
   it("works with a firewall that lets in only the mesh's own ports", async () => {
     onTestFinished(async () => void ok(await bed.exec(2, ['iptables', '-P', 'INPUT', 'ACCEPT'])));
     ok(await bed.exec(2, ['sh', '-c', STRICT]));
     const [, second] = at['shop_web']!;
-    expect(await namesFrom(bed, second!.container, 'web')).toHaveLength(3);
-    expect(ok(await bed.shoal(1, 'doctor', '--network'))).toContain('6 paths');
+    expect(await namesFrom(bed, second!.container, 'web')).toHaveLength(2);
+    const works = { fault: null, overlayMs: expect.any(Number) };
+    expect(await checkNetwork()).toMatchObject({ code: 0, pairs: [works, works] });
   });
 
-  it('passes the doctor, which finds a blocked tunnel and one that carries less than its MTU', async () => {
-    expect(ok(await bed.shoal(1, 'doctor', '--network'))).toContain('6 paths');
-    const verdict = async (...dropped: string[]): Promise<string> => {
+  it('is checked by the doctor, which finds a blocked tunnel and one that carries less than its MTU', async () => {
+    const faultWith = async (...dropped: string[]) => {
       const rule = ['INPUT', '-p', 'udp', '--dport', '7948', ...dropped, '-j', 'DROP'];
-      ok(await bed.exec(3, ['iptables', '-I', ...rule]));
-      const { code, stdout } = await bed.shoal(1, 'doctor', '--network');
-      ok(await bed.exec(3, ['iptables', '-D', ...rule]));
+      ok(await bed.exec(2, ['iptables', '-I', ...rule]));
+      const { code, pairs } = await checkNetwork();
+      ok(await bed.exec(2, ['iptables', '-D', ...rule]));
       expect(code).toBe(1);
-      return stdout;
+      return pairs.find(({ from }) => from === 'h1')?.fault;
     };
-    expect(await verdict()).toContain('h1 -> h3: containers of h3 cannot be reached: allow UDP 7948');
-    expect(await verdict('-m', 'length', '--length', '1450:65535')).toContain(
-      'h1 -> h3: large packets to containers of h3 are lost',
-    );
+    expect(await faultWith()).toContain('7948');
+    expect(await faultWith('-m', 'length', '--length', '1450:65535')).toContain('--mtu');
   });
 
   it('forgets a host that fails, and includes it again when it returns', async () => {
-    const { address } = bed.host(3);
+    const { address } = bed.host(2);
     expect(await tunnelOf(1)).toContain(address);
-    await bed.kill(3);
-    await until('nothing leads there', scene.HEAL_MS, async () => !(await tunnelOf(1)).includes(address));
-    await bed.raise(3);
+    await bed.kill(2);
+    await poll(() => tunnelOf(1)).not.toContain(address);
+    await bed.raise(2);
     await scene.untilAllAlive(bed);
-    await until('its new container answers', scene.HEAL_MS, async () => {
-      const web = await find('shop_web');
-      return web.length === 3 && (await reached(web[0], web)).every(Boolean);
-    });
+    await untilWebIsReached();
   });
 
   it('leaves no trace on a host that left the mesh once no container uses it, and reaches one that joins', async () => {
-    expect(await traces(bed, 3)).not.toEqual([]);
-    ok(await bed.shoal(3, 'leave', '--keep'));
-    expect(await traces(bed, 3)).not.toEqual([]);
-    const kept = ok(await bed.docker(3, 'ps', '--quiet', '--filter', 'label=shoal.claim'));
-    ok(await bed.docker(3, 'rm', '--force', ...kept.split('\n')));
-    ok(await bed.shoal(3, 'leave'));
-    expect(await traces(bed, 3)).toEqual([]);
-    const invite =
-      ok(await bed.shoal(1, 'invite'))
-        .split('\n')
-        .at(-1) ?? '';
-    ok(await bed.shoal(3, 'join', invite));
-    await until('its first container answers', scene.HEAL_MS, async () => {
-      const web = await find('shop_web');
-      return web.length === 3 && (await reached(web[0], web)).every(Boolean);
-    });
+    await tell(bed.host(2), 'leave', '--keep');
+    expect(await traces(bed, 2)).not.toEqual([]);
+    const kept = ok(await bed.docker(2, 'ps', '--quiet', '--filter', 'label=shoal.claim'));
+    ok(await bed.docker(2, 'rm', '--force', ...kept.split('\n')));
+    ok(await bed.shoal(2, 'leave'));
+    expect(await traces(bed, 2)).toEqual([]);
+    await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite'));
+    await untilWebIsReached();
   });
 });

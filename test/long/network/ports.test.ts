@@ -1,11 +1,16 @@
-// Ports that are open on every host: each host answers for a task anywhere, and the task sees the client's own address.
+// Published ports: each host answers for a task anywhere, the task sees the client's own address, and some ports answer IPv6 clients.
+
 import { createSocket } from 'node:dgram';
+import { writeFileSync } from 'node:fs';
 import { get } from 'node:http';
+import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
+import type { DeployPlan } from '../../../protocol/contract/api.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { gatewayOf } from '../../hosts/network.ts';
 import { fetchFrom, fetchFromHost } from '../../hosts/reach.ts';
 import { restore } from '../../hosts/restore.ts';
@@ -30,6 +35,28 @@ services:
     networks: [time]
 networks: { time: }
 `;
+
+const ON_H2 = 'deploy: { placement: { constraints: ["node.hostname == h2"] } }';
+const WEB = `
+services:
+  web:
+    image: shoal/web:test
+    ${ON_H2}
+    ports:
+      - "[::]:9100:80"
+      - "0.0.0.0:9101:80"
+      - "[::]:9101:80"
+      - { target: 80, published: 9102, mode: host }
+      - { target: 80, published: 9103, mode: host, host_ip: 0.0.0.0 }
+      - "[::1]:9104:80"
+      - "9105:80"
+  six: { image: shoal/web:test, ports: ["[::]:9106:80"], ${ON_H2} }
+`;
+const ECHO = `
+services:
+  echo: { image: shoal/busybox:test, init: true, command: [datagrams, "5000"], ports: ["5000:5000/udp"], ${ON_H2} }
+`;
+const ipv6Of = (host: number): string => `2001:db8::${host}`;
 
 /** Asks a host's port 80 who the client is, from this machine. `from`: the client's port. Null: no answer. */
 const clientAt = ({ address }: Pick<Host, 'address'>, from?: number): Promise<string | null> =>
@@ -76,7 +103,7 @@ function startAsking(hosts: readonly Host[]) {
     while (!isOver) {
       if ((await clientAt(host)) === null) told.failed.push(host.name);
       told.asked += 1;
-      await pause(20);
+      await pause(50);
     }
   };
   const ended = Promise.all(hosts.map(ask));
@@ -89,15 +116,18 @@ function startAsking(hosts: readonly Host[]) {
   };
 }
 
-describe.skipIf(!ready.ok)('a port on every host', () => {
+describe.skipIf(!ready.ok)('a published port', () => {
   let bed: Bed;
   let client: string;
 
+  const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: scene.HEAL_MS, interval: 500 });
   const everywhere = (): Promise<(string | null)[]> => Promise.all(bed.hosts().map((host) => clientAt(host)));
 
   beforeAll(async () => {
     bed = await scene.mesh('e2e-ports', 3);
     client = gatewayOf(load(bed.name).subnet);
+    for (const host of [1, 2])
+      ok(await bed.exec(host, ['ip', 'address', 'add', `${ipv6Of(host)}/64`, 'dev', 'eth0', 'nodad']));
   });
 
   beforeEach(async () => {
@@ -145,7 +175,7 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
     await scene.deploy(bed, 3, 'shop', SHOP('blue', 1));
     await until('one task is left', scene.HEAL_MS, async () => (await running(bed, 'shop_web')).length === 1);
     const { asked, failed } = await asking.stop();
-    expect(asked).toBeGreaterThan(100);
+    expect(asked).toBeGreaterThan(30);
     expect(failed).toEqual([]);
   });
 
@@ -155,17 +185,11 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
     const pid = ok(await bed.exec(2, ['sh', '-c', listen]));
     onTestFinished(async () => void (await bed.exec(2, ['kill', pid])));
     await scene.deploy(bed, 1, 'late', compose);
-    await until('h1 says who has it', scene.HEAL_MS, async () =>
-      (await scene.cli(bed.host(1), 'ps')).err.includes(
-        `h2: port 8081/tcp is not open: busybox (process ${pid}) has it`,
-      ),
-    );
+    const shutPorts = async () =>
+      (await scene.servicesAt(bed.host(1))).flatMap(({ shutPorts = [] }) => shutPorts);
+    await poll(shutPorts).toEqual([expect.stringMatching(`h2.*8081.*busybox.*${pid}`)]);
     ok(await bed.exec(2, ['kill', pid]));
-    await until(
-      'h2 opens it',
-      scene.HEAL_MS,
-      async () => !(await scene.cli(bed.host(1), 'ps')).err.includes('8081'),
-    );
+    await poll(shutPorts).toEqual([]);
   });
 
   it('obeys a DROP in DOCKER-USER that was there before the agent started', async () => {
@@ -186,6 +210,67 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
     expect(await Promise.all(probes)).toEqual(['timeout', 'timeout']);
     for (const { index } of hosts) ok(await bed.exec(index, ['iptables', '-D', ...rule]));
     expect(await everywhere()).toEqual([client, client, client]);
+  });
+
+  /** Lists those of the ports that answer a client on this host. */
+  async function answering(from: number, address: string, ports: number[]): Promise<number[]> {
+    const ask = `printf 'GET / HTTP/1.0\\r\\nHost: six.test\\r\\n\\r\\n' | busybox nc -w 5 "$0" "$1"`;
+    const answers = await Promise.all(
+      ports.map((port) => bed.exec(from, ['sh', '-c', ask, address, `${port}`])),
+    );
+    return ports.filter((_, at) => answers[at]?.stdout.includes('shoal web'));
+  }
+
+  it('answers the families that the file names, obeys ip6tables, and a deploy names those without IPv6', async () => {
+    const file = join(bed.host(1).dir, 'web.yml');
+    writeFileSync(file, WEB);
+    const notesOfDryRun = async (): Promise<string> => {
+      const { data } = JSON.parse(await tell(bed.host(1), 'deploy', '--dry-run', '--json', '-f', file, 's'));
+      return (data as DeployPlan[]).flatMap(({ notes = [] }) => notes).join('\n');
+    };
+    await poll(notesOfDryRun).toMatch(/h1, h2 .*9105/);
+    await scene.deploy(bed, 1, 's', WEB);
+
+    const all = [9100, 9101, 9102, 9103, 9104, 9105, 9106];
+    await poll(() => answering(1, bed.host(2).address, all)).toEqual([9101, 9102, 9103, 9105]);
+    expect(await answering(1, ipv6Of(2), all)).toEqual([9100, 9101, 9102, 9106]);
+    expect(await answering(2, '::1', [9100, 9104])).toEqual([9100, 9104]);
+    expect(await answering(2, bed.host(1).address, all)).toEqual([9105]);
+    const shown = (await scene.tasksAt(bed.host(1))).flatMap(({ ports }) => ports);
+    expect(shown).toContain('[::]:9106->80/tcp');
+
+    ok(await bed.exec(2, ['ip6tables', '-I', 'INPUT', '-p', 'tcp', '--dport', '9100', '-j', 'REJECT']));
+    expect(await answering(1, ipv6Of(2), [9100, 9101])).toEqual([9101]);
+  });
+
+  it('answers UDP clients that began before the deploy, also after their task has moved or restarted', async () => {
+    const clients = bed.hosts().map(({ address }) => {
+      const client = { answers: 0 };
+      const socket = createSocket('udp4').on('message', () => client.answers++);
+      const timer = setInterval(() => socket.send('ping', 5000, address), 100);
+      onTestFinished(() => {
+        clearInterval(timer);
+        socket.close();
+      });
+      return client;
+    });
+    const untilAnswered = (when: string) => {
+      for (const client of clients) client.answers = 0;
+      return until(`all hosts answer ${when}`, scene.HEAL_MS, () =>
+        clients.every(({ answers }) => answers > 5),
+      );
+    };
+    await scene.deploy(bed, 1, 'udp', ECHO);
+    await untilAnswered('after the deploy');
+    const [old] = await running(bed, 'udp_echo');
+    // A new task at the address of the old one would get its flows without any help.
+    await scene.deploy(bed, 1, 'udp', ECHO.replace('== h2', '== h1'));
+    await until('the old task has ended', scene.HEAL_MS, async () =>
+      (await running(bed, 'udp_echo')).every(({ id }) => id !== old?.id),
+    );
+    await untilAnswered('after the task has moved');
+    await tell(bed.host(1), 'restart', 'udp_echo');
+    await untilAnswered('after the restart');
   });
 
   it('goes on at the other hosts when the one with the task dies', async () => {

@@ -18,7 +18,7 @@ afterEach(closeAll);
 
 const MB = 1024 * 1024;
 const PIECE_BYTES = 64 * 1024;
-const TOTAL_BYTES = 200 * MB;
+const TOTAL_BYTES = Number(process.env['SHOAL_TEST_MEGABYTES'] ?? 60) * MB;
 /** After this much, the reader sometimes takes single messages, so that the sender fills its window. */
 const FAST_BYTES = 25 * MB;
 const SINGLE_MESSAGES = 16;
@@ -70,7 +70,7 @@ async function readSlowly(
   return { sum: hash.digest('hex'), aheadBytes };
 }
 
-test('hundreds of MB arrive complete both ways, however slowly they are read, and memory does not grow', async () => {
+test('many MB arrive complete both ways, however slowly they are read, and memory does not grow', async () => {
   const root = newRoot();
   const [near, far] = [await startNode(root), await startNode(root)];
   fullMesh([near, far]);
