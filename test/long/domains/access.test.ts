@@ -1,35 +1,35 @@
 // Access rules on real hosts with Caddy and pebble.
+
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { shoal as run } from '../../cli/run.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { troublesAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
 import { outsideOf, type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
-import {
-  APP_IMAGE,
-  CADDY_IMAGE,
-  OLD_CADDY,
-  prepareCaddyImage,
-  preparePublicImages,
-} from '../../hosts/public/images.ts';
+import { APP_IMAGE, CADDY_IMAGE, OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { openWebSocket, visit } from '../../hosts/public/visitor.ts';
 import { ready, untilDomain, untilReady } from '../../hosts/public/world.ts';
-import { cli, deploy, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
-import { prepareRelease, treeOf } from '../upgrade/released.ts';
+import { api, cli, deploy, HEAL_MS, hostsAt, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { onlyOn, prepareAppImage } from './images.ts';
 
-const released = ready.ok ? await prepareRelease('0.3.0') : ready;
 const URL = 'https://admin.test';
+/** Only h1 has the app's image. */
+const ON_H1 = 'deploy: { placement: { constraints: [node.hostname == h1] } }';
+const OPEN = `services: { web: { image: "${APP_IMAGE}", ${ON_H1} } }`;
 const stack = (access: string, colour = 'red'): string => `
 services:
   web:
     image: ${APP_IMAGE}
     environment: { COLOUR: ${colour} }
     labels: { shoal.host: "admin.test, admin.test:50051/shop.Orders"${access && `, shoal.access: "${access}"`} }
-    deploy: { replicas: 2, placement: { constraints: [node.hostname != h3] } }
+    ${ON_H1}
 `;
 /** It admits requests with the cookie `in`, and names their user. */
 const ASKED = `
@@ -45,19 +45,25 @@ services:
           answer.writeHead(isIn ? 202 : 302, headers.cookie === 'in' ? { 'remote-user': 'ann' } : { location: '/login' + headers['x-forwarded-uri'] }).end();
         }).listen(4180)
     init: true
+    ${ON_H1}
 `;
 const basic = (password: string) => ({ authorization: `Basic ${btoa(`qa:${password}`)}` });
 
-describe.skipIf(!released.ok)('an access rule', () => {
+describe.skipIf(!ready.ok)('an access rule', () => {
   let [bed, dns, authority] = [] as unknown as [Bed, PublicDns, Authority];
   const shoal = (...args: string[]) => tell(bed.host(1), ...args);
   const at = (index: number): string => bed.host(index).address;
   const ask = (index: number, path: string, headers = {}) =>
     visit(at(index), URL, { ca: authority.root, path, headers });
   const statuses = (path: string, headers = {}) =>
-    Promise.all([1, 2, 3].map(async (index) => (await ask(index, path, headers)).status));
-  const setPassword = (input: string) =>
-    bed.exec(1, ['shoal', 'access', 'set', 'testers', '--user', 'qa', '--password-stdin'], { input });
+    Promise.all([1, 2].map(async (index) => (await ask(index, path, headers)).status));
+  const setPassword = (password: string) =>
+    run(['access', 'set', 'testers', '--user', 'qa', '--password-stdin'], {
+      socket: bed.host(1).shoalSocket,
+      stdin: Readable.from([Buffer.from(password)]),
+    });
+  const lockOfAdmin = async () =>
+    (await api(bed.host(1)).call('GET /access', {})).data.locks.find(({ name }) => name === 'admin_web');
 
   /** Returns the status of a gRPC call, of a request by HTTP/2, and of a WebSocket. */
   async function otherWays(index: number, headers: Record<string, string> = {}): Promise<unknown[]> {
@@ -81,12 +87,12 @@ describe.skipIf(!released.ok)('an access rule', () => {
     ];
   }
 
-  /** A client without credentials asks each host 50 times a second during `change`. */
+  /** A client without credentials asks each host 20 times a second during `change`. */
   async function strangersDuring(change: () => Promise<unknown>): Promise<void> {
     const [seen, asking] = [new Set<number | undefined>(), new Set<Promise<unknown>>()];
     const agent = new Agent({ keepAlive: true, maxSockets: 10 });
     const timer = setInterval(() => {
-      for (const index of [1, 2, 3]) {
+      for (const index of [1, 2]) {
         const options = { ca: authority.root, agent, signal: AbortSignal.timeout(2_000) };
         asking.add(
           visit(at(index), `${URL}/stranger`, options).then(
@@ -95,7 +101,7 @@ describe.skipIf(!released.ok)('an access rule', () => {
           ),
         );
       }
-    }, 20);
+    }, 50);
     await change()
       .then(() => pause(2_000))
       .finally(() => clearInterval(timer));
@@ -106,13 +112,14 @@ describe.skipIf(!released.ok)('an access rule', () => {
   }
 
   beforeAll(async () => {
-    bed = await mesh('e2e-access', 3);
+    bed = await mesh('e2e-access', 2);
     dns = await startPublicDns(bed);
     for (const name of ['admin.test', 'open.test']) dns.records.set(name, at(1));
     authority = await startAuthority(bed);
-    await preparePublicImages(bed);
+    await prepareCaddyImage(bed);
+    await prepareAppImage(onlyOn(bed, 1));
     await shoal('domains', 'set', '--image', CADDY_IMAGE, ...authority.flags);
-    ok(await setPassword('first\n'));
+    expect(await setPassword('first\n')).toMatchObject({ code: 0 });
   });
   afterAll(async () => {
     authority?.close();
@@ -124,24 +131,23 @@ describe.skipIf(!released.ok)('an access rule', () => {
     await strangersDuring(async () => {
       await deploy(bed, 1, 'admin', stack('testers, except /api/health /hooks/*'));
       await untilReady(bed, 'admin.test');
-      ok(await setPassword('zwölf $ {env.HOME}'));
-      expect(await statuses('/', basic('first'))).toEqual([401, 401, 401]);
+      expect(await setPassword('zwölf $ {env.HOME}')).toMatchObject({ code: 0 });
+      expect(await statuses('/', basic('first'))).toEqual([401, 401]);
       expect(
         await statuses('/', {
           authorization: `Basic ${Buffer.from('qa:zwölf $ {env.HOME}').toString('base64')}`,
         }),
-      ).toEqual([200, 200, 200]);
-      ok(await setPassword('second'));
+      ).toEqual([200, 200]);
+      expect(await setPassword('second')).toMatchObject({ code: 0 });
       await deploy(bed, 1, 'admin', stack('testers, except /api/health /hooks/*', 'blue'));
       await shoal('rollback', 'admin_web');
     });
     expect(JSON.parse((await ask(2, '/', basic('second'))).text).headers).not.toHaveProperty('authorization');
-    for (const index of [1, 2, 3])
+    for (const index of [1, 2])
       expect([await otherWays(index), await otherWays(index, basic('second'))]).toEqual([
         [401, 401, 401],
         [200, 200, 'hello'],
       ]);
-    console.log(await shoal('domains'), await shoal('access'));
   });
 
   it('leaves only the named paths open, as they are written', async () => {
@@ -170,16 +176,16 @@ describe.skipIf(!released.ok)('an access rule', () => {
 
   it('is dropped by no deploy in silence, and ends the WebSockets of those who came without it', async () => {
     await expect(deploy(bed, 1, 'admin', stack(''))).rejects.toThrow('shoal.access: public');
-    await deploy(bed, 1, 'open', `services: { web: { image: "${APP_IMAGE}" } }`);
+    await deploy(bed, 1, 'open', OPEN);
     await shoal('expose', 'open_web', 'open.test', '--timeout', '3m');
     const socket = await openWebSocket(at(2), 'https://open.test', { ca: authority.root });
     onTestFinished(socket.close);
     expect(await socket.echo('before')).toBe('before');
     await shoal('expose', 'open_web', '--access', 'testers');
     expect(await socket.echo('after').catch(() => 'ended')).not.toBe('after');
-    await deploy(bed, 1, 'open', `services: { web: { image: "${APP_IMAGE}" } }`);
+    await deploy(bed, 1, 'open', OPEN);
     const statusOf = async (headers = {}) =>
-      (await visit(at(3), 'https://open.test', { ca: authority.root, headers })).status;
+      (await visit(at(2), 'https://open.test', { ca: authority.root, headers })).status;
     expect([await statusOf(), await statusOf(basic('second'))]).toEqual([401, 200]);
     await shoal('rm', '--stack', 'open');
   });
@@ -190,7 +196,10 @@ describe.skipIf(!released.ok)('an access rule', () => {
       if (image !== CADDY_IMAGE) await prepareCaddyImage(bed, image, OLD_CADDY);
       const useImage = async (wanted: string) => {
         await shoal('domains', 'set', '--image', wanted);
-        await until(wanted, HEAL_MS, async () => !(await shoal('domains')).includes('one at a time'));
+        const proxies = ['ps', '--filter', 'label=shoal.proxy', '--format', '{{.Image}}'];
+        for (const index of [1, 2])
+          await until(wanted, HEAL_MS, async () => ok(await bed.docker(index, ...proxies)) === wanted);
+        await untilReady(bed, 'admin.test');
       };
       await useImage(image);
       await deploy(bed, 1, 'auth', ASKED);
@@ -207,11 +216,11 @@ describe.skipIf(!released.ok)('an access rule', () => {
       );
       await deploy(bed, 1, 'admin', stack('staff, except /api/health'));
       expect(await statuses('/stranger', { cookie: 'in', 'x-forwarded-for': '192.0.2.1' })).toEqual([
-        403, 403, 403,
+        403, 403,
       ]);
       await shoal('access', 'set', 'staff', '--allow', outsideOf(bed));
       expect((await ask(2, '/stranger?a=1')).headers.location).toBe('/login/stranger?a=1');
-      expect([await otherWays(3), await otherWays(3, { cookie: 'in' })]).toEqual([
+      expect([await otherWays(2), await otherWays(2, { cookie: 'in' })]).toEqual([
         [302, 302, 302],
         [200, 200, 'hello'],
       ]);
@@ -242,55 +251,37 @@ describe.skipIf(!released.ok)('an access rule', () => {
       await shoal('domains', 'set', '--trusted-proxies', '');
       expect(await shoal('logs', 'admin_web')).not.toContain('stranger');
       await deploy(bed, 1, 'admin', stack('testers'));
-      expect(await statuses('/', basic('second'))).toEqual([200, 200, 200]);
+      expect(await statuses('/', basic('second'))).toEqual([200, 200]);
       await useImage(CADDY_IMAGE);
     },
   );
 
   it('holds while an agent is away or cut off, and its change names that host', async () => {
     await strangersDuring(async () => {
-      await bed.stopAgent(3);
-      expect(await setPassword('third')).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('not confirmed by h3'),
-      });
-      expect((await cli(bed.host(1), 'status')).out).toContain(
-        'the access rule of admin_web is not confirmed',
-      );
-      expect(await statuses('/', basic('second'))).toEqual([401, 401, 200]);
-      await bed.startAgent(3);
-      await bed.partition([[1], [2, 3]]);
+      await bed.stopAgent(2);
+      expect(await setPassword('third')).toMatchObject({ code: 1, err: expect.stringContaining('h2') });
+      expect(await lockOfAdmin()).toMatchObject({ unconfirmed: [{ host: 'h2' }] });
+      expect(await troublesAt(bed.host(1))).toContain('access admin_web');
+      expect(await statuses('/', basic('second'))).toEqual([401, 200]);
+      await bed.startAgent(2);
+      await bed.partition([[1], [2]]);
       await until('h1 has failed', HEAL_MS, async () =>
-        /h1 +failed/.test((await cli(bed.host(2), 'hosts')).out),
+        (await hostsAt(bed.host(2))).some(({ name, state }) => name === 'h1' && state === 'failed'),
       );
       await bed.healAll();
       await untilAllAlive(bed);
-      ok(await setPassword('second'));
+      expect(await setPassword('second')).toMatchObject({ code: 0 });
     });
   });
 
-  it('gives a host of 0.3 nothing to serve, and a restore without keys opens nothing', async () => {
+  it('admits nobody after a restore without keys', async () => {
     const file = join(bed.host(1).dir, 'plain.json');
-    await strangersDuring(async () => {
-      await tell(bed.host(3), 'leave');
-      await bed.stopAgent(3);
-      await bed.startAgent(3, { tree: treeOf('0.3.0') });
-      await tell(bed.host(3), 'join', /shoal1:\S+/.exec(await shoal('invite'))![0]);
-      await deploy(bed, 1, 'auth', ASKED);
-      await shoal('expose', 'auth_ask', 'http://open.test:4180');
-      expect((await visit(at(3), 'http://admin.test')).status).toBe(404);
-      expect((await cli(bed.host(1), 'status')).out).toContain('older hosts do not serve admin_web');
-      await expect(deploy(bed, 3, 'admin', stack('testers'))).rejects.toThrow(
-        'which this agent does not know',
-      );
-    });
     await shoal('backup', file);
-    await tell(bed.host(2), 'leave');
-    await tell(bed.host(2), 'init');
-    await cli(bed.host(2), 'restore', file);
-    dns.records.set('admin.test', at(2));
-    await untilDomain(bed.host(2), 'admin.test', ({ state }) => state === 'ready');
-    expect((await ask(2, '/', basic('second'))).status).toBe(503);
-    expect((await cli(bed.host(2), 'status')).out).toContain('`shoal access set testers`');
+    for (const index of [2, 1]) await tell(bed.host(index), 'leave', '--force');
+    await shoal('init');
+    await cli(bed.host(1), 'restore', file);
+    await untilDomain(bed.host(1), 'admin.test', ({ state }) => state === 'ready');
+    expect((await ask(1, '/', basic('second'))).status).toBe(503);
+    expect((await lockOfAdmin())?.fault).toContain('shoal access set testers');
   });
 });

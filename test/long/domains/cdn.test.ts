@@ -1,15 +1,18 @@
 // Domains behind a stand-in for Cloudflare, with real Caddy and a real ACME server. Each test goes on where the last one ended.
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { troublesAt, warningsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
 import { type Cdn, startCdn } from '../../hosts/public/cdn.ts';
 import { type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
-import { APP_IMAGE, CADDY_IMAGE, preparePublicImages } from '../../hosts/public/images.ts';
+import { APP_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready, untilDomain, untilReady } from '../../hosts/public/world.ts';
 import { cli, deploy, HEAL_MS, mesh } from '../../hosts/scenario.ts';
+import { onlyOn, prepareAppImage } from './images.ts';
 
 const NAME = 'shop.cdn.test';
 const CLIENT = '127.0.0.7';
@@ -22,8 +25,11 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
   const through = () =>
     visit(cdn.address, `https://${NAME}/`, { ca: cdn.cert, localAddress: CLIENT, headers: FORGED });
   const seen = async () => JSON.parse((await through()).text).headers;
-  const untilSaid = (kind: 'faults' | 'notes', words: string) =>
-    untilDomain(bed.host(1), NAME, (domain) => domain[kind]?.join().includes(words) ?? false);
+  /** Waits for a fault or note that has all these names in it. */
+  const untilSaid = (kind: 'faults' | 'notes', ...names: string[]) =>
+    untilDomain(bed.host(1), NAME, (domain) =>
+      (domain[kind] ?? []).some((line) => names.every((name) => line.includes(name))),
+    );
   const untilNoAdvice = () =>
     untilDomain(bed.host(1), NAME, ({ faults, notes = [] }) => faults.length + notes.length === 0);
   const serials = () =>
@@ -40,8 +46,8 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
     dns = await startPublicDns(bed);
     authority = await startAuthority(bed);
     cdn = await startCdn(bed, authority.root);
-    await preparePublicImages(bed);
-    for (const index of [1, 2]) ok(await bed.docker(index, 'tag', CADDY_IMAGE, DEFAULT_PROXY_IMAGE));
+    await prepareCaddyImage(bed, DEFAULT_PROXY_IMAGE);
+    await prepareAppImage(onlyOn(bed, 1));
     await shoal('domains', 'set', ...authority.flags);
     await deploy(bed, 1, 'shop', SHOP);
     dns.records.set(NAME, cdn.address);
@@ -54,8 +60,7 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
   it('gets its first certificate by a challenge over HTTPS, once the CDN takes the placeholder', async () => {
     cdn.mode = 'strict';
     expect((await cli(bed.host(1), 'expose', 'shop_web', NAME, '--timeout', '3m')).code).toBe(1);
-    const { faults } = await untilSaid('faults', '(status 526): set its SSL mode to Full');
-    expect(faults.join()).not.toContain('correct the record');
+    await untilSaid('faults', '526');
     cdn.mode = 'full';
     await shoal('domains', 'retry', NAME, '--timeout', '3m');
     const { certificate } = await untilReady(bed, NAME);
@@ -83,15 +88,15 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
   });
 
   it('names a CDN that is not trusted, and does not redirect its clients for ever', async () => {
-    const fix = `add ${cdn.address} to \`shoal domains set --trusted-proxies\``;
-    expect((await untilSaid('notes', fix)).faults).toEqual([]);
+    const fix = [cdn.address, '--trusted-proxies'];
+    expect((await untilSaid('notes', ...fix)).faults).toEqual([]);
     expect(await seen()).toMatchObject({ 'x-forwarded-for': cdn.address });
     cdn.mode = 'flexible';
     expect(await through()).toMatchObject({
       status: 403,
       text: expect.stringContaining('--trusted-proxies'),
     });
-    await untilSaid('faults', fix);
+    await untilSaid('faults', ...fix);
   });
 
   it("gives tasks the client's address and nothing that the client has forged, once the CDN is trusted", async () => {
@@ -130,15 +135,16 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
     };
     cdn.mode = 'flexible';
     await shoal('domains', 'set', ...brief.flags);
-    await untilSaid('faults', `${detail} `);
+    await untilSaid('faults', detail);
     for (const host of bed.hosts()) {
       await expect
-        .poll(async () => (await cli(host, 'hosts')).err, { timeout: HEAL_MS })
-        .toContain(`warning: the renewal of ${NAME} is overdue`);
-      expect((await cli(host, 'domains')).out).toContain(`${detail} `);
+        .poll(() => warningsAt(host), { timeout: HEAL_MS })
+        .toContainEqual(expect.stringContaining(NAME));
+      expect(await troublesAt(host)).toContain(`certificate ${NAME}`);
+      expect((await cli(host, 'domains')).out).toContain(detail);
     }
     await shoal('domains', 'set', ...authority.flags);
-    await expect.poll(async () => (await cli(bed.host(2), 'hosts')).err, { timeout: HEAL_MS }).toBe('');
+    await expect.poll(() => warningsAt(bed.host(2)), { timeout: HEAL_MS }).toEqual([]);
   });
 
   it('is served on when a host dies, by a balancer that asks the health URL', async () => {

@@ -1,17 +1,21 @@
 // Certificates of domains on real hosts with a real ACME server: one order for the whole mesh, whichever host dies.
-import { describe, expect, it, onTestFinished } from 'vitest';
+
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ok, until } from '../../hosts/bed.ts';
+import { errorCodeOf } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { startAuthority } from '../../hosts/public/authority.ts';
+import { startPublicDns } from '../../hosts/public/dns.ts';
+import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
-import { ready, untilDomain, untilReady, useWorld } from '../../hosts/public/world.ts';
-import { cli, HEAL_MS, live } from '../../hosts/scenario.ts';
+import { ready, untilDomain, untilReady, type World } from '../../hosts/public/world.ts';
+import { api, cli, deploy, HEAL_MS, live, mesh } from '../../hosts/scenario.ts';
 import { selfSigned } from '../../self-signed.ts';
 
 const SHOP = 'services:\n  web: { image: shoal/web:test, deploy: { mode: global } }\n';
 
 describe.skipIf(!ready.ok)('the certificate of a domain', () => {
-  const world = useWorld('e2e-certificates', { shop: SHOP }, []);
+  const world = {} as World;
   const shoal = (...args: string[]) => tell(world.bed.host(1), ...args);
   const steps = (): string[] => world.authority.done.map(({ step }) => step);
   const addRecord = (name: string) => world.dns.records.set(name, world.bed.host(2).address);
@@ -25,6 +29,26 @@ describe.skipIf(!ready.ok)('the certificate of a domain', () => {
     for (const { text } of answers) expect(text).toBe('shoal web\n');
     return [...new Set(answers.map(({ serial }) => serial))];
   };
+
+  beforeAll(async () => {
+    world.bed = await mesh('e2e-certificates', 3);
+    world.dns = await startPublicDns(world.bed);
+    world.authority = await startAuthority(world.bed);
+    await prepareCaddyImage(world.bed);
+    await deploy(world.bed, 1, 'shop', SHOP);
+  });
+  beforeEach(async () => {
+    const { data: domains } = await api(world.bed.host(1)).call('GET /domains', { deadlineMs: HEAL_MS });
+    for (const { name } of domains) await shoal('unexpose', name);
+    await shoal('domains', 'set', '--image', CADDY_IMAGE, ...world.authority.flags);
+    world.authority.done = [];
+    world.authority.disturb = () => false;
+  });
+  afterAll(async () => {
+    world.authority?.close();
+    world.dns?.close();
+    await world.bed?.down();
+  });
 
   it('is ordered once for all hosts, and serves again when the name returns', async () => {
     const { bed } = world;
@@ -47,9 +71,8 @@ describe.skipIf(!ready.ok)('the certificate of a domain', () => {
   it('says why a challenge failed, and is ordered again when the operator asks', async () => {
     const { code, out } = await expose('late.test');
     expect(code).toBe(1);
-    expect(out).toMatch(
-      /late\.test: the CA refused: the challenge failed .*`shoal domains retry late\.test`/,
-    );
+    expect(out).toContain('shoal domains retry late.test');
+    await untilDomain(world.bed.host(1), 'late.test', ({ order }) => order === 'refused');
     expect((await visit(world.bed.host(1).address, 'http://late.test/')).status).toBe(503);
     addRecord('late.test');
     await shoal('domains', 'retry', 'late.test', '--timeout', '3m');
@@ -64,22 +87,24 @@ describe.skipIf(!ready.ok)('the certificate of a domain', () => {
       response.writeHead(429, { 'retry-after': '7200' }).end(JSON.stringify(problem));
       return true;
     };
-    expect((await expose('limited.test')).out).toContain('the CA asks to retry later: too many orders');
+    expect((await expose('limited.test')).out).toContain('too many orders');
     authority.disturb = () => false;
     await Promise.all([1, 2, 3].map((index) => bed.stopAgent(index).then(() => bed.startAgent(index))));
     // This name shows that the hosts order again.
     addRecord('next.test');
     await expose('next.test');
     await untilReady(bed, 'next.test');
-    expect((await cli(bed.host(3), 'domains', 'retry', 'limited.test')).err).toContain('goes on by itself');
+    expect(await errorCodeOf(bed.host(3), 'domains', 'retry', 'limited.test')).toBe('BUSY');
     expect(steps()).toEqual(['order', 'order', 'finalize']);
   });
 
   it("may be the operator's own, for all names of a level", async () => {
     const { cert, certFile, keyFile } = selfSigned(world.bed.host(1).dir, 'DNS:*.own.test');
     await shoal('domains', 'cert', '*.own.test', certFile, keyFile);
-    expect((await expose('a.own.test, *.own.test')).out).toContain('your own, from Test');
-    await untilReady(world.bed, 'a.own.test');
+    await expose('a.own.test, *.own.test');
+    expect(await untilReady(world.bed, 'a.own.test')).toMatchObject({
+      certificate: { isOwn: true, issuer: 'Test' },
+    });
     expect(await serials('a.own.test', cert)).toEqual(await serials('b.own.test', cert));
     expect(steps()).toEqual([]);
   });

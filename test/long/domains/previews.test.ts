@@ -1,10 +1,12 @@
 // The previews of docs/guides/previews.md on real hosts, with Debian's BIND and pebble.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { shoal } from '../../cli/run.ts';
 import { socketOfKey, usersFlags } from '../../cli/user-socket.ts';
 import { ok, until } from '../../hosts/bed.ts';
+import { eventsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { startAuthority } from '../../hosts/public/authority.ts';
 import { BIND_TOOLS, startBind } from '../../hosts/public/bind.ts';
@@ -13,7 +15,7 @@ import { addZone, untilNamed } from '../../hosts/public/first-address.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready, untilReady } from '../../hosts/public/world.ts';
-import { cli, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { cli, HEAL_MS, mesh, servicesAt, untilAllAlive } from '../../hosts/scenario.ts';
 import { setUp } from '../../hosts/setup.ts';
 import { madeUpKey } from '../../unit/made-up-key.ts';
 
@@ -70,7 +72,6 @@ it.skipIf(!installed.ok)(
     ok(await bed.exec(1, ['shoal', ...add], { input: madeUpKey(1) }));
     await untilNamed(bind, 'any.preview.z.test', bed.hosts());
     await untilReady(bed, WILDCARD);
-    expect(await tell(first, 'domains')).toMatch(/preview.z.test +the names that users deploy +ready/);
     expect(await cli(first, 'doctor')).toMatchObject({ code: 0 });
 
     const socket = await socketOfKey(first.dir, madeUpKey(1));
@@ -81,20 +82,18 @@ it.skipIf(!installed.ok)(
     ok(await bed.docker(2, 'volume', 'create', 'pr-7_data'));
     expect(await deploy('pr-7', '7d')).toMatchObject({
       code: 1,
-      err: expect.stringContaining('pr-7_data exists already'),
+      err: expect.stringContaining('pr-7_data'),
     });
     expect(await deploy('pr-41', '7d')).toMatchObject({ code: 0 });
-    expect(await deploy('pr-42', '7d')).toMatchObject({
-      code: 0,
-      err: expect.stringContaining('are deleted on'),
-    });
+    expect(await deploy('pr-42', '7d')).toMatchObject({ code: 0 });
     const statusOf = async (name: string, auth?: string) =>
       (await visit(bed.host(2).address, `https://${name}.preview.z.test/`, { ca: authority.root, auth }))
         .status;
     await expect.poll(() => statusOf('pr-42', 'qa:open sesame'), { timeout: HEAL_MS }).toBe(200);
     expect([await statusOf('pr-42'), await statusOf('pr-43')]).toEqual([401, 404]);
     expect(authority.done.map(({ step }) => step)).toEqual(['order', 'finalize']);
-    expect(await tell(first, 'stacks')).toMatch(/pr-42 .*expires on/);
+    const preview = async () => (await servicesAt(first)).find(({ stack }) => stack === 'pr-42');
+    expect(await preview()).toMatchObject({ expiresAt: expect.any(String) });
 
     expect(await deploy('pr-42', '5s')).toMatchObject({ code: 0 });
     const volumes = async () =>
@@ -104,8 +103,11 @@ it.skipIf(!installed.ok)(
         ?.sort();
     await until('the volumes are deleted', HEAL_MS, async () => !`${await volumes()}`.includes('pr-42'));
     expect(await volumes()).toEqual(['pr-41_data', 'pr-41_data.2', 'pr-7_data']);
-    expect(await tell(first, 'events')).toMatch(/the stack pr-42 expires.*the stack pr-42 has expired/s);
-    expect(await tell(first, 'stacks')).not.toContain('pr-42');
-    await expect.poll(() => tell(first, 'volume', 'ls')).not.toContain('pr-42');
+    const kinds = (await eventsAt(first))
+      .filter(({ text }) => text.includes('pr-42'))
+      .map(({ kind }) => kind);
+    expect(kinds.join()).toMatch(/stack\.expiring.*stack\.expired/);
+    expect(await preview()).toBeUndefined();
+    await expect.poll(() => tell(first, 'volume', 'ls', '--json')).not.toContain('pr-42');
   },
 );

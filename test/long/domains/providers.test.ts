@@ -117,7 +117,7 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
     await expect(triedZone('z.test', { ...given, key: readingKey })).rejects.toThrow(
       /REFUSED|Authentication/,
     );
-    await expect(triedZone('other.test', given)).rejects.toThrow(/no (such )?zone/);
+    await expect(triedZone('other.test', given)).rejects.toThrow(/other\.test|REFUSED|NOTAUTH/);
   });
 
   it.runIf(kind === 'cloudflare')('passes on how long the rate is limited', async () => {

@@ -1,9 +1,11 @@
 // The example with oauth2-proxy, and the published console, in Chromium at a phone's width. It resolves by BIND.
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CHROMIUM, ensureChromium } from '../../console/chromium.ts';
+import type { ToPage } from '../../../cli/console/messages.ts';
+import { ensureChromium } from '../../console/chromium.ts';
 import { copyExample } from '../../hosts/apps/examples.ts';
 import { type Bed, until } from '../../hosts/bed.ts';
 import { condaProgram } from '../../hosts/conda.ts';
@@ -14,27 +16,20 @@ import { askOutside, outsideOf } from '../../hosts/public/dns.ts';
 import { addZone, untilNamed } from '../../hosts/public/first-address.ts';
 import { APP_IMAGE, CADDY_IMAGE, importProgram, preparePublicImages } from '../../hosts/public/images.ts';
 import { CLIENT, startIssuer } from '../../hosts/public/issuer.ts';
-import { ready } from '../../hosts/public/world.ts';
+import { ready, untilReady } from '../../hosts/public/world.ts';
 import { deploy, HEAL_MS, live, measured, mesh } from '../../hosts/scenario.ts';
 import { setUp } from '../../hosts/setup.ts';
 import { type Receiver, startReceiver } from '../../receivers.ts';
+import { openPhone } from './browser.ts';
 
 const oauth2Proxy = condaProgram('oauth2-proxy', '7.15.1');
 const installed = ready.ok ? await setUp(console.warn, BIND_TOOLS) : ready;
 const fetched = installed.ok ? await oauth2Proxy.fetch() : installed;
 const APP = `services:\n  web: { image: ${APP_IMAGE}, deploy: { mode: global, labels: { shoal.host: app.z.test, shoal.access: staff } } }\n`;
 
-/** Chromium gets a `resolv.conf` of its own. */
-function launchWith(nameServer: string, dir: string): Promise<Browser> {
-  const [executablePath, settings] = [join(dir, 'chromium'), join(dir, 'chromium.resolv')];
-  writeFileSync(settings, `nameserver ${nameServer}\n`);
-  const inner = `mount --bind ${settings} /etc/resolv.conf && exec ${CHROMIUM} "$@"`;
-  writeFileSync(executablePath, `#!/bin/sh\nexec unshare --mount sh -c '${inner}' - "$@"\n`, { mode: 0o755 });
-  return chromium.launch({ executablePath, args: ['--no-proxy-server', '--ignore-certificate-errors'] });
-}
-
 describe.skipIf(!fetched.ok || (await ensureChromium(console.log)))('a visitor who signs in', () => {
   let [bed, bind, page, receiver] = [] as unknown as [Bed, Bind, Page, Receiver];
+  let visitor: string;
   const closers: (() => unknown)[] = [];
   const shoal = (...args: string[]) => tell(live(bed)[0]!, ...args);
   const consoles = (): string[] =>
@@ -49,7 +44,7 @@ describe.skipIf(!fetched.ok || (await ensureChromium(console.log)))('a visitor w
   };
 
   beforeAll(async () => {
-    bed = await mesh('e2e-sign-in', 3);
+    bed = await mesh('e2e-sign-in', 2);
     bind = opened(await startBind(bed.host(1).dir, outsideOf(bed), 53, 'z.test'));
     receiver = opened(await startReceiver(outsideOf(bed)));
     const authority = opened(await startAuthority(bed));
@@ -68,12 +63,14 @@ describe.skipIf(!fetched.ok || (await ensureChromium(console.log)))('a visitor w
     await example.deploy();
     await shoal('access', 'set', 'staff', '--ask', 'auth_proxy:4180', '--header', 'X-Auth-Request-Email');
     await deploy(bed, 1, 'app', APP);
-    console.log(await shoal('console', 'publish', 'ops.z.test', '--access', 'staff', '--timeout', '3m'));
-    await until('all names are ready', HEAL_MS, async () => !(await shoal('domains')).includes('waiting'));
-    for (const name of ['app', 'auth', 'ops']) await untilNamed(bind, `${name}.z.test`, bed.hosts());
-    const browser = opened(await launchWith(outsideOf(bed), bed.host(1).dir));
-    page = await browser.newPage({ viewport: { width: 390, height: 844 }, isMobile: true });
-    page.setDefaultTimeout(HEAL_MS);
+    await shoal('console', 'publish', 'ops.z.test', '--access', 'staff', '--timeout', '3m');
+    for (const name of ['app.z.test', 'auth.z.test', 'ops.z.test']) {
+      await untilReady(bed, name);
+      await untilNamed(bind, name, bed.hosts());
+    }
+    const phone = opened(await openPhone(bed));
+    page = phone.page;
+    visitor = phone.address;
   });
   afterAll(async () => {
     for (const close of closers) await close();
@@ -95,7 +92,7 @@ describe.skipIf(!fetched.ok || (await ensureChromium(console.log)))('a visitor w
   it('starts the console by opening it, and can only read there', async () => {
     expect(consoles()).toEqual([]);
     await page.goto('https://ops.z.test/#/domains');
-    await page.getByRole('row', { name: /ops\.z\.test.*the console.*staff/ }).waitFor();
+    await page.getByRole('row', { name: /ops\.z\.test.*staff/ }).waitFor();
     const children = consoles();
     expect(children).not.toEqual([]);
     const send = `(message) => new Promise((resolve) => {
@@ -120,7 +117,7 @@ describe.skipIf(!fetched.ok || (await ensureChromium(console.log)))('a visitor w
       'NOT_ALLOWED',
       'BAD_REQUEST',
     ]);
-    await shoal('access', 'set', 'staff', '--allow', outsideOf(bed));
+    await shoal('access', 'set', 'staff', '--allow', visitor);
     expect(children.filter((pid) => existsSync(`/proc/${pid}/cwd`))).toEqual([]);
     // Another name has the same cookie.
     await page.goto('https://app.z.test/');
@@ -128,17 +125,18 @@ describe.skipIf(!fetched.ok || (await ensureChromium(console.log)))('a visitor w
   });
 
   it('keeps the console and the session while its host dies, and an alert leads to that host', async () => {
+    let liveFrom: string | null = null;
+    page.on('websocket', (socket) =>
+      socket.on('framereceived', ({ payload }) => {
+        const message: ToPage = JSON.parse(String(payload));
+        if (message.type === 'link' && message.link.status === 'up') liveFrom = message.link.host;
+      }),
+    );
     await page.goto('https://ops.z.test/#/hosts');
-    const from = () =>
-      page.evaluate<string>('document.body.textContent').then((text) => /Live from (h\d)/.exec(text)?.[1]);
-    const lost = await until('the console is live', HEAL_MS, from);
+    const lost = await until('the console is live', HEAL_MS, () => liveFrom ?? '');
     const lostAt = Date.now();
     await bed.kill(Number(lost.slice(1)));
-    await until(
-      'another host serves the page',
-      HEAL_MS,
-      async () => ![lost, undefined].includes(await from()),
-    );
+    await until('another host serves the page', HEAL_MS, () => liveFrom !== lost);
     measured('from a power loss until the page is live again', Date.now() - lostAt);
     const { link } = await until('an alert', HEAL_MS, () =>
       receiver

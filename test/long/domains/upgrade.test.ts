@@ -1,16 +1,17 @@
-// The proxy of a host of release 0.2 through an upgrade. Debian's Caddy 2.6 stands for that release's image (rule E9).
+// The proxy of a host of release 0.4 through an upgrade (rule E9). The tested Caddy stands for both images.
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
 import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';
+import { prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready, untilDomain } from '../../hosts/public/world.ts';
-import { deploy, HEAL_MS } from '../../hosts/scenario.ts';
+import { api, deploy, HEAL_MS } from '../../hosts/scenario.ts';
 import { prepareRelease, shoalOf, startReleasedAgent } from '../upgrade/released.ts';
 
 const released = ready.ok ? await prepareRelease() : ready;
-const FORMER_IMAGE = 'caddy:2.11';
+/** the default of release 0.4 */
+const FORMER_IMAGE = 'caddy:2.11.3';
 
 it.skipIf(!released.ok)(
   'a proxy keeps its container and its image until an operator names another',
@@ -19,8 +20,8 @@ it.skipIf(!released.ok)(
     onTestFinished(() => bed.down());
     const host = bed.host(1);
     await prepareImages(bed);
-    await prepareCaddyImage(bed, FORMER_IMAGE, OLD_CADDY);
-    await prepareCaddyImage(bed, DEFAULT_PROXY_IMAGE);
+    await prepareCaddyImage(bed, FORMER_IMAGE);
+    ok(await bed.docker(1, 'tag', FORMER_IMAGE, DEFAULT_PROXY_IMAGE));
     const proxy = async () =>
       ok(await bed.docker(1, 'ps', '--filter', 'label=shoal.proxy', '--format', '{{.ID}} {{.Image}}')).split(
         ' ',
@@ -31,6 +32,8 @@ it.skipIf(!released.ok)(
         HEAL_MS,
         async () => (await visit(host.address, `http://a.test${path}`).catch(() => null))?.status === 200,
       );
+    const oldProxyRisk = async () =>
+      (await api(host).call('GET /status', {})).data.risks.find(({ kind }) => kind === 'old-proxy');
     await startReleasedAgent(bed, 1);
     await tell(host, 'init');
     await deploy(bed, 1, 'shop', 'services: {web: {image: "shoal/web:test"}}', '--detach');
@@ -44,9 +47,7 @@ it.skipIf(!released.ok)(
     await tell(host, 'domains', 'set', '--trusted-proxies', 'private');
     await tell(host, 'expose', '--detach', 'shop_web', 'b.test', '--http');
     await untilDomain(host, 'b.test', ({ state }) => state === 'ready');
-    expect(await tell(host, 'domains')).toContain(
-      `${FORMER_IMAGE} still runs on h1: \`shoal domains set --image ${DEFAULT_PROXY_IMAGE}\``,
-    );
+    expect((await oldProxyRisk())?.fix).toContain(DEFAULT_PROXY_IMAGE);
     expect(await proxy()).toEqual([id, FORMER_IMAGE]);
 
     await bed.stopAgent(1);
@@ -58,6 +59,6 @@ it.skipIf(!released.ok)(
     await tell(host, 'domains', 'set', '--image', DEFAULT_PROXY_IMAGE);
     await until('the tested Caddy runs', HEAL_MS, async () => (await proxy())[1] === DEFAULT_PROXY_IMAGE);
     await untilAnswer('/');
-    expect(await tell(host, 'domains')).not.toContain('still runs');
+    await expect.poll(oldProxyRisk, { timeout: HEAL_MS }).toBeUndefined();
   },
 );
