@@ -1,4 +1,4 @@
-// Cuts the mesh into 2 | 3 hosts: both sides serve and accept commands, and after the heal each service runs once.
+// Cuts the mesh into 1 | 2 hosts: both sides serve and accept commands, and after the heal each service runs once.
 import { expect } from 'vitest';
 import { type Bed, until } from './bed.ts';
 import { running } from './containers.ts';
@@ -18,10 +18,7 @@ services:
     deploy: { replicas: 1 }
 `;
 const ONE = 'services: { it: { image: shoal/web:test, ports: [{ target: 80, mode: host }] } }';
-const SIDES = [
-  [1, 2],
-  [3, 4, 5],
-];
+const SIDES = [[1], [2, 3]];
 const web = (replicas: number) => scene.served('shop', 'web', replicas);
 const one = (stack: string) => scene.served(stack, 'it', 1);
 
@@ -48,10 +45,10 @@ const untilServedFrom = (bed: Bed, index: number, service: scene.Served): Promis
     },
   );
 
-/** Runs the scenario on five hosts on which nothing runs. */
+/** Runs the scenario on three hosts on which nothing runs. */
 export async function cutInTwo(bed: Bed): Promise<void> {
-  await scene.deploy(bed, 1, 'shop', SHOP('red', 4));
-  const original = scene.idsOf(await scene.untilSettled(bed, web(4)));
+  await scene.deploy(bed, 1, 'shop', SHOP('red', 3));
+  const original = scene.idsOf(await scene.untilSettled(bed, web(3)));
   const [both] = await scene.untilSettled(bed, scene.served('shop', 'both', 1));
   await bed.partition(SIDES);
   await servesAllOnEitherSide(bed, original);
@@ -62,16 +59,16 @@ export async function cutInTwo(bed: Bed): Promise<void> {
   scene.measured('heal: one published endpoint per slot after', performance.now() - healedAt);
   const [kept] = await scene.untilSettled(bed, scene.served('shop', 'both', 1));
   expect(kept?.id, 'the original is kept').toBe(both?.id);
-  await scene.untilSettled(bed, web(3));
+  await scene.untilSettled(bed, web(2));
   for (const stack of ['left', 'right']) await scene.untilSettled(bed, one(stack));
   scene.measured('heal: one container per slot after', performance.now() - healedAt);
 }
 
 async function servesAllOnEitherSide(bed: Bed, original: string[]): Promise<void> {
   const cutAt = performance.now();
-  await Promise.all([1, 2, 3, 4, 5].map((index) => untilServedFrom(bed, index, web(4))));
-  scene.measured('cut 2 | 3: each side serves all by itself after', performance.now() - cutAt);
-  for (const index of [1, 4]) await untilServedFrom(bed, index, scene.served('shop', 'both', 1));
+  await Promise.all([1, 2, 3].map((index) => untilServedFrom(bed, index, web(3))));
+  scene.measured('cut 1 | 2: each side serves all by itself after', performance.now() - cutAt);
+  for (const index of [1, 3]) await untilServedFrom(bed, index, scene.served('shop', 'both', 1));
   const now = (await running(bed, 'shop_web')).map(({ id }) => id.slice(0, 12));
   expect(now, 'nothing was stopped for it').toEqual(expect.arrayContaining(original));
 }
@@ -79,19 +76,19 @@ async function servesAllOnEitherSide(bed: Bed, original: string[]): Promise<void
 /** Deploys new stacks, and edits one service differently on each side. */
 async function takesDifferentOrders(bed: Bed): Promise<void> {
   await Promise.all([
-    scene.deploy(bed, 2, 'left', ONE),
-    scene.deploy(bed, 5, 'right', ONE),
-    scene.cli(bed.host(1), 'scale', '-d', 'shop_web=3').then(({ code }) => expect(code).toBe(0)),
+    scene.deploy(bed, 1, 'left', ONE),
+    scene.deploy(bed, 3, 'right', ONE),
+    scene.cli(bed.host(1), 'scale', '-d', 'shop_web=2').then(({ code }) => expect(code).toBe(0)),
   ]);
   await Promise.all([untilServedFrom(bed, 1, one('left')), untilServedFrom(bed, 3, one('right'))]);
-  await untilServedFrom(bed, 1, web(3));
+  await untilServedFrom(bed, 1, web(2));
   // The other side never heard of the scaling, and changes the version that it runs.
-  await scene.deploy(bed, 4, 'shop', SHOP('blue', 4));
-  await untilServedFrom(bed, 4, web(4));
+  await scene.deploy(bed, 2, 'shop', SHOP('blue', 3));
+  await untilServedFrom(bed, 2, web(3));
 }
 
 async function hasEverythingOfBothSides(bed: Bed): Promise<void> {
-  await scene.untilServed(bed, web(3));
+  await scene.untilServed(bed, web(2));
   await scene.untilServed(bed, scene.served('shop', 'both', 1));
   await scene.untilServed(bed, one('left'));
   await scene.untilServed(bed, one('right'));
@@ -99,6 +96,7 @@ async function hasEverythingOfBothSides(bed: Bed): Promise<void> {
     const names = view.map(({ name }) => name).toSorted();
     expect(names).toEqual(['left_it', 'right_it', 'shop_both', 'shop_web']);
   }
-  const [detail] = (await scene.cli(bed.host(2), 'inspect', 'shop_web')).out.match(/COLOUR=\w+/) ?? [];
+  const [detail] =
+    (await scene.cli(bed.host(2), 'inspect', '--json', 'shop_web')).out.match(/COLOUR=\w+/) ?? [];
   expect(detail).toBe('COLOUR=blue');
 }

@@ -22,7 +22,7 @@ export function watchNames(hosts: Host[], services: string[], address: string): 
   const ended = (async () => {
     while (!stopping) {
       await Promise.all(hosts.flatMap((host) => services.map((service) => look(host, service))));
-      await pause(30);
+      await pause(100);
     }
   })();
   return {

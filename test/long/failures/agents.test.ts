@@ -8,7 +8,7 @@ import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { startTraffic } from '../../hosts/traffic.ts';
-import { expectFlawless, NEW, newerTree, OLD, skewAt, upgrade } from '../../hosts/upgrade.ts';
+import { expectFlawless, newerTree, upgrade } from '../../hosts/upgrade.ts';
 
 const ready = available();
 
@@ -20,7 +20,6 @@ services:
     deploy: { replicas: 3 }
   quiet:
     image: shoal/busybox:test
-    deploy: { replicas: 2 }
 `;
 const web = scene.served('shop', 'web', 3);
 
@@ -43,17 +42,6 @@ describe.skipIf(!ready.ok)('agents on three hosts', () => {
   afterAll(() => bed?.down());
 
   for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
-    it(`end on ${signal} and start again without touching any container`, async () => {
-      const before = await ours(bed);
-      for (const { index } of bed.hosts()) {
-        await bed.stopAgent(index, signal);
-        await bed.startAgent(index);
-      }
-      await scene.untilAllAlive(bed);
-      await scene.untilSettled(bed, web);
-      expect(await ours(bed)).toEqual(before);
-    });
-
     it(`all end at once on ${signal} and start again without touching any container`, async () => {
       const before = await ours(bed);
       await Promise.all(bed.hosts().map(({ index }) => bed.stopAgent(index, signal)));
@@ -148,21 +136,19 @@ describe.skipIf(!ready.ok)('agents on three hosts', () => {
     expect(await ours(bed)).toEqual(before);
   });
 
-  it('are upgraded one by one without a failed request, lost name or touched container, and report mixed versions', async () => {
+  it('are upgraded one by one without a failed request, lost name or touched container', async () => {
     const tree = newerTree(bed.host(1));
     const before = scene.idsOf(await scene.untilSettled(bed, web));
     const since = Date.now();
     const [first, ...others] = bed.hosts();
     const atLast = startTraffic(others[1]!, 'web.shop');
     await upgrade(bed, first!, tree);
-    expect(await skewAt(first!)).toBe(`agents differ in version: ${NEW}: h1; ${OLD}: h2, h3`);
     await upgrade(bed, others[0]!, tree);
     // Containers of a host without an agent have another resolver to ask.
     const atFirst = startTraffic(first!, 'web.shop');
     await atLast.stop();
     await upgrade(bed, others[1]!, tree);
     await atFirst.stop();
-    expect(await skewAt(others[1]!)).toBe('all 3 hosts run the same version');
     for (const traffic of [atLast, atFirst]) expectFlawless(traffic, before);
     expect(scene.idsOf(await scene.untilSettled(bed, web))).toEqual(before);
     expect(await happeningsOf(bed, since)).toEqual([]);

@@ -1,18 +1,20 @@
 // No acknowledged command is lost: agents are killed under load, a disk is full, a store is damaged.
-import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { createRandom, nextBelow, nextFraction } from '../../../protocol/random.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
+import { troublesAt } from '../../hosts/findings.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { DAMAGES } from '../../unit/store-damages.ts';
 
 const ready = available();
-const COMMANDS = 200;
+const COMMANDS = 100;
 const WORKERS = 4;
 const SEED = Number(process.env.SHOAL_TEST_SEED ?? 7);
 
@@ -123,12 +125,9 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
       if (why === null) before.push(name);
       return why === null ? undefined : { name, why };
     });
-    expect(refused.why).toMatch(
-      /^nothing was done: this host could not store it|^this host cannot store anything/,
-    );
-    await until('the host says that it is read-only', scene.HEAL_MS, async () =>
-      (await scene.cli(small, 'hosts')).err.includes('read-only'),
-    );
+    expect(refused.why).toBe('READ_ONLY');
+    const hasFault = async () => (await troublesAt(small)).includes('host-fault h2');
+    await until('the host reports its fault', scene.HEAL_MS, hasFault);
     const others = scene.live(bed).filter(({ index }) => index !== small.index);
     for (const each of others) {
       expect((await scene.servicesAt(each)).map(({ name }) => name)).not.toContain(refused.name);
@@ -143,33 +142,28 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
     const works = await scene.timed(() =>
       until('the host works again', scene.HEAL_MS, async () => {
         const why = await refusal(small, 'again');
-        return why === null && !(await scene.cli(small, 'hosts')).err.includes('read-only');
+        return why === null && !(await hasFault());
       }),
     );
     scene.measured('room on the disk again: commands work after', works);
     expect((await untilAgreed(bed)).toSorted()).toEqual([...before, 'beside', 'again'].toSorted());
   });
 
-  for (const [how, damage] of Object.entries(DAMAGES)) {
-    it(`comes back from other hosts after a store is ${how}, and running tasks are not touched`, async () => {
-      const hurt = host(3);
-      await untilRunsAsListed(bed);
-      const names = await untilAgreed(bed);
-      const containers = await runningIds(bed);
-      await bed.stopAgent(hurt.index, 'SIGKILL');
-      damage(join(hurt.dataDir, 'store'));
-      await bed.startAgent(hurt.index);
-      await scene.untilAllAlive(bed);
-      expect(await untilAgreed(bed)).toEqual(names);
-      expect(readFileSync(hurt.logFile, 'utf8')).toMatch(
-        /the store (is damaged|was repaired|cannot be repaired)/,
-      );
-      await untilRunsAsListed(bed);
-      expect(await runningIds(bed)).toEqual(containers);
-      expect(await refusal(hurt, `after-${how.replace(' ', '-')}`)).toBeNull();
-      await untilAgreed(bed);
-    });
-  }
+  it('comes back from other hosts after a store is overwritten, and running tasks are not touched', async () => {
+    const hurt = host(3);
+    await untilRunsAsListed(bed);
+    const names = await untilAgreed(bed);
+    const containers = await runningIds(bed);
+    await bed.stopAgent(hurt.index, 'SIGKILL');
+    DAMAGES.overwritten(join(hurt.dataDir, 'store'));
+    await bed.startAgent(hurt.index);
+    await scene.untilAllAlive(bed);
+    expect(await untilAgreed(bed)).toEqual(names);
+    await untilRunsAsListed(bed);
+    expect(await runningIds(bed)).toEqual(containers);
+    expect(await refusal(hurt, 'afterwards')).toBeNull();
+    await untilAgreed(bed);
+  });
 });
 
 /** Lists what a service may be now: the last acknowledged state, or that of any later command without an answer. */
@@ -201,12 +195,12 @@ async function give(each: Host, name: string, wanted: Wanted, isNew: boolean): P
   }
 }
 
-/** Deploys a service without tasks. Returns the error, or null when it was acknowledged. */
+/** Deploys a service without tasks. Returns the code of the error, or null when it was acknowledged. */
 async function refusal(each: Host, name: string): Promise<string | null> {
   const deployed = scene.api(each).call('POST /deploy', { body: { services: [spec(name, 0)] } });
   return deployed.then(
     () => null,
-    (error) => String(error.message),
+    (error) => String(error.code),
   );
 }
 
@@ -218,23 +212,6 @@ async function onSmallDisk(bed: Bed, { index, dataDir }: Host): Promise<void> {
   await bed.startAgent(index);
   await scene.untilAllAlive(bed);
 }
-
-const filesOf = (store: string): string[] =>
-  readdirSync(store)
-    .map((name) => join(store, name))
-    .filter((path) => statSync(path).isFile());
-
-const DAMAGES: Record<string, (store: string) => void> = {
-  'cut short': (store) => {
-    for (const file of filesOf(store)) truncateSync(file, Math.floor(statSync(file).size / 2));
-  },
-  overwritten: (store) => {
-    for (const file of filesOf(store)) writeFileSync(file, randomBytes(Math.max(64, statSync(file).size)));
-  },
-  'half gone': (store) => {
-    for (const file of filesOf(store)) if (/MANIFEST|CURRENT/.test(file)) rmSync(file);
-  },
-};
 
 /** Waits until all live hosts list the same services with the same versions, and returns their names. */
 async function untilAgreed(bed: Bed): Promise<string[]> {

@@ -1,7 +1,10 @@
-// Any host survives: five go down to one and return, and all five lose power at once or are cut in two.
+// Any host survives: three go down to one and return, lose power at once, are cut in two, or remove each other.
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until } from '../../hosts/bed.ts';
 import { happeningsOf, running } from '../../hosts/containers.ts';
+import { troublesAt } from '../../hosts/findings.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { cutInTwo } from '../../hosts/partition.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
@@ -16,11 +19,11 @@ services:
   web:
     image: shoal/web:test
     ports: [{ target: 80, mode: host }]
-    deploy: { replicas: 5 }
+    deploy: { replicas: 3 }
   edge:
     image: shoal/web:test
     ports: [{ target: 80, published: 8080, mode: host }]
-    deploy: { replicas: 3 }
+    deploy: { replicas: 2 }
   pinned:
     image: shoal/web:test
     ports: [{ target: 80, mode: host }]
@@ -29,9 +32,10 @@ services:
     image: shoal/busybox:test
     deploy: { mode: global }
 `;
-const web = scene.served('shop', 'web', 5);
+const WEB = 'services: { web: { image: shoal/web:test, deploy: { replicas: 2 } } }';
+const web = scene.served('shop', 'web', 3);
 /** The host port of this service is fixed, so there is room for one on each host. */
-const edge = (hosts: number) => scene.served('shop', 'edge', Math.min(3, hosts));
+const edge = (hosts: number) => scene.served('shop', 'edge', Math.min(2, hosts));
 const pinned = (hosts: number) => scene.served('shop', 'pinned', hosts);
 
 /** Waits until everything that fits runs, each slot once, and every live host agrees. */
@@ -61,9 +65,9 @@ async function everyCommandWorks(bed: Bed): Promise<void> {
       'inspect shop_web',
       'why shop_web.1',
     ]) {
-      const { code, out } = await scene.cli(host, ...words.split(' '));
+      const { code, out } = await scene.cli(host, ...words.split(' '), '--json');
       expect({ code, words }).toEqual({ code: 0, words });
-      for (const { name } of dead) expect(out).toMatch(new RegExp(`no answer from .*${name}`));
+      expect(JSON.parse(out).freshness.silent).toEqual(dead.map(({ name }) => name));
     }
     expect((await scene.cli(host, 'logs', 'shop_watch')).code).toBe(0);
     expect((await scene.cli(host, 'dns', 'web.shop.shoal.internal')).code).toBe(0);
@@ -98,7 +102,7 @@ async function loseHost(bed: Bed, index: number): Promise<void> {
   const lostAt = performance.now();
   const left = scene.live(bed).length;
   await until(`${name} is out of every answer`, scene.HEAL_MS, async () => {
-    const views = [web, edge(5)].map((service) => scene.namesEverywhere(bed, service));
+    const views = [web, edge(3)].map((service) => scene.namesEverywhere(bed, service));
     const named = (await Promise.all(views)).flatMap((view) => [...view.values()]).flat();
     return named.every((endpoint) => endpoint !== null && !endpoint.startsWith(`${address}:`));
   });
@@ -109,11 +113,11 @@ async function loseHost(bed: Bed, index: number): Promise<void> {
   scene.measured(`${left + 1} hosts lose one: last named, after the verdict`, namedAt - verdictAt);
 }
 
-describe.skipIf(!ready.ok)('five hosts', () => {
+describe.skipIf(!ready.ok)('three hosts', () => {
   let bed: Bed;
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-survival', 5);
+    bed = await scene.mesh('e2e-survival', 3);
   });
 
   afterAll(() => bed?.down());
@@ -121,31 +125,28 @@ describe.skipIf(!ready.ok)('five hosts', () => {
   it('fail one after another until one is left, and return: every command works, and nothing runs twice', async () => {
     await restore(bed, { shop: SHOP });
     await untilAllThatFits(bed);
-    for (const index of [3, 1, 5, 2]) {
+    for (const index of [3, 1]) {
       await loseHost(bed, index);
       await untilAllThatFits(bed);
       await everyCommandWorks(bed);
     }
-    const traffic = [startTraffic(bed.host(4), 'web.shop'), startTraffic(bed.host(4), 'edge.shop')];
-    for (const index of [2, 5]) await bed.raise(index);
+    const traffic = [startTraffic(bed.host(2), 'web.shop'), startTraffic(bed.host(2), 'edge.shop')];
     await Promise.all([bed.raise(1), bed.raise(3)]);
     const took = await scene.timed(async () => {
       await scene.untilAllAlive(bed);
       await untilAllThatFits(bed);
     });
-    scene.measured('the last two of five return: all as wanted after', took);
+    scene.measured('two of three return: all as wanted after', took);
     for (const { stop } of traffic) await stop();
     expect(traffic.flatMap(({ unanswered }) => unanswered)).toEqual([]);
     await everyCommandWorks(bed);
   });
 
-  it('lose power together and find each other again, two at new addresses, and nothing starts twice', async () => {
+  it('lose power together and find each other again, one at a new address, and nothing starts twice', async () => {
     await restore(bed, { shop: SHOP });
     await untilAllThatFits(bed);
     const before = await placesOf(bed);
-    const moved = new Map(
-      [2, 4].map((index) => [index, bed.host(index).address.replace(/\d+$/, `${index}0`)]),
-    );
+    const moved = new Map([2].map((index) => [index, bed.host(index).address.replace(/\d+$/, `${index}0`)]));
     await Promise.all(bed.hosts().map(({ index }) => bed.kill(index)));
     const took = await scene.timed(async () => {
       await Promise.all(
@@ -160,16 +161,41 @@ describe.skipIf(!ready.ok)('five hosts', () => {
       await scene.untilAllAlive(bed);
       await untilAllThatFits(bed);
     });
-    scene.measured('five power-cycled, two moved: all as before after', took);
+    scene.measured('three power-cycled, one moved: all as before after', took);
     expect(await placesOf(bed)).toEqual(before);
     const starts = (await happeningsOf(bed)).filter(({ what }) => what === 'start');
     expect(starts.map(({ task }) => task).toSorted()).toEqual(before.map(([task]) => task).toSorted());
-    await everyCommandWorks(bed);
   });
 
   it('cut in two serve everything on both sides, accept different commands, and are one mesh after the heal', async () => {
     await restore(bed);
     await cutInTwo(bed);
+  });
+
+  // Rule T7.
+  it('that have removed each other keep their containers when they meet, until one side joins the other', async () => {
+    await restore(bed, { pair: WEB });
+    const remove = (by: number, name: string): Promise<boolean> =>
+      until(`h${by} removes ${name}`, scene.HEAL_MS, async () => {
+        return (await scene.cli(bed.host(by), 'host', 'remove', name, '--force')).code === 0;
+      });
+    await bed.partition([[1], [2, 3]]);
+    await Promise.all([remove(1, 'h2'), remove(2, 'h1')]);
+    const before = await until('each side runs both tasks', scene.HEAL_MS, async () => {
+      const found = await running(bed, 'pair_web');
+      return found.length === 4 && scene.idsOf(found);
+    });
+    await bed.healAll();
+    await until('h1 hears of its removal', scene.HEAL_MS, async () =>
+      (await troublesAt(bed.host(1))).includes('dispute h1'),
+    );
+    for (const index of [1, 2, 3]) expect((await scene.cli(bed.host(index), 'ps')).code).toBe(0);
+    expect(scene.idsOf(await running(bed, 'pair_web'))).toEqual(before);
+
+    await tell(bed.host(1), 'leave', '--force');
+    await tell(bed.host(1), 'join', await tell(bed.host(2), 'invite'));
+    await scene.untilAllAlive(bed);
+    await until('two tasks run', scene.HEAL_MS, async () => (await running(bed, 'pair_web')).length === 2);
   });
 });
 
