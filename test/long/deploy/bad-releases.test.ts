@@ -1,15 +1,15 @@
 // Bad releases of examples/shop, built and pushed as in CI, while customers order all the time. Each must end with 1 and
-// name its cause, and the next good one with 0.
+// name its cause while the good tasks serve on, and the next good one must end with 0.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
+import { type Customers, startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, SHOP_APPS, untilRunning, writeVersion } from '../../hosts/apps/shop.ts';
 import * as faults from '../../hosts/apps/shop-faults.ts';
 import { type Bed, ok, type Result } from '../../hosts/bed.ts';
-import { running } from '../../hosts/containers.ts';
+import { type Container, running } from '../../hosts/containers.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { type Behaviour, type Relay, relayOf } from '../../hosts/registry-relay.ts';
 import { mesh } from '../../hosts/scenario.ts';
@@ -17,12 +17,16 @@ import { mesh } from '../../hosts/scenario.ts';
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: bad releases of the shop, because ${ready.why}`);
 
+const REPLICAS = 2;
+
 let bed: Bed;
 let shop: Example;
 let registry: Registry;
 let relay: Relay;
 let customers: Customers;
 let releases = 1;
+/** the containers of the last good release */
+let good: Container[] = [];
 
 interface Release {
   /** changes the code before it is built */
@@ -30,23 +34,33 @@ interface Release {
   /** the tag that the files name; only `live` is ever pushed */
   tag?: string;
   architecture?: string;
+  /** shortens the time in which the app's health check may fail */
+  startPeriod?: string;
   registry?: Behaviour;
 }
 
+/** `cause` matches only what the application, the registry or this test has said. */
 type Row = [name: string, release: Release, cause: RegExp];
 
-const OF_SWARM_TOO: Row[] = [
-  ['a crash at once', { edit: faults.breakImport }, /exited with code 1.*No module named 'payments'/],
-  ['a crash after 8 s', { edit: (shop) => faults.crashAfter(shop, 8) }, /the licence has expired/],
-  ['an app that is never healthy', { edit: faults.breakHealth }, /unhealthy.*503/],
-  ['a missing image', { tag: 'typo' }, /shop:typo.*(not found|manifest unknown|no such)/i],
+const LATE_CRASH: Row = [
+  'a crash after 8 s',
+  { edit: (shop) => faults.crashAfter(shop, 8) },
+  /the licence has expired/,
 ];
 /** Swarm has no order of services. The docker command itself asks for a tag, and goes on if it gets no answer. */
-const OF_SHOAL: Row[] = [
-  ['a failing migration', { edit: faults.breakMigration }, /shop_migrate.*"baskets" does not exist/],
-  ['an image for another processor', { architecture: 's390x' }, /s390x.*processor/],
-  ['a registry that is too slow', { registry: { delayMs: 20_000 } }, /no digest.*shop:live.*--pull missing/],
+const BY_SHOAL: Row[] = [
+  ['an image for another processor', { architecture: 's390x' }, /s390x/],
+  ['a registry that is too slow', { registry: { delayMs: 20_000 } }, /shop:live/],
   ['a refusing registry', { registry: { status: 429 } }, /127\.0\.0\.1:5010.*(429|too ?many)/i],
+  ['a missing image', { tag: 'typo' }, /shop:typo/],
+  ['a failing migration', { edit: faults.breakMigration }, /"baskets" does not exist/],
+  ['an app that is never healthy', { edit: faults.breakHealth, startPeriod: '10s' }, /\b503\b/],
+  LATE_CRASH,
+];
+const BY_DOCKER: Row[] = [
+  ['a missing image', { tag: 'typo' }, /shop:typo/],
+  ['a crash at once', { edit: faults.breakImport }, /No module named 'payments'/],
+  LATE_CRASH,
 ];
 
 /** Returns a script that loads an image for another processor. Docker 20.10 ignores the platform of an import. */
@@ -70,9 +84,11 @@ async function publish({ edit, architecture }: Release): Promise<string> {
 }
 
 /** Lets the compose file name the registry's image. `stack.yml` gets the app alone, in the format of `docker stack`. */
-function writeFiles(tag = 'live'): void {
+function writeFiles({ tag = 'live', startPeriod }: Release): void {
   shop.revert('compose.yml');
   shop.edit('compose.yml', /build: \.\/app/g, `image: ${relay.address}/shop:${tag}`);
+  shop.edit('compose.yml', 'replicas: 3', `replicas: ${REPLICAS}`);
+  if (startPeriod) shop.edit('compose.yml', /(timeout: 10s\s+start_period:) 30s/, `$1 ${startPeriod}`);
   const { services, secrets } = parse(readFileSync(join(shop.folder, 'compose.yml'), 'utf8'));
   const app = { ...services.app, depends_on: undefined };
   writeFileSync(join(shop.folder, 'stack.yml'), stringify({ version: '3.8', services: { app }, secrets }));
@@ -87,7 +103,7 @@ type Command = keyof typeof COMMANDS;
 
 async function deploy(command: Command, release: Release): Promise<Result & { version: string }> {
   const version = await publish(release);
-  writeFiles(release.tag);
+  writeFiles(release);
   relay.behave(release.registry ?? {});
   return { ...(await shop.run('sh', '-c', COMMANDS[command])), version };
 }
@@ -100,15 +116,15 @@ async function expectGood(command: Command, release: Release = {}): Promise<void
   expect(new Set(after.map(({ receipt, failure }) => receipt?.version ?? failure))).toEqual(
     new Set([version]),
   );
+  good = await untilRunning(bed, 'shop_app', REPLICAS);
 }
 
 async function expectBad(command: Command, release: Release, cause: RegExp): Promise<void> {
-  const former = await untilRunning(bed, 'shop_app', 3);
   const { code, stderr } = await deploy(command, release);
   const lastLines = stderr.trim().split('\n').slice(-3).join(' ');
   console.log(`${command} ended with ${code}: ${lastLines}`);
   expect.soft([code, lastLines]).toEqual([1, expect.stringMatching(cause)]);
-  expect.soft(await running(bed, 'shop_app')).toEqual(expect.arrayContaining(former));
+  expect.soft(await running(bed, 'shop_app')).toEqual(expect.arrayContaining(good));
 }
 
 describe.skipIf(!ready.ok)('the shop', () => {
@@ -122,7 +138,8 @@ describe.skipIf(!ready.ok)('the shop', () => {
     await relay.start();
     shop = copyExample(bed, 'shop');
     ok(await deploy('shoal deploy', {}));
-    customers = startCustomers(bed.hosts(), { everyMs: 100 });
+    good = await untilRunning(bed, 'shop_app', REPLICAS);
+    customers = startCustomers(bed.hosts(), { everyMs: 200 });
   });
   afterEach(async () => expect(await lostOrders(bed.host(1), customers.orders)).toEqual([]));
   afterAll(async () => {
@@ -130,22 +147,15 @@ describe.skipIf(!ready.ok)('the shop', () => {
     await bed?.down();
   });
 
-  it('gets its new release from a slow registry', async () => {
-    const orders = await customers.during(() => expectGood('shoal deploy', { registry: { delayMs: 300 } }));
-    expect(failuresOf(orders)).toEqual([]);
-  });
-
   describe.each<[Command, Row[]]>([
-    ['shoal deploy', [...OF_SHOAL, ...OF_SWARM_TOO]],
-    ['docker stack deploy', OF_SWARM_TOO],
+    ['shoal deploy', BY_SHOAL],
+    ['docker stack deploy', BY_DOCKER],
   ])('by %s', (command, rows) => {
-    it.for(rows)('outlasts %s', async ([, release, cause]) => {
-      const orders = await customers.during(async () => {
-        await expectBad(command, release, cause);
-        await expectGood(command);
-      });
-      console.log(`${failuresOf(orders).length} of ${orders.length} orders failed`);
-      expect(await faults.failuresBesideCrashes(bed.host(1), orders)).toEqual([]);
+    it.for(rows)('outlasts %s', ([, release, cause]) => expectBad(command, release, cause));
+
+    it('then gets a good release from a slow registry, and only crashes have failed orders', async () => {
+      await expectGood(command, { registry: { delayMs: 300 } });
+      expect(await faults.failuresBesideCrashes(bed.host(1), customers.orders)).toEqual([]);
     });
   });
 });

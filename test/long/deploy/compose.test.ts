@@ -1,4 +1,5 @@
-// Stacks run over several hosts as their compose files say.
+// Stacks run over several hosts as their compose files say. SHOAL_TEST_REPLICAS sets the size of the service that is
+// replaced, and SHOAL_TEST_REQUESTS the least number of requests to it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,7 +8,10 @@ import { running } from '../../hosts/containers.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { startTraffic } from '../../hosts/traffic.ts';
 
+const REPLICAS = Number(process.env.SHOAL_TEST_REPLICAS ?? 6);
+const REQUESTS = Number(process.env.SHOAL_TEST_REQUESTS ?? 1_000);
 const ready = available();
 
 /** `db` gets healthy, and `seed` ends, once a file is there. */
@@ -32,12 +36,14 @@ services:
 const CROWD = (release: string) => `
 services:
   many:
-    image: shoal/busybox:test
+    image: shoal/web:test
+    ports: [{ target: 80, mode: host }]
     ${release}
     deploy:
-      replicas: 20
+      replicas: ${REPLICAS}
       update_config: { parallelism: 2, failure_action: rollback }
 `;
+const many = scene.served('crowd', 'many', REPLICAS);
 const SICK = 'healthcheck: { test: [CMD, "false"], interval: 1s, retries: 1 }';
 
 describe.skipIf(!ready.ok)('three hosts', () => {
@@ -49,11 +55,11 @@ describe.skipIf(!ready.ok)('three hosts', () => {
 
   afterAll(() => bed?.down());
 
-  /** Waits until the web server, which has no container yet, waits for this, and then lets that happen. */
-  async function release(service: string, message: string): Promise<void> {
-    await until(`shop_web.1 ${message}`, scene.HEAL_MS, async () => {
+  /** Waits until the web server, which has no container yet, waits for this service, and then lets that go on. */
+  async function release(service: string): Promise<void> {
+    await until(`shop_web.1 waits for ${service}`, scene.HEAL_MS, async () => {
       const tasks = await scene.tasksAt(bed.host(3)).catch(() => []);
-      return tasks.some((task) => task.name === 'shop_web.1' && task.message === message);
+      return tasks.some((task) => task.name === 'shop_web.1' && task.message?.includes(service));
     });
     expect(await running(bed, 'shop_web')).toEqual([]);
     const { host, id } = await until(`${service} has a container`, scene.HEAL_MS, async () =>
@@ -68,27 +74,40 @@ describe.skipIf(!ready.ok)('three hosts', () => {
   it('start services in the order of depends_on, and again after all have lost power together', async () => {
     await restore(bed);
     await scene.deploy(bed, 2, 'shop', SHOP, '--detach');
-    await release('shop_db', 'waits for shop_db to become healthy');
-    await release('shop_seed', 'waits for shop_seed to complete');
+    await release('shop_db');
+    await release('shop_seed');
     await untilServed();
 
     await Promise.all(bed.hosts().map(({ index }) => bed.kill(index)));
     await Promise.all(bed.hosts().map(({ index }) => bed.raise(index)));
-    await release('shop_db', 'waits for shop_db to become healthy');
+    await release('shop_db');
     await untilServed();
   });
 
-  it('go back as a whole from a release that never gets healthy, and stop none of its twenty tasks', async () => {
-    await restore(bed, { crowd: CROWD('labels: { release: good }') });
+  it('replace many replicas while no request by name fails', async () => {
+    await restore(bed, { crowd: CROWD('environment: { COLOUR: red }') });
+    await scene.untilSettled(bed, many);
+    const traffic = startTraffic(bed.host(2), 'many.crowd');
+    await scene.deploy(bed, 3, 'crowd', CROWD(''));
+    await scene.untilSettled(bed, many);
+    await until(`${REQUESTS} requests`, 5 * scene.HEAL_MS, () => traffic.requests >= REQUESTS);
+    await traffic.stop();
+    expect(traffic.unanswered).toEqual([]);
+    expect(traffic.fewest).toBe(REPLICAS);
+    expect(traffic.containers.size).toBe(2 * REPLICAS);
+  });
+
+  it('go back as a whole from a release that never gets healthy, and stop none of its tasks', async () => {
+    await restore(bed, { crowd: CROWD('') });
     const ids = async () => scene.idsOf(await running(bed, 'crowd_many'));
-    const before = await ids();
-    expect(before).toHaveLength(20);
+    const before = scene.idsOf(await scene.untilSettled(bed, many));
 
     const host = bed.host(2);
     const file = join(host.dir, 'crowd.yml');
     writeFileSync(file, CROWD(SICK));
-    const { code, err } = await scene.cli(host, 'deploy', '-f', file, '--timeout', '5m', 'crowd');
-    expect([code, err]).toEqual([1, expect.stringMatching(/went back to .*: crowd_many\.\d+ on h\d/)]);
+    const { code } = await scene.cli(host, 'deploy', '-f', file, '--timeout', '5m', 'crowd');
+    expect(code).toBe(1);
+    expect(await scene.servicesAt(host)).toMatchObject([{ name: 'crowd_many', wentBack: true }]);
     await until(
       'only the old release runs',
       scene.HEAL_MS,

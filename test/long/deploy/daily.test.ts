@@ -1,5 +1,5 @@
-// A day with a mesh of five real hosts: deploying, changing, asking for names, and every command on every host.
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+// A day with a mesh of three real hosts: deploying, changing, asking for names, and every command on every host.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { happeningsOf, running } from '../../hosts/containers.ts';
 import { ask } from '../../hosts/names.ts';
@@ -17,7 +17,7 @@ services:
     image: shoal/web:test
     environment: { COLOUR: ${colour} }
     ports: [{ target: 80, published: 80, mode: host }]
-    deploy: { replicas: 3 }
+    deploy: { replicas: 2 }
   api:
     image: shoal/web:test
     ports: [{ target: 80, mode: host }]
@@ -27,22 +27,24 @@ const OPS = `
 services:
   watch:
     image: shoal/busybox:test
-    deploy: { mode: global, placement: { constraints: [node.hostname != h4] } }
+    deploy: { mode: global, placement: { constraints: [node.hostname != h3] } }
 `;
-const web = scene.served('shop', 'web', 3);
+const web = scene.served('shop', 'web', 2);
 const shopApi = scene.served('shop', 'api', 2);
 
-describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
+describe.skipIf(!ready.ok)('a mesh of three hosts', () => {
   let bed: Bed;
   const host = (index: number): Host => bed.host(index);
 
-  beforeAll(async () => {
-    bed = await scene.mesh('e2e-daily', 5);
-  });
-
-  beforeEach(async () => {
+  /** The tests that remove or stop something begin with this. All others leave both stacks served. */
+  async function begin(): Promise<void> {
     await restore(bed, { shop: SHOP('red'), ops: OPS });
     await bothServed(bed);
+  }
+
+  beforeAll(async () => {
+    bed = await scene.mesh('e2e-daily', 3);
+    await begin();
   });
 
   afterAll(() => bed?.down());
@@ -51,9 +53,8 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
     it('changes nothing for the same file, whichever host gets it', async () => {
       const before = await bothServed(bed);
       const versions = await versionsAt(host(1));
-      expect(await scene.deploy(bed, 4, 'shop', SHOP('red'))).toMatch(
-        /shop_web +unchanged.*shop_api +unchanged/s,
-      );
+      const { data } = JSON.parse(await scene.deploy(bed, 2, 'shop', SHOP('red'), '--json'));
+      expect(data).toMatchObject([{ result: 'unchanged' }, { result: 'unchanged' }]);
       expect(await bothServed(bed)).toEqual(before);
       expect(await versionsAt(host(1))).toEqual(versions);
     });
@@ -73,27 +74,20 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
 
       expect(after.filter((id) => before.web.includes(id))).toEqual([]);
       expect(scene.idsOf(await scene.untilSettled(bed, shopApi))).toEqual(before.api);
-      expect(traffic.fewest).toBe(3);
+      expect(traffic.fewest).toBe(2);
       expect(traffic.unanswered).toEqual([]);
-      expect(most).toBeLessThanOrEqual(4);
-      // Three old and three new ones, so none was started for nothing.
-      expect(traffic.containers.size).toBe(6);
-      expect(await startsOf(bed, 'shop_web.', since)).toBe(3);
-    });
-
-    it('refuses unsupported keys with file, line and key', async () => {
-      const compose = 'services:\n  web:\n    image: shoal/web:test\n    secrets: [token]\n';
-      const refused = await bed.exec(1, ['shoal', 'deploy', '-f', '-', 'shop'], { input: compose });
-      expect(refused.code).not.toBe(0);
-      expect(refused.stderr).toMatch(/:4\b.*secrets/);
+      expect(most).toBeLessThanOrEqual(3);
+      // Two old and two new ones, so none was started for nothing.
+      expect(traffic.containers.size).toBe(4);
+      expect(await startsOf(bed, 'shop_web.', since)).toBe(2);
     });
 
     it('runs a global service once on every host that meets its constraints', async () => {
-      const hosts = await until('watch runs on four hosts', scene.HEAL_MS, async () => {
+      const hosts = await until('watch runs on two hosts', scene.HEAL_MS, async () => {
         const found = await running(bed, 'ops_watch');
-        return found.length === 4 && found.map((one) => one.host).toSorted();
+        return found.length === 2 && found.map((one) => one.host).toSorted();
       });
-      expect(hosts).toEqual([1, 2, 3, 5]);
+      expect(hosts).toEqual([1, 2]);
       for (const { task, host: at } of await running(bed, 'ops_watch')) expect(task).toBe(`ops_watch.h${at}`);
     });
   });
@@ -113,7 +107,7 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       const index = await clientHost();
       const found = await running(bed, 'shop_web');
       const own = await Promise.all(found.map(async (one) => (await placed(bed, one)).address));
-      expect(new Set(own).size).toBe(3);
+      expect(new Set(own).size).toBe(2);
       for (const name of ['tasks.web.shop.shoal.internal', 'tasks.web']) {
         const answer = ok(await inside(index, 'nslookup', name));
         for (const address of own) expect(answer).toContain(address);
@@ -125,10 +119,10 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       const [api] = await running(bed, 'shop_api');
       const names = (name: string) => namesFrom(bed, api!, name);
       const webs = await names('web.shop.shoal.internal');
-      expect(webs).toHaveLength(3);
+      expect(webs).toHaveLength(2);
       for (const name of ['web', 'shop_web', 'web.shop']) expect(await names(name)).toEqual(webs);
       expect(await names('tasks.web')).toContain((await names('1.web'))[0]);
-      expect(await names('h4.hosts')).toEqual([host(4).address]);
+      expect(await names('h3.hosts')).toEqual([host(3).address]);
       expect(await names('nosuch.shop.shoal.internal')).toEqual([]);
     });
 
@@ -142,7 +136,7 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       expect(empty).toMatchObject({ status: 'NOERROR', answers: [] });
       expect(soa).toMatchObject({ status: 'NOERROR' });
       expect(soa?.answers).toHaveLength(1);
-      const dug = ok(await bed.exec(5, ['dig', '+tcp', `@${host(2).address}`, 'nosuch.shop.shoal.internal']));
+      const dug = ok(await bed.exec(3, ['dig', '+tcp', `@${host(2).address}`, 'nosuch.shop.shoal.internal']));
       expect(dug).toContain('status: NXDOMAIN');
       expect(dug).toContain('SOA');
     });
@@ -171,14 +165,14 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
         return over;
       });
       expect((await elsewhere).stdout).toMatch(/status: (SERVFAIL|NOERROR|NXDOMAIN|REFUSED)/);
-      expect(new Set(meanwhile.map(({ length }) => length))).toEqual(new Set([3]));
+      expect(new Set(meanwhile.map(({ length }) => length))).toEqual(new Set([2]));
     });
   });
 
   describe('commands', () => {
     const READS = [
       ['hosts'],
-      ['host', 'inspect', 'h5'],
+      ['host', 'inspect', 'h3'],
       ['services'],
       ['stacks'],
       ['ps'],
@@ -186,7 +180,7 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       ['inspect', 'shop_web'],
       ['inspect', 'shop_web.1'],
       ['inspect', 'h2'],
-      ['why', 'shop_web.3'],
+      ['why', 'shop_web.2'],
       ['why', 'shop_api'],
       ['dns', 'web.shop.shoal.internal'],
       ['dns', '_80._tcp.web.shop.shoal.internal', '--type', 'SRV'],
@@ -198,7 +192,7 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
           const what = `${each.name}: shoal ${words.join(' ')}`;
           const said = await scene.cli(each, ...words);
           expect(said, what).toMatchObject({ code: 0, err: '' });
-          expect(said.out, what).not.toMatch(/^$|no answer from/);
+          expect(said.out, what).not.toBe('');
           const json = JSON.parse((await scene.cli(each, ...words, '--json')).out);
           expect(json.freshness, what).toMatchObject({ host: each.name, silent: [], warnings: [] });
         }
@@ -212,8 +206,8 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
         expect(info.bids.filter((one: { won: boolean }) => one.won)).toMatchObject([{ host: info.holder }]);
         expect(info.loads.length).toBeGreaterThan(0);
       }
-      const why = (await scene.cli(host(1), 'why', 'ops_watch.h2')).out;
-      expect(why).toContain('ops_watch.h2 is running on h2');
+      const { data } = JSON.parse((await scene.cli(host(1), 'why', 'ops_watch.h2', '--json')).out);
+      expect(data).toMatchObject([{ task: 'ops_watch.h2', state: 'running', holder: 'h2' }]);
     });
 
     it('show the logs of tasks on other hosts', async () => {
@@ -236,8 +230,9 @@ services:
     });
 
     it('change things on whichever host gets them', async () => {
+      await begin();
       // Scale down only once: tasks that stop are drained first, which takes seconds.
-      for (const [at, replicas] of [3, 4, 5, 6, 2].entries()) {
+      for (const [at, replicas] of [3, 4, 2].entries()) {
         const each = host(at + 1);
         expect(await scene.cli(each, 'scale', '-d', `shop_api=${replicas}`)).toMatchObject({ code: 0 });
         await scene.untilSettled(bed, scene.served('shop', 'api', replicas));
@@ -251,6 +246,7 @@ services:
     });
 
     it('drain a host without a gap in service, and take it back', async () => {
+      await begin();
       const before = await scene.untilSettled(bed, shopApi);
       const drained = before[0]?.host ?? 0;
       const traffic = startTraffic(host(drained), 'api.shop');
@@ -271,6 +267,7 @@ services:
     });
 
     it('never hang on a dead host, and name it', async () => {
+      await begin();
       const dead = (await scene.untilSettled(bed, shopApi))[0]?.host ?? 0;
       const lost = host(dead);
       const others = bed.hosts().filter((each) => each !== lost && each.index !== dead);
@@ -287,7 +284,8 @@ services:
       for (const each of others) {
         for (const words of READS) {
           const what = `${each.name}: shoal ${words.join(' ')}`;
-          expect((await scene.cli(each, ...words)).out, what).toContain(`no answer from ${lost.name}`);
+          const { freshness } = JSON.parse((await scene.cli(each, ...words, '--json')).out);
+          expect(freshness.silent, what).toEqual([lost.name]);
         }
       }
       await scene.untilServed(bed, shopApi);

@@ -68,10 +68,7 @@ describe.skipIf(!ready.ok)('two hosts and a laptop', () => {
         {},
         ...flags,
       );
-      expect([code, err]).toEqual([
-        1,
-        expect.stringMatching(/place of \.\/app\.conf on h1.*\n.*place of \.\/init on h1/),
-      ]);
+      expect([code, err]).toEqual([1, expect.stringMatching(/\.\/app\.conf.*\.\/init/s)]);
     }
     expect(await scene.servicesAt(bed.host(1))).toEqual([]);
     expect(ok(await bed.exec(1, ['ls', '-A', cwd]))).toBe('');
@@ -87,10 +84,7 @@ describe.skipIf(!ready.ok)('two hosts and a laptop', () => {
     const before = scene.idsOf(await running(bed, 'files_app'));
     writeFileSync(join(cwd, 'init/01.sql'), 'changed');
     const { code, err } = await deploy(app);
-    expect([code, err]).toEqual([
-      0,
-      expect.stringContaining('changes to ./init on this machine do not reach it'),
-    ]);
+    expect([code, err]).toEqual([0, expect.stringContaining('./init')]);
     expect(scene.idsOf(await running(bed, 'files_app'))).toEqual(before);
     expect(await inTask('cat', '/init/01.sql')).toBe(SQL);
   });
@@ -99,40 +93,33 @@ describe.skipIf(!ready.ok)('two hosts and a laptop', () => {
     const { cwd, run, deploy } = await project('other', { 'data/old': 'x' }, [2]);
     const app = { volumes: ['./data:/data'], deploy: { placement: { constraints: ['node.hostname==h2'] } } };
     const { code, err } = await deploy(app);
-    expect([code, err]).toEqual([1, expect.stringContaining('empty folder in place of ./data on h2')]);
+    expect([code, err]).toEqual([1, expect.stringContaining('./data')]);
     ok(await bed.exec(2, ['mkdir', join(cwd, 'data')]));
     expect(await run(['volume', 'use', join(cwd, 'data'), 'h2'])).toMatchObject({ code: 0 });
-    expect(await deploy(app)).toMatchObject({ code: 0, err: expect.stringContaining('has no files on h2') });
+    expect(await deploy(app)).toMatchObject({ code: 0, err: expect.stringContaining(join(cwd, 'data')) });
   });
 
-  it('gives builds and tasks the proxies of config.json, and tells of start_interval on an old Docker', async () => {
+  it('gives builds and tasks the proxies of config.json', async () => {
     const { deploy, inTask } = await project('proxied', {
       'config.json':
         '{"proxies": {"default": {"httpProxy": "http://127.0.0.1:3128", "noProxy": "localhost"}}}',
       Dockerfile: `FROM ${APP.image}\nRUN echo "$HTTP_PROXY" > /built-with\n`,
     });
-    const healthcheck = { test: 'true', interval: '1s', start_period: '1m', start_interval: '1s' };
-    const { code, err } = await deploy(
-      { image: 'proxied', build: { context: '.', network: 'none' }, healthcheck },
-      {},
-      '--build',
-    );
-    expect([code, err]).toEqual([0, expect.stringContaining('containers get HTTP_PROXY, NO_PROXY')]);
+    const app = { image: 'proxied', build: { context: '.', network: 'none' } };
+    const { code, err } = await deploy(app, {}, '--build');
+    expect([code, err]).toEqual([0, expect.stringContaining('HTTP_PROXY')]);
     expect(await inTask('sh', '-c', 'echo $http_proxy $NO_PROXY; cat /built-with')).toBe(
       'http://127.0.0.1:3128 localhost\nhttp://127.0.0.1:3128\n',
     );
-    const version = ok(await bed.docker(1, 'version', '--format', '{{.Server.Version}}'));
-    expect(err.includes('start_interval needs Docker 25')).toBe(Number.parseInt(version, 10) < 25);
   });
 
-  it("sets a stack's secret by its short name, until a deploy that says so", async () => {
+  it("sets a stack's secret by its short name, until the next deploy", async () => {
     const { run, deploy, inTask } = await project('sec', { 'pw.txt': 'old' });
     const again = () => deploy({ secrets: ['pw'] }, { secrets: { pw: { file: 'pw.txt' } } });
     expect(await again()).toMatchObject({ code: 0 });
-    const { code, err } = await run(['secret', 'set', 'pw'], Buffer.from('new'));
-    expect([code, err]).toEqual([0, expect.stringContaining('the next deploy brings that content back')]);
+    expect(await run(['secret', 'set', 'pw'], Buffer.from('new'))).toMatchObject({ code: 0 });
     expect(await inTask('cat', '/run/secrets/pw')).toBe('new');
-    expect(await again()).toMatchObject({ code: 0, err: expect.stringContaining('sec_pw was set by hand') });
+    expect(await again()).toMatchObject({ code: 0 });
     expect(await inTask('cat', '/run/secrets/pw')).toBe('old');
   });
 });

@@ -14,7 +14,7 @@ import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
 const ready = available();
-const REPLICAS = 3;
+const REPLICAS = 2;
 
 /** Made for this test alone, with a certificate by the name `first` and a later one by the name `second`. */
 const KEY = `-----BEGIN PRIVATE KEY-----
@@ -118,7 +118,7 @@ const askWithoutPause = (host: Host): { stop(): Promise<ReadonlySet<string>> } =
       const namedAt = performance.now();
       for (const endpoint of endpoints ?? [])
         if (performance.now() - namedAt < TTL_MS) answers.add(await ask(endpoint));
-      await pause(10);
+      await pause(50);
     }
   })();
   return {

@@ -4,13 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LAUNCHER } from '../../cli/hosts.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
-import { compose, composeAvailable } from '../../hosts/compose.ts';
+import { compose, composeAvailable, projectOf } from '../../hosts/compose.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { type Relay, relayOf } from '../../hosts/registry-relay.ts';
-import { run } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 
 const ready = await registryAvailable();
@@ -54,12 +52,16 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     return ran;
   }
 
-  /** Returns all that a real terminal gets. */
-  async function deployOnTerminal(cwd: string): Promise<string> {
-    const line = `cd ${cwd} && CI= TERM=xterm ${LAUNCHER} --socket ${bed.host(1).shoalSocket} deploy`;
-    const { stdout } = await run(['script', '-qec', line, '/dev/null'], { timeoutMs: 2 * scene.HEAL_MS });
-    console.log(JSON.stringify(stdout.slice(-1500)));
-    return stdout;
+  /** Waits until the API has shown two different amounts of a task's image. */
+  async function untilBytesMove(task: string): Promise<void> {
+    const amounts = new Set<string>();
+    const countAmounts = async (): Promise<number> => {
+      const { data } = await scene.api(bed.host(1)).call('GET /tasks', { query: { activity: true } });
+      const activity = data.find(({ name }) => name === task)?.activity;
+      if (activity?.isPulling && activity.moves && activity.detail) amounts.add(activity.detail);
+      return amounts.size;
+    };
+    await expect.poll(countAmounts, { timeout: scene.HEAL_MS, interval: 500 }).toBeGreaterThan(1);
   }
 
   beforeAll(async () => {
@@ -77,51 +79,50 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
 
   afterAll(() => bed?.down());
 
-  it('outlasts a slow pull, and prints its bytes', async () => {
+  it('outlasts a slow pull, and knows its bytes', async () => {
     const cwd = write('slow', { web: { image: `${slow.address}/slow` } }, 7);
     await push(cwd, 'slow');
-    const { code, err } = await deploy(cwd);
+    const [{ code }] = await Promise.all([deploy(cwd), untilBytesMove('slow_web.1')]);
     expect(code).toBe(0);
-    expect(err.match(/^slow_web\.1 on \S+: pulling, \S+, [\d.]+ of [\d.]+ MiB$/gm)?.length).toBeGreaterThan(
-      5,
-    );
   });
 
-  it('shows a pull in a table on a terminal, and runs out when the bytes stall', async () => {
+  it('runs out when the bytes of a pull stall', async () => {
     const cwd = write('stall', { web: { image: `${stalling.address}/stall` } }, 7);
     await push(cwd, 'stall');
     stalling.behave({ bytesPerSecond: 100_000 });
-    const onTerminal = deployOnTerminal(cwd);
-    await until('the first bytes have come', scene.HEAL_MS, async () => {
-      const { data } = await scene.api(bed.host(1)).call('GET /tasks', { query: { activity: true } });
-      return data.some(({ name, activity }) => name === 'stall_web.1' && activity?.detail?.includes(' of '));
-    });
+    const ended = deploy(cwd);
+    await untilBytesMove('stall_web.1');
     stalling.behave({ bytesPerSecond: 0 });
-    const [shown, { code, err }] = await Promise.all([onTerminal, deploy(cwd)]);
-    expect(shown).toMatch(/NAME +HOST +STATE +MESSAGE\r\n.*\r\nstall_web\.1 +\S+ +pulling .* of [\d.]+ MiB/);
-    expect(code).toBe(1);
-    expect(err).toMatch(/^shoal: not all tasks run after .* pulls .* of [\d.]+ MiB/m);
+    expect(await ended).toMatchObject({ code: 1, err: expect.stringContaining('stall_web.1') });
   });
 
   it('shows the last line of a task that does not become healthy', async () => {
     const command = ['sh', '-c', 'echo no database yet; exec sleep 1000'];
     const healthcheck = { test: 'false', interval: '5s', start_period: '5m' };
     const cwd = write('sick', { web: { image: WEB_IMAGE, command, healthcheck } });
-    const { err } = await deploy(cwd, '--timeout', '1m');
-    expect(err).toMatch(/^shoal: .*not healthy yet, last line: no database yet/m);
+    await deploy(cwd, '--detach');
+    await until('the task has written its line', scene.HEAL_MS, async () => {
+      const { out } = await scene.cli(bed.host(1), 'logs', 'sick_web');
+      return out.includes('no database yet');
+    });
+    const { code, err } = await deploy(cwd, '--timeout', '10s');
+    expect([code, err]).toEqual([1, expect.stringContaining('no database yet')]);
   });
 
   it.skipIf(!hasCompose.ok)('shows the pull and the failing job of a replacement', async () => {
     const web = { image: WEB_IMAGE, stop_grace_period: '1s' };
     await compose(bed, 2, write('old', { web }), 'up', '--detach');
-    const migrate = { image: `${slow.address}/old`, command: ['sh', '-c', 'echo one; echo two; exit 3'] };
+    const migrate = {
+      image: `${slow.address}/old`,
+      command: ['sh', '-c', 'echo alpha | tr a-z A-Z; echo bravo; exit 3'],
+    };
     const depends_on = { migrate: { condition: 'service_completed_successfully' } };
     const cwd = write('old', { migrate, web: { ...web, depends_on } }, 2);
     await push(cwd, 'old');
     const { code, err } = await deploy(cwd, '--replace-compose');
     expect(code).toBe(1);
-    expect(err).toMatch(/\/old\S* on \S+: pulling, [\d.]+ of [\d.]+ MiB$/m);
-    expect(err).toMatch(/^old_migrate\.1 \| one$/m);
+    expect(err).toContain(`${slow.address}/old`);
+    expect(err).toContain('ALPHA');
   });
 
   it.skipIf(!hasCompose.ok)('of a replacement runs out when its pull stalls, and stops nothing', async () => {
@@ -129,12 +130,14 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     await stuck.start();
     stuck.behave({ bytesPerSecond: 0 });
     await compose(bed, 2, write('stuck', { web: { image: WEB_IMAGE } }), 'up', '--detach');
+    const before = await projectOf(bed, 2, 'stuck');
     const cwd = write('stuck', { web: { image: `${stuck.address}/stuck` } }, 1);
     await push(cwd, 'stuck');
     const { code, err } = await deploy(cwd, '--replace-compose');
     stuck.behave({});
     expect(code).toBe(1);
-    expect(err).toContain('no bytes of the images came for 60 s, so nothing was stopped');
+    expect(err).toContain(`${stuck.address}/stuck`);
+    expect(await projectOf(bed, 2, 'stuck')).toEqual(before);
   });
 
   it("prints a job's output, of that run alone", async () => {
@@ -143,25 +146,28 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
         migrate: { image: WEB_IMAGE, command: ['sh', '-c', script], healthcheck: { disable: true } },
         web: { image: WEB_IMAGE, depends_on: { migrate: { condition: 'service_completed_successfully' } } },
       });
+    // Only the output is in capitals, so a message that quotes the command does not count.
+    const say = (word: string): string => `echo ${word} | tr a-z A-Z`;
     const outputOf = async (script: string) => {
       const { code, err } = await deploy(stack(script));
-      if (code !== 0) expect(err).toMatch(/^shoal: .*exited with code 3: four/m);
-      return [code, ...(err.match(/(?<=^job_migrate\.1 \| ).*/gm) ?? [])];
+      expect(err).not.toContain('\x1b');
+      return [code, ...new Set(err.match(/ALPHA|BRAVO|CHARLIE|DELTA|FOXTROT/g))];
     };
-    expect(await outputOf('echo one; sleep 2; echo two')).toEqual([0, 'one', 'two']);
-    expect(await outputOf('echo three; echo four; exit 3')).toEqual([1, 'three', 'four']);
-    expect(await outputOf("printf '\\033[2Jfive\\n'")).toEqual([0, 'five']);
-    expect(await outputOf("printf '\\033[2Jfive\\n'")).toEqual([0]);
+    expect(await outputOf(`${say('alpha')}; sleep 2; ${say('bravo')}`)).toEqual([0, 'ALPHA', 'BRAVO']);
+    const [code, ...words] = await outputOf(`${say('charlie')}; ${say('delta')}; exit 3`);
+    expect([code, words.toSorted()]).toEqual([1, ['CHARLIE', 'DELTA']]);
+    const clearing = `printf '\\033[2J'; ${say('foxtrot')}`;
+    expect(await outputOf(clearing)).toEqual([0, 'FOXTROT']);
+    expect(await outputOf(clearing)).toEqual([0]);
   });
 
   it('shows the bytes of a built image on its way between hosts', {
     concurrent: false,
   }, async () => {
-    const cwd = write('built', { web: { build: '.' } }, 10);
+    const cwd = write('built', { web: { build: '.' } }, 6);
     ok(await bed.exec(1, 'tc qdisc replace dev eth0 root tbf rate 6mbit burst 64k latency 100ms'.split(' ')));
-    const { code, err } = await deploy(cwd);
+    const [{ code }] = await Promise.all([deploy(cwd), untilBytesMove('built_web.1')]);
     await bed.exec(1, 'tc qdisc del dev eth0 root'.split(' '));
     expect(code).toBe(0);
-    expect(err).toMatch(/^built_web\.1 on \S+: pulling, .* MiB from \S+$/m);
   });
 });

@@ -12,12 +12,12 @@ if (!ready.ok) console.warn(`left out: the replacement of a Compose project, bec
 it.skipIf(!ready.ok)(
   'the shop moves from Compose to shoal: no order is lost, and never two write',
   async () => {
-    const bed = await mesh('e2e-compose', 1, { apps: SHOP_APPS });
+    const bed = await mesh('e2e-replace', 1, { apps: SHOP_APPS });
     onTestFinished(() => bed.down());
     const shop = copyExample(bed, 'shop');
     // Compose cannot give one port to two replicas.
     await compose(bed, 1, shop.folder, 'up', '--detach', '--scale', 'web=1');
-    const customers = startCustomers(bed.hosts());
+    const customers = startCustomers(bed.hosts(), { everyMs: 100 });
     onTestFinished(() => customers.stop());
     await customers.untilServed();
 

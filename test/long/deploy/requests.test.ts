@@ -1,42 +1,80 @@
-// Releases of examples/shop under load by a domain, and the checks that the agent makes itself (rules C29, C31, C32).
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { copyExample, type Example } from '../../hosts/apps/examples.ts';
-import { SHOP_APPS, writeVersion } from '../../hosts/apps/shop.ts';
-import type { Bed } from '../../hosts/bed.ts';
+// Applications that run and do not answer: releases under load by a domain, the checks that the agent makes itself, and
+// ports that do not work (rules C29, C31, C32, C47). SHOAL_TEST_RELEASES sets the number of good releases.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type Bed, BUSYBOX_IMAGE } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready } from '../../hosts/public/world.ts';
-import { api, cli, HEAL_MS, mesh } from '../../hosts/scenario.ts';
+import { api, cli, HEAL_MS, mesh, servicesAt, tasksAt } from '../../hosts/scenario.ts';
+import { eventsAt, troublesAt } from './answers.ts';
 
-const GOOD_RELEASES = Number(process.env.SHOAL_TEST_RELEASES ?? 2);
+const GOOD_RELEASES = Number(process.env.SHOAL_TEST_RELEASES ?? 1);
 const WAIT = { timeout: HEAL_MS, interval: 500 };
+const SHORT_WATCH = ['--monitor', '1s'];
 
-describe.skipIf(!ready.ok)('the shop behind a domain', () => {
-  let bed: Bed;
-  let shop: Example;
-  let timer: NodeJS.Timeout;
+let bed: Bed;
+
+const shoal = (...args: string[]) => tell(bed.host(1), ...args);
+
+const busybox = (script: string, more: object = {}) => ({
+  image: BUSYBOX_IMAGE,
+  init: true,
+  command: ['sh', '-c', script.replaceAll('$', '$$$$')],
+  ...more,
+});
+
+/** Serves `/cgi-bin/order`, which answers 201 if the shell command `condition` succeeds, and else 500. Its check stays well. */
+function orderServer(condition: string, more: object) {
+  const answer = String.raw`printf "Status: $status\r\nContent-Type: text/plain\r\n\r\n"`;
+  const script = `mkdir /tmp/cgi-bin
+touch /tmp/healthz
+cat >/tmp/cgi-bin/order <<'END'
+#!/bin/sh
+if ${condition}; then status='201 Created'; else status='500 Failed'; fi
+${answer}
+END
+chmod +x /tmp/cgi-bin/order
+exec httpd -f -h /tmp`;
+  return busybox(script, { expose: ['80'], 'x-shoal': { check: '/healthz' }, ...more });
+}
+
+function writeStack(stack: string, services: object): string {
+  const file = join(bed.host(1).dir, `${stack}.yml`);
+  writeFileSync(file, JSON.stringify({ services }));
+  return file;
+}
+
+const deploy = (stack: string, services: object, ...flags: string[]) =>
+  cli(bed.host(1), 'deploy', '-f', writeStack(stack, services), ...flags, stack);
+
+describe.skipIf(!ready.ok)('two hosts', () => {
+  beforeAll(async () => {
+    // The agents watch new tasks for as long as those of users do.
+    vi.stubEnv('SHOAL_MONITOR', '');
+    bed = await mesh('long-requests', 2);
+  });
+  afterAll(() => bed?.down());
+
+  describe('with a shop behind a domain', releases);
+  describe('with tasks that only seem to run', checks);
+});
+
+function releases(): void {
   const statuses: number[] = [];
-  const shoal = (...args: string[]) => tell(bed.host(1), ...args);
-  const deployOther = (stack: string, services: object, after = '') =>
-    bed.exec(1, [
-      'bash',
-      '-o',
-      'pipefail',
-      '-c',
-      `echo "$0" | shoal deploy --timeout 20s -f - ${stack} ${after}`,
-      JSON.stringify({ services }),
-    ]);
+  let timer: NodeJS.Timeout;
 
-  /** Lets each version fail this share of its orders. Its health check stays well. */
-  function writeRelease(version: string, share: number): void {
-    writeVersion(shop, version);
-    shop.edit(
-      'app/shop.py',
-      'def order():\n',
-      `def order():\n    if __import__("random").random() < ${share}:\n        return "", 500\n`,
-    );
-  }
+  /** The app fails `percent` of the orders that `web` passes on, chosen by their process ids. */
+  const release = (version: string, percent: number, ...flags: string[]) => {
+    const web = orderServer('wget -qO /dev/null http://app/cgi-bin/order', { depends_on: ['app'] });
+    const app = orderServer(`[ $(($$ % 100)) -ge ${percent} ]`, {
+      environment: { VERSION: version },
+      deploy: { replicas: 2 },
+    });
+    return deploy('shop', { web, app }, '--timeout', '5m', ...flags);
+  };
 
   async function failuresOfNext(count: number): Promise<number> {
     const first = statuses.length;
@@ -45,79 +83,115 @@ describe.skipIf(!ready.ok)('the shop behind a domain', () => {
   }
 
   beforeAll(async () => {
-    // The agents watch new tasks for as long as those of users do.
-    vi.stubEnv('SHOAL_MONITOR', '');
-    bed = await mesh('long-requests', 2, { apps: SHOP_APPS });
     await prepareCaddyImage(bed);
     await shoal('domains', 'set', '--image', CADDY_IMAGE);
-    shop = copyExample(bed, 'shop');
-    writeRelease('1.0', 0.01);
-    await shop.deploy();
+    expect(await release('1', 1, ...SHORT_WATCH)).toMatchObject({ code: 0 });
     await shoal('expose', '-d', 'shop_web', 'http://shop.test');
-    const order = { body: 'item=tea', headers: { 'content-type': 'application/x-www-form-urlencoded' } };
     timer = setInterval(async () => {
-      const answer = await visit(bed.host(1).address, 'http://shop.test/orders', order).catch(() => null);
+      const answer = await visit(bed.host(1).address, 'http://shop.test/cgi-bin/order').catch(() => null);
       statuses.push(answer?.status ?? 0);
     }, 100);
   });
   afterAll(async () => {
     clearInterval(timer);
-    await bed?.down();
+    await shoal('rm', '--stack', 'shop');
   });
 
-  it('has its requests in top and the metrics', async () => {
+  it('count its requests in top and the metrics', async () => {
     const counted = async () =>
       (await api(bed.host(2)).call('GET /usage', {})).data.domains?.[0]?.requests ?? 0;
     await expect.poll(counted, WAIT).toBeGreaterThan(100);
-    expect(await shoal('top', '--once')).toMatch(/shop\.test +\d{3} +\d+ +\d+ ms/);
+    expect(await shoal('top', '--once')).toContain('shop.test');
     const metrics = await bed.exec(1, ['busybox', 'wget', '-qO-', 'http://127.0.0.1:7080/metrics']);
     expect(metrics.stdout).toMatch(/shoal_domain_requests_total\{name="shop.test"\} \d{3}/);
-    expect(await shoal('status', 'shop')).toMatch(/^all is well.*risk no-backup: .*shop_cache, shop_db/s);
+    expect(await cli(bed.host(1), 'status', 'shop')).toMatchObject({ code: 0 });
   });
 
-  it('ends a healthy release that answers 500 with 1, and the former one serves', async () => {
-    writeRelease('2', 1);
-    const { code, stderr } = await shop.run('shoal', 'deploy', '--build', '--timeout', '5m');
-    expect([code, stderr]).toEqual([
-      1,
-      expect.stringMatching(/requests for shop\.test failed with the new release/),
-    ]);
+  it('end a healthy release that answers 500 with 1, and the former one serves', async () => {
+    const { code, err } = await release('2', 100);
+    expect([code, err]).toEqual([1, expect.stringContaining('shop.test')]);
     await expect.poll(() => failuresOfNext(40), WAIT).toBeLessThan(4);
-    expect(await cli(bed.host(2), 'status')).toMatchObject({
-      code: 1,
-      out: expect.stringContaining('shop_app has stopped'),
-    });
-    expect(await shoal('top', '--since', '1h')).toMatch(/shop\.test +\d+\.\d/);
+    expect(await troublesAt(bed.host(2), 'shop')).toContainEqual(
+      expect.objectContaining({ kind: 'update-stopped', subject: { type: 'service', name: 'shop_app' } }),
+    );
+    const { data } = JSON.parse(await shoal('top', '--since', '1h', '--json'));
+    expect(data.domains).toMatchObject([{ domain: 'shop.test' }]);
   });
 
-  it('asks a check itself, tells of processes that are killed for memory, and keeps its verdict in a closed pipe', async () => {
-    const busybox = (command: string, more: object) => ({
-      image: 'shoal/busybox:test',
-      init: true,
-      command: ['sh', '-c', command],
-      ...more,
-    });
-    const server = 'sleep 2; touch /tmp/healthz; httpd -f -p 81 -h /tmp';
-    const hungry = busybox('sleep 2; tail /dev/zero; sleep 1d', { mem_limit: '16m', memswap_limit: '16m' });
-    const good = await deployOther('a', {
-      web: busybox(server, { 'x-shoal': { check: '81/healthz' } }),
-      hungry,
-    });
-    expect(good.code, good.stderr).toBe(0);
-    await expect.poll(() => shoal('ps', 'a'), WAIT).toContain('killed for memory');
-    const wrong = busybox(server, {
-      'x-shoal': { check: '81/none' },
-      healthcheck: { start_period: '3s', interval: '1s' },
-    });
-    expect((await deployOther('b', { web: wrong }, '2>&1 | head -n 1')).code).toBe(1);
-    expect(await shoal('events', '--service', 'b_web')).toContain('GET /none at port 81 answered 404');
-  });
-
-  it('ends good releases with 0, although each fails 1 % of its requests', { timeout: 0 }, async () => {
+  it('end good releases with 0, although each fails 1 % of its requests', { timeout: 0 }, async () => {
     for (let number = 0; number < GOOD_RELEASES; number++) {
-      writeRelease(`3.${number}`, 0.01);
-      await shop.deploy('--build');
+      const { code, err } = await release(`3.${number}`, 1);
+      expect(code, err).toBe(0);
     }
     expect(await failuresOfNext(40)).toBeLessThan(5);
   });
-});
+}
+
+function checks(): void {
+  const SERVER = 'sleep 2; touch /tmp/healthz; httpd -f -p 81 -h /tmp';
+
+  it('ask a check themselves, and tell of processes that are killed for memory', async () => {
+    onTestFinished(async () => void (await shoal('rm', '--stack', 'checked')));
+    const web = busybox(SERVER, { 'x-shoal': { check: '81/healthz' } });
+    const hungry = busybox('sleep 2; tail /dev/zero; sleep 1d', { mem_limit: '16m', memswap_limit: '16m' });
+    const { code, err } = await deploy('checked', { web, hungry }, ...SHORT_WATCH);
+    expect(code, err).toBe(0);
+    const killed = async () => {
+      const tasks = await tasksAt(bed.host(1));
+      return tasks.filter(({ outOfMemoryAt }) => outOfMemoryAt).map(({ name }) => name);
+    };
+    await expect.poll(killed, WAIT).toEqual(['checked_hungry.1']);
+  });
+
+  it('end a deploy whose check fails with 1, also in a closed pipe', async () => {
+    onTestFinished(async () => void (await shoal('rm', '--stack', 'wrong')));
+    const web = busybox(SERVER, {
+      'x-shoal': { check: '81/none' },
+      healthcheck: { start_period: '3s', interval: '1s' },
+    });
+    const line = `shoal deploy --timeout 15s -f ${writeStack('wrong', { web })} wrong 2>&1 | head -n 1`;
+    expect(await bed.exec(1, ['bash', '-o', 'pipefail', '-c', line])).toMatchObject({ code: 1 });
+    const events = async () => JSON.stringify(await eventsAt(bed.host(1), '--service', 'wrong_web'));
+    await expect.poll(events, WAIT).toMatch(/\/none.*\b404\b/);
+  });
+
+  it('let doctor find a port that answers 500', async () => {
+    onTestFinished(async () => void (await shoal('rm', '--stack', 'broken')));
+    const answer = String.raw`printf 'HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n'; sleep 1`;
+    const server = busybox(`nc -ll -p 80 -e sh -c "${answer}"`, { ports: ['8081:80'] });
+    expect(await deploy('broken', { server }, ...SHORT_WATCH)).toMatchObject({ code: 0 });
+    const faults = async () => (await api(bed.host(1)).call('GET /entry', {})).data.faults;
+    await expect.poll(faults, WAIT).toContainEqual(expect.stringMatching(/\b8081\b.*\b500\b/));
+  });
+
+  it('tell in a deploy of a port that a program of a host has', async () => {
+    onTestFinished(async () => void (await shoal('rm', '--stack', 'shut')));
+    const other = 'timeout 60 busybox nc -ll -p 8082 -e true </dev/null >/dev/null 2>&1 &';
+    await bed.exec(2, ['sh', '-c', other]);
+    const web = busybox('httpd -f', { ports: ['8082:80'] });
+    const { code, err } = await deploy('shut', { web }, ...SHORT_WATCH);
+    expect([code, err]).toEqual([0, expect.stringContaining('8082')]);
+    const service = (await servicesAt(bed.host(1))).find(({ name }) => name === 'shut_web');
+    expect(service?.shutPorts).toEqual([expect.stringContaining('h2')]);
+  });
+
+  it('let an old task serve until the new one listens, and call one that never does a trouble', async () => {
+    const release = async (version: string, address: string): Promise<void> => {
+      const script = `echo ${version} >/tmp/index.html; sleep 4; httpd -f -p ${address} -h /tmp`;
+      const web = busybox(script, { ports: ['8083:80'] });
+      const { code, err } = await deploy('late', { web }, ...SHORT_WATCH);
+      expect(code, err).toBe(0);
+    };
+    const page = () =>
+      visit(bed.host(2).address, 'http://web.test:8083/').then(({ text }) => text.trim(), String);
+    await release('one', '80');
+    await expect.poll(page, WAIT).toBe('one');
+    const pages: Promise<string>[] = [];
+    const timer = setInterval(() => pages.push(page()), 200);
+    await release('two', '80').finally(() => clearInterval(timer));
+    expect([...new Set([...(await Promise.all(pages)), await page()])]).toEqual(['one', 'two']);
+    await release('three', '127.0.0.1:80');
+    expect(await troublesAt(bed.host(2), 'late')).toMatchObject([{ kind: 'not-listening' }]);
+    expect(await cli(bed.host(2), 'status', 'late')).toMatchObject({ code: 1 });
+  });
+}

@@ -1,11 +1,12 @@
-// A stack on real hosts, with the words that a user of Docker would guess (rules C19, C50, C51).
-import { mkdirSync, writeFileSync } from 'node:fs';
+// A stack on real hosts is stopped, started, rolled back and removed (rules C19, C50, C51).
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { cli, deploy, HEAL_MS, mesh, tasksAt } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { volumesAt } from '../data/standby.ts';
+import { troublesAt } from './answers.ts';
 
 const WAIT = { timeout: HEAL_MS, interval: 500 };
 
@@ -54,24 +55,29 @@ describe.skipIf(!available().ok)('a stack', () => {
     // The database goes to h2, and may have its standby on h1.
     await shoal('host', 'pause', 'h1');
     await deploy(bed, 1, 'shop', shop('1'), '-d');
-    await until('db runs', HEAL_MS, async () => /h2 +running/.test(await shoal('ps', 'shop_db')));
+    await until('db runs', HEAL_MS, async () => {
+      const tasks = await tasksAt(bed.host(1));
+      return tasks.some(({ service, state }) => service === 'shop_db' && state === 'running');
+    });
     await shoal('host', 'activate', 'h1');
     await deploy(bed, 1, 'shop', shop('1'), '--monitor', '1s');
-    const volume = () => shoal('volume', 'inspect', 'shop_data');
-    await until('a standby', HEAL_MS, async () => (await volume()).includes('stage: current'));
+    await until('a standby', HEAL_MS, async () => {
+      const volume = (await volumesAt(bed.host(1))).find(({ name }) => name === 'shop_data');
+      return volume?.standby?.copies.some(({ stage }) => stage === 'current');
+    });
   });
   afterAll(() => bed?.down());
 
   it('stops with its dependants first, gives its standby a last pass, and starts with all its data', async () => {
-    ok(await bed.exec(1, ['shoal', 'exec', 'shop_db', 'touch', '/data/last-write']));
+    await shoal('exec', 'shop_db', 'touch', '/data/last-write');
     const stopped = await cli(bed.host(1), 'stop', 'shop');
-    expect(stopped).toMatchObject({ code: 0, err: expect.stringContaining('could now delete shop_data') });
+    expect(stopped).toMatchObject({ code: 0, err: expect.stringContaining('shop_data') });
     expect(await cli(bed.host(1), 'logs', 'shop_db')).toMatchObject({
       err: expect.stringContaining('/goodbye'),
     });
     for (const host of [1, 2]) expect((await bed.docker(host, 'ps', '-q')).stdout).toBe('');
     // The one trouble is that of the running stack: no standby has its volume without a name.
-    expect((await cli(bed.host(1), 'status', 'shop')).out).toMatch(/^1 thing .*stopped: shop_app.*\/cache/s);
+    expect(await troublesAt(bed.host(1), 'shop')).toMatchObject([{ kind: 'unsaved-data' }]);
     const standby = async () =>
       (await bed.exec(1, ['find', join(bed.host(1).dir, 'docker/volumes'), '-name', 'last-write'])).stdout;
     await expect.poll(standby, WAIT).toContain('last-write');
@@ -80,9 +86,8 @@ describe.skipIf(!available().ok)('a stack', () => {
     expect(await lines('shop_migrate')).toEqual(['migrated']);
   });
 
-  it('names the way back after a failed deploy, which also takes the worker back', async () => {
-    const failure = await deploy(bed, 1, 'shop', shop('bad')).catch(String);
-    expect(failure).toContain('shop_app, shop_worker took the release: `shoal rollback shop` takes it back');
+  it('is rolled back after a failed deploy, and so is the worker that took it', async () => {
+    await expect(deploy(bed, 1, 'shop', shop('bad'))).rejects.toThrow('shoal rollback shop');
     await expect.poll(() => variable('shop_worker'), WAIT).toBe('bad');
     await shoal('rollback', '--monitor', '1s', 'shop');
     expect([await variable('shop_app'), await variable('shop_worker')]).toEqual(['1', '1']);
@@ -98,55 +103,9 @@ describe.skipIf(!available().ok)('a stack', () => {
       .poll(() => lines('shop_worker'), WAIT)
       .toEqual([2, 3, 4, 5, 6, 7].map((V) => `release ${V}`));
     expect(await lines('--previous', 'shop_worker')).toEqual(['release 6']);
-    expect((await cli(bed.host(2), 'logs', '--since', '1h', 'shop_worker')).err).toContain(
-      'there are lines only from',
-    );
+    const { out } = await cli(bed.host(2), 'logs', '--json', '--since', '1h', 'shop_worker');
+    expect(JSON.parse(out.split('\n')[0]!)).toMatchObject({ stream: 'shoal', task: 'shop_worker' });
     expect(await lines('--until', '1h', 'shop_worker')).toEqual(['']);
-  });
-
-  it('prints its file, which changes nothing from an empty folder', async () => {
-    expect((await cli(bed.host(2), 'stack', 'config', 'shop')).err).toContain(
-      'deployed: shop_app, shop_worker',
-    );
-    await deploy(bed, 1, 'shop', shop('8'), '--monitor', '1s');
-    const { out, err } = await cli(bed.host(2), 'stack', 'config', 'shop');
-    expect([out.includes('hello'), err]).toEqual([false, '']);
-    const file = join(bed.host(2).dir, 'empty/compose.yaml');
-    mkdirSync(join(file, '..'));
-    writeFileSync(file, out);
-    const { data } = JSON.parse((await cli(bed.host(2), 'deploy', '--json', '-d', '-f', file)).out);
-    expect(data.map(({ result }: { result: string }) => result)).toEqual(Array(4).fill('unchanged'));
-  });
-
-  it.each([
-    ['stack ls', /shop +4/],
-    ['service ls', /shop_db +shop/],
-    ['node ls', /h2 +alive/],
-    ['stack ps shop', /shop_app.1 +h1 +running/],
-    ['service logs shop_worker', /release 8/],
-    ['service scale shop_worker=2', /2 tasks run/],
-    ['stack deploy -c FILE shop', /replicas 2 -> 1/],
-    ['stop shop', /all tasks have ended/],
-    ['start shop', /3 tasks run/],
-    ['stack config shop', /^name: shop/],
-    ['inspect shop', /^type: stack/],
-    ['logs shop --grep MIGRATED|migrated', /migrated/],
-    ['domain ls', /domain/],
-    ['config get shop_motd', /^hello$/],
-    ['stats shop', /shop_db.1 +h2/],
-    ['service update --env-add A=1 shop_worker', /1 task runs/],
-    ['node inspect h1', /name: h1/],
-    ['volumes', /shop_data +h2/],
-    ['network inspect shop_default', /shop_app/],
-    ['history shop', /shop_worker +.*V/],
-    ['events shop', /shop_db was stopped/],
-    ['why shop', /shop_db.1 is running on h2/],
-  ])('`shoal %s` works at the first guess', async (line, shown) => {
-    const { code, out, err } = await cli(
-      bed.host(1),
-      ...line.replace('FILE', join(bed.host(1).dir, 'shop.yml')).split(' '),
-    );
-    expect([code, out], err).toEqual([0, expect.stringMatching(shown)]);
   });
 
   it('tells when Docker prunes the data of a stopped service', async () => {
@@ -168,8 +127,8 @@ describe.skipIf(!available().ok)('a stack', () => {
     ])
       ok(await bed.docker(1, ...words));
     await expect
-      .poll(async () => (await cli(bed.host(2), 'status', 'notes')).out, WAIT)
-      .toContain('notes_text is missing on h1');
+      .poll(() => troublesAt(bed.host(2), 'notes'), WAIT)
+      .toContainEqual(expect.objectContaining({ kind: 'waits-for-data' }));
   });
 
   it('is removed with its dependants first', async () => {
@@ -177,7 +136,7 @@ describe.skipIf(!available().ok)('a stack', () => {
     const output = bed.docker(2, 'logs', '--follow', '--tail', '0', db!.containerId!);
     const [app] = (await tasksAt(bed.host(1))).filter(({ service }) => service === 'shop_app');
     const said = bed.docker(1, 'logs', '--follow', '--tail', '0', app!.containerId!);
-    expect(await shoal('stack', 'rm', 'shop')).toContain('removed shop_');
+    await shoal('stack', 'rm', 'shop');
     expect([(await output).stderr, (await said).stderr]).toEqual([expect.stringContaining('/goodbye'), '']);
   });
 });
