@@ -4,11 +4,12 @@ import { copyExample } from '../../hosts/apps/examples.ts';
 import { type Bed, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { cli, live, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { live, mesh, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { volumesAt } from '../data/standby.ts';
+import { troublesAt } from '../deploy/answers.ts';
 
-const WAIT = { timeout: 240_000, interval: 1_000 };
+const WAIT = { timeout: 240_000, interval: 2_000 };
 const MEMBERS = [1, 2, 3];
 const BROKER = 'rabbitmq_broker';
 
@@ -108,22 +109,6 @@ describe.skipIf(!available().ok)('Redis with Sentinel, and RabbitMQ', () => {
     await expectWhole();
   });
 
-  it('come through moves', async () => {
-    const name = await master();
-    const from = await hostOf(`sentinel_${name}`);
-    for (const to of [without(from)[0], from])
-      await tell(bed.host(1), 'volume', 'move', `sentinel_${name}`, '--to', `h${to}`);
-    await tell(
-      bed.host(1),
-      'volume',
-      'move',
-      'rabbitmq_data',
-      '--to',
-      `h${without(await hostOf(BROKER))[0]}`,
-    );
-    await expectWhole();
-  });
-
   it('come through a drain', async () => {
     const host = `h${await hostOf(BROKER)}`;
     await tell(bed.host(1), 'host', 'drain', host);
@@ -142,22 +127,31 @@ describe.skipIf(!available().ok)('Redis with Sentinel, and RabbitMQ', () => {
     await expectWhole();
   });
 
-  it("come through the loss of the broker's host", async () => {
-    const lost = await hostOf(BROKER);
-    await bed.kill(lost);
-    await untilQueued(without(lost)[0]!);
-    expect((await cli(live(bed)[0]!, 'alerts')).out).toContain(`has taken over rabbitmq_data from h${lost}`);
-    await bed.raise(lost);
+  it("come through moves, which bring the broker to the master's host", async () => {
+    const move = (volume: string, to: number) =>
+      tell(bed.host(1), 'volume', 'move', volume, '--to', `h${to}`);
+    const name = await master();
+    const from = await hostOf(`sentinel_${name}`);
+    for (const to of [without(from)[0]!, from]) await move(`sentinel_${name}`, to);
+    await expectWhole();
+    const shared = await hostOf(`sentinel_${await master()}`);
+    if ((await hostOf(BROKER)) === shared) await move('rabbitmq_data', without(shared)[0]!);
+    await move('rabbitmq_data', shared);
     await expectWhole();
   });
 
-  it("still fail over when the master's host is lost", async () => {
+  it('both fail over when that host is lost, and are whole again when it returns', async () => {
     const former = await master();
-    const lost = await hostOf(`sentinel_${former}`);
+    const lost = await hostOf(BROKER);
+    expect(await hostOf(`sentinel_${former}`)).toBe(lost);
     const hosts = await Promise.all(MEMBERS.map((member) => hostOf(`sentinel_sentinel-${member}`)));
     const witness = 1 + hosts.findIndex((host) => host !== lost);
     await bed.kill(lost);
     await expect.poll(() => master(witness), WAIT).toMatch(new RegExp(`^(?!${former})redis-\\d$`));
     expect(await redis(await master(witness), 'get', 'orders')).toBe(String(written));
+    await untilQueued(without(lost)[0]!);
+    expect(await troublesAt(live(bed)[0]!)).toContainEqual(expect.objectContaining({ kind: 'taken-over' }));
+    await bed.raise(lost);
+    await expectWhole();
   });
 });

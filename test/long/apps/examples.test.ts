@@ -1,9 +1,13 @@
 // The other projects of examples/ start on three hosts, and survive the loss of a host that has none of their data.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { copyExample } from '../../hosts/apps/examples.ts';
-import { SHOP_APPS, untilRunning } from '../../hosts/apps/shop.ts';
+import { copyExample, type Example } from '../../hosts/apps/examples.ts';
+import { loadApps } from '../../hosts/apps/images.ts';
+import type { App } from '../../hosts/apps/recipes.ts';
+import { untilRunning } from '../../hosts/apps/shop.ts';
 import { type Bed, type Host, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
@@ -21,11 +25,22 @@ const BLOG = 'http://blog.example.com';
 
 let bed: Bed;
 
-/** Switches off a host that runs none of these services, and waits until the others have noticed. */
-async function loseHostWithout(...services: string[]): Promise<void> {
-  const taken = (await Promise.all(services.map((service) => running(bed, service)))).flat();
-  const free = bed.hosts().find(({ index }) => !taken.some(({ host }) => host === index));
-  await bed.kill(free!.index);
+/** Loading an image is costly, so only h1 gets those of the services with data. */
+const ON_FIRST_HOST: App[] = ['postgres', 'redis', 'wordpress', 'mariadb', 'prometheus', 'syslog-ng'];
+
+/** Copies an example, and places these of its services on h1. */
+function copyWithData(name: string, services: string[]): Example {
+  const example = copyExample(bed, name);
+  const file = join(example.folder, 'compose.yml');
+  const compose = parseDocument(readFileSync(file, 'utf8'));
+  for (const service of services)
+    compose.setIn(['services', service, 'deploy', 'placement', 'constraints'], ['node.hostname == h1']);
+  writeFileSync(file, String(compose));
+  return example;
+}
+
+async function lose(index: number): Promise<void> {
+  await bed.kill(index);
   await untilAllAlive(bed);
 }
 
@@ -75,23 +90,22 @@ async function untilAllAreScraped(): Promise<void> {
 
 describe.skipIf(!ready.ok)('the example', () => {
   beforeAll(async () => {
-    bed = await mesh('long-examples', 3, {
-      apps: [...SHOP_APPS, 'wordpress', 'mariadb', 'etcd', 'prometheus', 'syslog-ng'],
-    });
+    bed = await mesh('long-examples', 3, { apps: ['nginx', 'python', 'etcd'] });
+    await loadApps(ON_FIRST_HOST, [bed.host(1).dockerSocket]);
   });
   beforeEach(() => restore(bed));
   afterAll(() => bed?.down());
 
-  it('etcd takes writes and keeps them while each host is lost in turn', async () => {
+  it('etcd takes writes and keeps them while two hosts are lost in turn', async () => {
     await copyExample(bed, 'etcd').deploy();
     const members = [1, 2, 3];
     const hosts = await Promise.all(
       members.map(async (member) => (await running(bed, `etcd_etcd${member}`))[0]!.host),
     );
     expect(hosts.toSorted()).toEqual([1, 2, 3]);
-    for (const [at, member] of members.entries()) {
+    for (const [at, member] of members.slice(0, 2).entries()) {
       await bed.kill(hosts[at]!);
-      await etcdctl((member % 3) + 1, 'put', `without/${member}`, 'written');
+      await etcdctl(member + 1, 'put', `without/${member}`, 'written');
       await bed.raise(hosts[at]!);
       const keys = await etcdctl(member, 'get', '--prefix', 'without/', '--keys-only');
       expect(keys.split(/\s+/)).toEqual(members.slice(0, member).map((one) => `without/${one}`));
@@ -101,7 +115,7 @@ describe.skipIf(!ready.ok)('the example', () => {
   it('wordpress is installed under its domain, and every host that is left shows it', async () => {
     await prepareCaddyImage(bed);
     await tell(bed.host(1), 'domains', 'set', '--image', CADDY_IMAGE);
-    await copyExample(bed, 'wordpress').deploy();
+    await copyWithData('wordpress', ['wordpress', 'db']).deploy();
     const { address } = bed.host(1);
     const redirect = async () => (await visit(address, `${BLOG}/`)).headers.location;
     await expect.poll(redirect, TIMEOUTS).toBe(`${BLOG}/wp-admin/install.php`);
@@ -111,29 +125,17 @@ describe.skipIf(!ready.ok)('the example', () => {
     });
     expect(text).toContain('Success!');
     await untilBlogShows('Fish');
-    await loseHostWithout('wordpress_wordpress', 'wordpress_db');
+    await lose(3);
     await untilBlogShows('Fish');
   });
 
   it("monitoring finds all agents and the shop's replicas, also those that replace lost ones, and collects their logs", async () => {
-    const shop = copyExample(bed, 'shop');
-    // PostgreSQL and Redis share a host, so that one host is left without data wherever Prometheus runs.
-    for (const image of ['postgres:15', 'redis:7'])
-      shop.edit(
-        'compose.yml',
-        `image: ${image}`,
-        '$&\n    deploy: {placement: {constraints: [node.hostname == h1]}}',
-      );
+    const shop = copyWithData('shop', ['db', 'cache']);
     await shop.deploy();
-    const monitoring = copyExample(bed, 'monitoring');
-    monitoring.edit(
-      'compose.yml',
-      'image: balabit/syslog-ng:3.38.1',
-      '$&\n    deploy: {placement: {constraints: [node.hostname == h1]}}',
-    );
-    await monitoring.deploy();
+    await copyWithData('monitoring', ['prometheus', 'logs']).deploy();
     await untilAllAreScraped();
-    await loseHostWithout('shop_db', 'monitoring_prometheus', 'monitoring_logs');
+    const replica = (await running(bed, 'shop_app')).find(({ host }) => host !== 1);
+    await lose(replica!.host);
     await untilAllAreScraped();
     await shop.deploy(
       '-f',

@@ -1,4 +1,5 @@
 // A week's accidents of examples/shop, while customers order all the time. The tests are the steps of one story, in order.
+// SHOAL_TEST_AWAY_SECONDS sets for how long an agent is stopped. deploy/bad-releases.test.ts has the updates that fail.
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
@@ -17,11 +18,12 @@ import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { HEAL_MS, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { countOnWire } from '../../hosts/wire.ts';
 
 const ready = available();
 if (!ready.ok) console.warn(`left out: the shop's story, because ${ready.why}`);
 
-const AGENT_AWAY_MS = 120_000;
+const AGENT_AWAY_MS = 1_000 * Number(process.env.SHOAL_TEST_AWAY_SECONDS ?? 20);
 
 let bed: Bed;
 let shop: Example;
@@ -61,9 +63,11 @@ async function scaleTo(replicas: number): Promise<void> {
   await untilRunning(bed, 'shop_app', replicas);
 }
 
-async function crash(service: string): Promise<void> {
-  const [victim] = await running(bed, service);
-  ok(await bed.docker(victim!.host, 'kill', victim!.id));
+async function crash(services: string[]): Promise<void> {
+  for (const service of services) {
+    const [victim] = await running(bed, service);
+    ok(await bed.docker(victim!.host, 'kill', victim!.id));
+  }
   await customers.untilServed();
   await reachesAll();
 }
@@ -81,7 +85,7 @@ describe.skipIf(!ready.ok)('the shop', () => {
     await join(2);
     shop = copyExample(bed, 'shop');
     await shop.deploy();
-    customers = startCustomers([bed.host(1), bed.host(2)]);
+    customers = startCustomers([bed.host(1), bed.host(2)], { everyMs: 100 });
   });
   afterEach(async () => expect(await lostOrders(bed.host(1), customers.orders)).toEqual([]));
   afterAll(async () => {
@@ -101,13 +105,12 @@ describe.skipIf(!ready.ok)('the shop', () => {
       expect(customers.orders.findLast(({ receipt }) => receipt)?.receipt?.version).toBe('2');
     }));
 
-  it.for(['shop_app', 'shop_db', 'shop_cache'])('serves again after a crash of %s', (service) =>
-    withSameProxies(() => crash(service)),
-  );
+  it('serves again after a crash of a replica, the database and the cache', () =>
+    withSameProxies(() => crash(['shop_app', 'shop_db', 'shop_cache'])));
 
   it('fails no order while it scales up and down', () =>
     unnoticed(async () => {
-      for (const replicas of [5, 1, 3]) await scaleTo(replicas);
+      for (const replicas of [4, 1, 3]) await scaleTo(replicas);
       await reachesAll();
     }));
 
@@ -120,21 +123,17 @@ describe.skipIf(!ready.ok)('the shop', () => {
       await reachesAll();
     }));
 
-  it('fails no order while that host is drained', () =>
-    unnoticed(async () => {
-      await shoal('host', 'drain', 'h3');
-      expect(await runsOn(3, 'shop_app')).toBe(false);
-      await reachesAll();
-    }, 3));
-
-  it('fails no order while that host is activated again', () =>
+  it('fails no order while encryption is turned on and off', () =>
     withoutFailure(async () => {
-      await shoal('host', 'activate', 'h3');
-      await untilThirdHasItsShare();
-      await reachesAll();
+      const ordersOnWire = () =>
+        countOnWire(bed, 'POST /orders', () => customers.during(async () => undefined));
+      await shoal('network', 'encrypt', 'on');
+      expect(await ordersOnWire()).toBe(0);
+      await shoal('network', 'encrypt', 'off');
+      expect(await ordersOnWire()).toBeGreaterThan(0);
     }));
 
-  it('serves again after the loss of that host', () =>
+  it('serves again after the loss of the third host', () =>
     withSameProxies(async () => {
       expect(await hostsWithoutData(bed)).toContainEqual(bed.host(3));
       customers.entries = [bed.host(1), bed.host(2)];
@@ -151,7 +150,14 @@ describe.skipIf(!ready.ok)('the shop', () => {
       await reachesAll();
     }));
 
-  it("fails no order while the agent of the database's host is stopped for two minutes", async () => {
+  it('fails no order while that host is drained', () =>
+    unnoticed(async () => {
+      await shoal('host', 'drain', 'h3');
+      expect(await runsOn(3, 'shop_app')).toBe(false);
+      await reachesAll();
+    }, 3));
+
+  it("fails no order while the agent of the database's host is stopped", async () => {
     const [database] = await running(bed, 'shop_db');
     await unnoticed(async () => {
       await bed.stopAgent(database!.host);
@@ -196,8 +202,8 @@ describe.skipIf(!ready.ok)('the shop', () => {
       await shoal('restart', 'shop_web');
     });
     await unnoticed(async () => {
-      await scaleTo(5);
-      await reachesAll(5);
+      await scaleTo(4);
+      await reachesAll(4);
       await scaleTo(2);
       await reachesAll(2);
     });
