@@ -1,4 +1,4 @@
-/** Alerts on three real hosts, with a webhook, a watcher and a mail server. Each test goes on where the last has ended. */
+/** Alerts on three real hosts, with two webhooks, a watcher and a mail server. Each test goes on where the last has ended. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
@@ -21,37 +21,42 @@ const JOB = `services:
 
 describe.skipIf(!available().ok)('alerts on real hosts', () => {
   let bed: Bed;
-  let [hook, watcher]: Receiver[] = [];
+  /** `late` is down while a host dies. */
+  let [hook, late, watcher]: Receiver[] = [];
   let mail: Awaited<ReturnType<typeof startMailServer>>;
-  /** the host that words the messages, the one that sends them unless that is the same, and the third */
-  let [teller, sender, third]: Host[] = [];
+  /** the host that words the messages */
+  let teller: Host;
 
-  const told = ({ name }: Host, state?: 'firing' | 'resolved') =>
-    aboutLossOf(name, hook!.hooked('/hook'), state);
+  const told = (receiver: Receiver, state?: 'firing' | 'resolved') =>
+    aboutLossOf(teller.name, receiver.hooked('/hook'), state);
   /** On a slow machine a host is away for long enough to get its one follow-up, the second message of its incident. */
-  const statesOf = (host: Host) =>
-    told(host)
+  const statesAt = (receiver: Receiver) =>
+    told(receiver)
       .filter(({ id, state }) => state !== 'firing' || !id.endsWith('-2'))
       .map(({ state }) => state);
-  const untilTold = (host: Host, state: 'firing' | 'resolved') =>
-    until(`${host.name} is told as ${state}`, WAIT_MS, async () => told(host, state)[0]);
+  const untilTold = (receiver: Receiver, state: 'firing' | 'resolved') =>
+    until(`${teller.name} is told as ${state}`, WAIT_MS, async () => told(receiver, state)[0]);
+  const mailsAboutTeller = (): number =>
+    mail.got.filter(({ head }) => new RegExp(`^Subject: .*\\b${teller.name}\\b`, 'm').test(head)).length;
 
   beforeAll(async () => {
     bed = await scene.mesh('alerts', 3);
     const address = gatewayOf(load(bed.name).subnet);
-    [hook, watcher, mail] = [
+    [hook, late, watcher, mail] = [
+      await startReceiver(address),
       await startReceiver(address),
       await startReceiver(address),
       await startMailServer({}, address),
     ];
     await scene.deploy(bed, 1, 'shop', STACK);
     await tell(bed.host(1), 'notify', 'add', `${hook.url}/hook`);
+    await tell(bed.host(1), 'notify', 'add', `${late.url}/hook`, '--name', 'late');
     await tell(bed.host(1), 'notify', 'add', watcher.url, '--every', '2s');
     await tell(bed.host(1), 'notify', 'add', `smtp://${mail.withLogin}?tls=off`, '--to', 'ops@example.test');
   });
 
   afterAll(async () => {
-    for (const server of [hook, watcher, mail]) server?.close();
+    for (const server of [hook, late, watcher, mail]) server?.close();
     await bed?.down();
   });
 
@@ -60,67 +65,35 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
     const first = await until('a message', WAIT_MS, async () => hook!.hooked('/hook')[0]);
     expect(first.alerts).toMatchObject([{ kind: 'job-failed' }]);
     await tell(bed.host(1), 'rm', '--stack', 'once');
-    const rank = ({ name, address }: Host): number =>
-      name === first.from ? 0 : address === first.peer ? 1 : 2;
-    [teller, sender, third] = bed.hosts().toSorted((a, b) => rank(a) - rank(b));
+    teller = bed.hosts().find(({ name }) => name === first.from)!;
   });
 
-  it('the death of the host that tells is told once, also by mail, and so is its return', async () => {
+  it('the death of the host that tells is told once, also by mail, and a receiver that is down holds up no other', async () => {
+    const other = bed.host((teller.index % 3) + 1);
+    late!.close();
     const began = performance.now();
-    await bed.kill(teller!.index);
-    const { at, alerts } = await untilTold(teller!, 'firing');
+    await bed.kill(teller.index);
+    const { at, alerts } = await untilTold(hook!, 'firing');
     scene.measured('a dead host that was the one to tell is told after', at - began);
-    expect(alerts[0]).toMatchObject({ kind: 'host-failed', command: `shoal events --host ${teller!.name}` });
-    expect(await tell(third!, 'alerts')).toContain(`critical: ${teller!.name} has failed`);
+    expect(alerts[0]).toMatchObject({ kind: 'host-failed', subject: { name: teller.name } });
+    const { data: troubles } = await scene.api(other).call('GET /alerts', {});
+    expect(troubles).toContainEqual(expect.objectContaining({ kind: 'host-failed', severity: 'critical' }));
     await until('the watcher is called', WAIT_MS, async () => watcher!.got.some((call) => call.at > at));
-    await bed.raise(teller!.index);
-    await untilTold(teller!, 'resolved');
-    expect(statesOf(teller!)).toEqual(['firing', 'resolved']);
-    const subjects = () =>
-      mail.got.flatMap(
-        ({ head }) => new RegExp(`^Subject: \\[shoal\\] (\\w+): ${teller!.name} `, 'm').exec(head)?.[1] ?? [],
-      );
-    await until('the last mail', WAIT_MS, async () => subjects().includes('Resolved'));
-    expect(subjects().join()).toMatch(/^Critical,(Critical,)?Resolved$/);
+    await until('the mail', WAIT_MS, () => mailsAboutTeller() > 0);
+    await until('the list of targets has the failure', WAIT_MS, async () => {
+      const { data: targets } = await scene.api(other).call('GET /notify', {});
+      return targets.some(({ name, error, waiting }) => name === 'late' && error !== null && waiting > 0);
+    });
   });
 
-  it('a receiver that is down gets the message later, and the other targets do not wait', async () => {
-    hook!.close();
-    const began = performance.now();
-    await bed.kill(sender!.index);
-    await until('the mail', WAIT_MS, async () =>
-      mail.got.some(({ body }) => body.includes(`Critical: ${sender!.name} has failed`)),
-    );
-    scene.measured('the mail about another dead host has come after', performance.now() - began);
-    await until('ls tells of it', WAIT_MS, async () =>
-      /webhook +failing .*refuses the connection; \d+ messages? wait/.test(
-        await tell(third!, 'notify', 'ls'),
-      ),
-    );
-    await bed.raise(sender!.index);
-    await scene.untilAllAlive(bed);
-    await hook!.reopen();
-    await untilTold(sender!, 'resolved');
-    expect(statesOf(sender!)).toEqual(['firing', 'resolved']);
-  });
-
-  it('ten flaps make at most three messages', async () => {
-    const stateOf = async () =>
-      (await scene.hostsAt(teller!)).find(({ name }) => name === third!.name)?.state;
-    const before = hook!.hooked('/hook').length;
-    for (let flap = 0; flap < 10; flap++) {
-      await bed.cut(third!.index);
-      await until('it has failed', WAIT_MS, async () => (await stateOf()) === 'failed');
-      if (flap === 0) await untilTold(third!, 'firing');
-      await bed.heal(third!.index);
-      await scene.untilAllAlive(bed);
+  it('its return is told once, and the receiver that was down gets both messages in order', async () => {
+    await late!.reopen();
+    await bed.raise(teller.index);
+    for (const receiver of [hook!, late!]) {
+      await untilTold(receiver, 'resolved');
+      expect(statesAt(receiver)).toEqual(['firing', 'resolved']);
     }
-    await untilTold(third!, 'resolved');
-    expect(
-      hook!
-        .hooked('/hook')
-        .slice(before)
-        .map(({ title }) => title),
-    ).toSatisfy((titles) => titles.length <= 3);
+    await until('the last mail', WAIT_MS, () => mailsAboutTeller() >= 2);
+    expect(mailsAboutTeller()).toBeLessThanOrEqual(3);
   });
 });

@@ -9,11 +9,13 @@ import { type Bed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import * as scene from '../../hosts/scenario.ts';
+import { troublesAt } from '../deploy/answers.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: automatic updates, because ${ready.why}`);
 
 const UPDATE_MS = 120_000;
+const WAIT = { timeout: UPDATE_MS, interval: 1_000 };
 
 /** Each migration that ends writes its release into a file in `folder`, which all hosts of a bed see. */
 const compose = (image: string, folder: string): string => `
@@ -52,11 +54,13 @@ describe.skipIf(!ready.ok)('services that follow their tag', { timeout: 3 * UPDA
     );
     return (await Promise.all(read)).map(({ stdout }) => stdout.trim()).join();
   };
-  const untilServes = (page: string) =>
-    until(`both tasks serve ${page}`, UPDATE_MS, async () => {
+  const untilServes = async (page: string): Promise<void> => {
+    const served = async () => {
       const services = await scene.servicesAt(bed.host(at));
-      return services.every(({ update }) => update === null) && (await pages()) === `${page},${page}`;
-    });
+      return services.every(({ update }) => update === null) && pages();
+    };
+    await expect.poll(served, WAIT).toBe(`${page},${page}`);
+  };
   /** Expects that three more checks replace no task. */
   const expectRest = async (): Promise<void> => {
     const before = scene.idsOf(await running(bed, 'shop_app'));
@@ -84,48 +88,25 @@ describe.skipIf(!ready.ok)('services that follow their tag', { timeout: 3 * UPDA
     writeFileSync(file, compose(WEB_IMAGE, bed.host(1).dir));
     expect(await cli('deploy', '-f', file, 'local')).toMatchObject({
       code: expect.toSatisfy((code) => code !== 0),
-      err: expect.stringContaining('no registry gave a digest'),
+      err: expect.stringContaining(WEB_IMAGE),
     });
   });
 
   it('get a new image after its migration', async () => {
     await registry.push(1, 'shop', 'two');
-    await until('a task has the new image', UPDATE_MS, async () => (await pages()).includes('two'));
+    await expect.poll(pages, WAIT).toContain('two');
     expect(migrations()).toEqual(['migrated one', 'migrated two']);
     await untilServes('two');
-    expect((await cli('image', 'updates')).out).toMatch(
-      /shop:latest +shop_app, shop_migrate +2s +.* ago by h\d +\w{12} +current/,
-    );
-    expect((await cli('events', '--since', '10m')).out).toMatch(/shop_app was changed .*an automatic update/);
+    await expect.poll(info, WAIT).toMatchObject({ services: ['shop_app', 'shop_migrate'], state: 'current' });
   });
 
   it('go back from a broken image, tell so, and do not try it again', async () => {
     await registry.push(1, 'shop', 'broken');
     await until('the image is refused', UPDATE_MS, async () => (await info()).state === 'refused');
     await untilServes('two');
-    expect((await cli('alerts')).out).toContain('the automatic update of shop_app has failed');
+    expect(await troublesAt(bed.host(at))).toContainEqual(expect.objectContaining({ kind: 'rolled-back' }));
     await expectRest();
     expect(migrations()).toEqual(['migrated one', 'migrated two', 'migrated broken']);
-  });
-
-  it('stay where an operator has rolled them back to', async () => {
-    await registry.push(1, 'shop', 'three');
-    await untilServes('three');
-    expect(await cli('rollback', 'shop_app')).toMatchObject({ code: 0 });
-    await untilServes('two');
-    await expectRest();
-  });
-
-  it('stay there after a restore', async () => {
-    const file = join(bed.host(1).dir, 'mesh.json');
-    for (const words of [
-      ['backup', file],
-      ['rm', 'shop_app'],
-      ['restore', file],
-    ])
-      expect(await cli(...words)).toMatchObject({ code: 0 });
-    await untilServes('two');
-    await expectRest();
   });
 
   it('are updated by another host when the one that asks dies', async () => {
@@ -134,8 +115,8 @@ describe.skipIf(!ready.ok)('services that follow their tag', { timeout: 3 * UPDA
     const { checkedBy } = await info();
     at = checkedBy === bed.host(1).name ? 2 : 1;
     await bed.kill(3 - at);
-    await registry.push(at, 'shop', 'four');
-    await untilServes('four');
+    await registry.push(at, 'shop', 'three');
+    await untilServes('three');
     expect((await info()).checkedBy).toBe(bed.host(at).name);
   });
 });

@@ -1,4 +1,4 @@
-// Scheduled jobs on real hosts, one of which begins with release 0.2. Each run reports to a server of the test, so shoal's own records prove nothing here.
+// Scheduled jobs on real hosts, one of which runs release 0.4. Each run reports to a server of the test, so shoal's own records prove nothing here.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -6,6 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { JobInfo } from '../../../protocol/contract/jobs.ts';
+import { loadApps } from '../../hosts/apps/images.ts';
+import { APPS } from '../../hosts/apps/recipes.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
 import { formMesh, tell } from '../../hosts/mesh.ts';
@@ -21,12 +23,14 @@ const YEARLY = '0 0 29 2 *';
 const SHOP = `
 services:
   db:
-    image: postgres:15
+    image: ${APPS.postgres.tags[0]}
+    deploy: { placement: { constraints: [node.hostname == h1] } }
     environment: { POSTGRES_PASSWORD: secret }
     volumes: [data:/var/lib/postgresql/data]
     healthcheck: { test: pg_isready -h 127.0.0.1 -U postgres, interval: 1s, start_period: 2m }
   dump:
-    image: postgres:15
+    image: ${APPS.postgres.tags[0]}
+    deploy: { placement: { constraints: [node.hostname == h1] } }
     command: sh -c 'pg_dump -h db -U postgres -f "/dumps/$$SHOAL_SCHEDULED_AT.sql" && ls /dumps'
     environment: { PGPASSWORD: secret }
     volumes: [dumps:/dumps]
@@ -69,7 +73,8 @@ function deploy(index: number, stack: string, services: object | string) {
 
 describe.skipIf(!ready.ok)('scheduled jobs', () => {
   beforeAll(async () => {
-    bed = await raiseBed({ name: `jobs-${process.pid}`, hosts: 3, apps: ['postgres'] });
+    bed = await raiseBed({ name: `jobs-${process.pid}`, hosts: 3 });
+    await loadApps(['postgres'], [bed.host(1).dockerSocket]);
     await once(receiver.listen(0, gateway()), 'listening');
     await Promise.all([prepareImages(bed), bed.startAgent(1), bed.startAgent(2), startReleasedAgent(bed, 3)]);
     await formMesh(bed);
@@ -85,58 +90,32 @@ describe.skipIf(!ready.ok)('scheduled jobs', () => {
 });
 
 function withOlderHost(): void {
-  it('a host of 0.2 takes neither the deploy nor a run, and runs the job after its upgrade', async () => {
-    const services = { all: jobOf(report('all'), { schedule: YEARLY }, { deploy: { mode: 'global' } }) };
-    expect(await deploy(3, 'old', services)).toMatchObject({
-      code: 1,
-      err: expect.stringContaining('this agent does not know'),
-    });
-    const follows = { app: { image: BUSYBOX_IMAGE, 'x-shoal': { update: true } } };
-    expect((await deploy(3, 'old', follows)).err).toContain(
-      'automatic updates, which this agent does not know',
-    );
-    const pinned = jobOf(
-      'true',
-      { schedule: YEARLY },
-      { deploy: { placement: { constraints: ['node.hostname == h3'] } } },
-    );
-    const deployed = await deploy(1, 'old', { ...services, pinned });
-    expect(deployed).toMatchObject({ code: 0, out: expect.stringContaining('2 jobs have a schedule') });
-    expect(deployed.err).toMatch(/old_pinned: next run at .*; no host could take it now/);
-    expect(await cli(1, 'job', 'run', 'old_all')).toMatchObject({ code: 0 });
-    expect(
-      reportsOf('all')
-        .map(({ host }) => host)
-        .toSorted(),
-    ).toEqual(['h1', 'h2']);
-    expect(ok(await bed.docker(3, 'ps', '-aq'))).toBe('');
-    await bed.stopAgent(3).then(() => bed.startAgent(3));
-    await scene.untilAllAlive(bed);
-    expect(await cli(3, 'job', 'run', 'old_pinned')).toMatchObject({ code: 0 });
-    await shoal(1, 'rm', '--stack', 'old');
+  it("a host of 0.4 takes part in a job of today's hosts, and they in one that it has deployed", async () => {
+    for (const deployer of [1, 3]) {
+      const name = `by${deployer}`;
+      const all = jobOf(report(name), { schedule: YEARLY }, { deploy: { mode: 'global' } });
+      expect(await deploy(deployer, name, { all })).toMatchObject({ code: 0 });
+      expect(await cli(deployer, 'job', 'run', `${name}_all`)).toMatchObject({ code: 0 });
+      const hosts = reportsOf(name).map(({ host }) => host);
+      expect(hosts.toSorted()).toEqual(['h1', 'h2', 'h3']);
+      await shoal(1, 'rm', '--stack', name);
+    }
   });
 }
 
 function commands(): void {
   it('dumps a database, and shows the output on every host', async () => {
-    const { code, out, err } = await deploy(1, 'shop', SHOP);
-    expect([code, err]).toEqual([
-      0,
-      expect.stringMatching(/shop_dump: next run at \d+-02-29 02:30 Europe\/Berlin\n/),
-    ]);
-    expect(out).toContain('1 task runs; 1 job has a schedule');
+    expect(await deploy(1, 'shop', SHOP)).toMatchObject({ code: 0 });
+    expect(await jobAt(1, 'shop_dump')).toMatchObject({ next: expect.stringContaining('-02-29T01:30') });
     await shoal(1, 'exec', 'shop_db', 'psql', '-U', 'postgres', '-c', 'create table orders (id int)');
     const ran = await cli(2, 'job', 'run', 'shop_dump');
     expect(ran).toMatchObject({ code: 0, out: expect.stringMatching(/^\S+\.sql\n$/) });
-    const { host } = (await jobAt(2, 'shop_dump')).runs[0]!;
     for (const index of [1, 2, 3])
-      await poll(() => shoal(index, 'logs', 'shop_dump.1')).toContain(`@${host} | ${ran.out.trim()}`);
+      await poll(() => shoal(index, 'logs', 'shop_dump.1')).toContain(ran.out.trim());
     expect(await shoal(3, 'run', 'shop_dump', '--', 'sh', '-c', 'cat /dumps/*')).toContain(
       'CREATE TABLE public.orders',
     );
-    expect(await shoal(1, 'whatif', '--lose', host)).toContain('the scheduled job shop_dump could not run');
-    expect(await shoal(1, 'services')).toMatch(/shop_dump +shop +scheduled-job +0\/0 .*next run in/);
-    expect(await shoal(1, 'job', 'ls')).toMatch(/shop_dump .*Europe\/Berlin +\d+-02-29 02:30 .* succeeded/);
+    expect(await jobAt(1, 'shop_dump')).toMatchObject({ runs: [{ result: 'succeeded', host: 'h1' }] });
     expect(await cli(1, 'doctor')).toMatchObject({ code: 0 });
     await shoal(1, 'rm', '--stack', 'shop');
   });
@@ -149,15 +128,14 @@ function commands(): void {
     expect(await deploy(1, 'odd', services)).toMatchObject({ code: 0 });
     expect(await cli(1, 'job', 'run', 'odd_bad')).toMatchObject({
       code: 7,
-      err: expect.stringMatching(/^no\n.*failed with code 7/),
+      err: expect.stringMatching(/^no\n/),
     });
-    expect(await shoal(1, 'services')).toContain('the last run failed with code 7');
-    expect(await shoal(1, 'stacks')).toContain('2 scheduled, 1 failed');
+    expect(await jobAt(1, 'odd_bad')).toMatchObject({ runs: [{ result: 'failed', exitCode: 7 }] });
     const slow = cli(1, 'job', 'run', 'odd_slow');
     await poll(async () => (await jobAt(2, 'odd_slow')).isRunning).toBe(true);
     expect(await cli(2, 'job', 'run', 'odd_slow')).toMatchObject({ code: 1 });
-    expect(await slow).toMatchObject({ code: 1, err: expect.stringContaining('timed out') });
-    expect((await jobAt(1, 'odd_slow')).runs).toHaveLength(1);
+    expect(await slow).toMatchObject({ code: 1 });
+    expect((await jobAt(1, 'odd_slow')).runs).toMatchObject([{ result: 'timed-out' }]);
     await shoal(1, 'rm', '--stack', 'odd');
   });
 
@@ -185,7 +163,7 @@ function commands(): void {
 }
 
 function failures(): void {
-  it('runs a job once for each tick while hosts are killed in turn', async () => {
+  it('runs a job once for each tick while the host of its last run is killed, and when it returns', async () => {
     const schedule = `*/${PERIOD_MS / 1_000} * * * * *`;
     expect(await deploy(1, 'beat', { tick: jobOf(report('tick'), { schedule }) })).toMatchObject({ code: 0 });
     const nextRun = async (watcher: number): Promise<void> => {
@@ -194,14 +172,13 @@ function failures(): void {
       await poll(async () => (await jobAt(watcher, 'beat_tick')).isRunning).toBe(false);
     };
     await nextRun(1);
-    for (const victim of [1, 2, 3]) {
-      const watcher = (victim % 3) + 1;
-      await bed.kill(victim);
-      await nextRun(watcher);
-      await bed.raise(victim);
-      await scene.untilAllAlive(bed);
-      await nextRun(watcher);
-    }
+    const victim = Number(reportsOf('tick').at(-1)!.host.slice(1));
+    const watcher = (victim % 3) + 1;
+    await bed.kill(victim);
+    await nextRun(watcher);
+    await bed.raise(victim);
+    await scene.untilAllAlive(bed);
+    await nextRun(watcher);
     const ticks = reportsOf('tick').map(({ at }) => Date.parse(at));
     expect(ticks).toEqual(ticks.map((_, count) => ticks[0]! + count * PERIOD_MS));
     expect(new Set(reportsOf('tick').map(({ host }) => host)).size).toBeGreaterThan(1);
@@ -220,8 +197,8 @@ function failures(): void {
     const ran = cli(1, 'job', 'run', 'cut_long');
     await poll(async () => reportsOf('long').length * (await jobAt(1, 'cut_long')).runs.length).toBe(1);
     await bed.kill(Number(reportsOf('long')[0]!.host.slice(1)));
-    expect(await ran).toMatchObject({ code: 1, err: expect.stringContaining('lost') });
-    expect(await shoal(1, 'services')).toContain('the last run was lost');
+    expect(await ran).toMatchObject({ code: 1 });
+    expect(await jobAt(1, 'cut_long')).toMatchObject({ runs: [{ result: 'lost' }] });
     expect(reportsOf('long')).toHaveLength(1);
   });
 }

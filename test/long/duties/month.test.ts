@@ -8,7 +8,7 @@ import { jobSpec } from '../../../sim/workload/schedule.ts';
 import { hostOf } from '../../unit/mesh/scenario.ts';
 import { jobMesh, resultsOn, sizeOn, ticksOn, until } from '../../unit/mesh/schedules.ts';
 
-const RUNS = Number(process.env['SHOAL_TEST_RUNS'] ?? 1_440);
+const RUNS = Number(process.env['SHOAL_TEST_RUNS'] ?? 360);
 const SETTLED = 30;
 /** Counters in the rows gain digits, and each host's share of the last ten runs varies. */
 const SPARE_BYTES = 2_500;
