@@ -2,9 +2,11 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { confirm, endOf, openDialog } from '../../console/changes.ts';
+import type { TaskInfo } from '../../../protocol/contract/api.ts';
+import { confirm, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { type Bed, raiseConsole, seriousFindings } from '../../console/harness.ts';
+import { toneOfEnd } from './tones.ts';
 
 const why = await ensureChromium(console.log);
 let bed: Bed;
@@ -23,6 +25,11 @@ function deploy(stack: string, settings: object, more: object = {}, script = 'ex
     ...more,
   };
   return bed.deploy(stack, JSON.stringify({ services: { app }, volumes: { data: {} } }));
+}
+
+async function containersOf(service: string): Promise<(string | null)[]> {
+  const tasks: TaskInfo[] = JSON.parse(await bed.shoal('ps', '--json', service)).data;
+  return tasks.filter(({ state }) => state === 'running').map(({ containerId }) => containerId);
 }
 
 async function changeImage(service: string) {
@@ -48,24 +55,22 @@ describe.skipIf(why)('the screen of a service', () => {
 });
 
 function failures(): void {
-  test.each([
-    ['rollback', 'went back to the version before'],
-    ['pause', 'the update has stopped'],
-  ])('tells that a release has failed, with failure_action: %s', async (action, said) => {
-    await deploy(action, { update_config: { monitor: '2s', failure_action: action } });
-    writeFileSync(broken(), '');
-    const page = await changeImage(`${action}_app`);
-    const end = await endOf(page);
-    expect(end).toContain('to app:2: failed');
-    expect(end).toContain(said);
-    expect(await seriousFindings(page)).toEqual([]);
-  });
+  test.each(['rollback', 'pause'])(
+    'tells that a release has failed, with failure_action: %s',
+    async (action) => {
+      await deploy(action, { update_config: { monitor: '2s', failure_action: action } });
+      writeFileSync(broken(), '');
+      const page = await changeImage(`${action}_app`);
+      expect(await toneOfEnd(page)).toBe('bad');
+      expect(await seriousFindings(page)).toEqual([]);
+    },
+  );
 
   test('does not call a release done that another one has replaced', async () => {
     await deploy('race', { update_config: { monitor: '5s' } });
     const page = await changeImage('race_app');
     await bed.shoal('update', '-d', 'race_app', '--image', 'app:3');
-    expect(await endOf(page)).toMatch(/to app:2: failed[\s\S]*another command has changed it/);
+    expect(await toneOfEnd(page)).toBe('bad');
   });
 
   test('refuses a wrong image name in the dialog', async () => {
@@ -84,53 +89,38 @@ function kinds(): void {
     await page.getByRole('table', { name: 'Tasks' }).getByText('finished').first().waitFor();
     expect(await openDialog(page, 'Run again', 'Order')).toContain('shoal update --force job_app');
     await confirm(page, 'Run again');
-    expect(await endOf(page)).toMatch(/again: done1 task has finished/);
+    expect(await toneOfEnd(page)).toBe('ok');
     writeFileSync(broken(), '');
     await openDialog(page, 'Run again', 'Order');
     await confirm(page, 'Run again');
-    expect(await endOf(page)).toContain('again: failed');
+    await expect.poll(() => toneOfEnd(page)).toBe('bad');
   });
 
   test('offers no scaling of a global service, and restarts all its tasks', async () => {
     await deploy('all', { mode: 'global', update_config: { monitor: '100ms' } });
+    const before = await containersOf('all_app');
     const page = await bed.open('#/services/all_app');
-    expect(await openDialog(page, 'Restart', 'Downtime')).toContain('One task at a time');
+    await openDialog(page, 'Restart', 'Downtime');
     expect(await page.getByRole('button', { name: 'Scale' }).count()).toBe(0);
     await confirm(page, 'Restart');
-    expect(await endOf(page)).toMatch(/done3 tasks restarted/);
-  });
-
-  test("warns of downtime for a service with data, and shows the agent's notes", async () => {
-    const placement = { constraints: ['node.hostname == h3'] };
-    await deploy('db', { placement, update_config: { monitor: '100ms' } }, { volumes: ['data:/data'] });
-    const page = await bed.open('#/services/db_app');
-    const said = await openDialog(page, 'Restart', 'Downtime');
-    expect(said).toContain('Yes: db_app does not answer');
-    expect(said).toContain('The data in db_data stays');
-    await page.keyboard.press('Escape');
-    await openDialog(page, 'Scale', 'Replicas');
-    await page.getByLabel('Replicas').fill('2');
-    await confirm(page, 'Scale');
-    expect(await endOf(page)).toContain('Note: db_app: each replica has a volume of its own');
+    expect(await toneOfEnd(page)).toBe('ok');
+    const after = await containersOf('all_app');
+    expect(after).toHaveLength(3);
+    expect(after.filter((id) => before.includes(id))).toEqual([]);
   });
 }
 
 function losses(): void {
-  test('says which data a task waits for', async () => {
+  test('says for which host a task with data waits', async () => {
+    const placement = { constraints: ['node.hostname == h3'] };
+    await deploy('db', { placement }, { volumes: ['data:/data'] });
     await bed.kill('h3');
     const page = await bed.open('#/services/db_app');
-    await page.getByText('was running, its host does not answer').first().waitFor();
-    await page
-      .getByRole('table', { name: 'Volumes' })
-      .getByText(/^host /)
-      .first()
-      .waitFor();
+    const [tasks, volumes] = ['Tasks', 'Volumes'].map((name) => page.getByRole('table', { name }));
+    await tasks!.locator('.state.tone-warn').first().waitFor();
+    await volumes!.locator('.state.tone-bad').first().waitFor();
     await bed.shoal('update', '-d', '--force', 'db_app');
-    await page
-      .getByRole('table', { name: 'Tasks' })
-      .getByText('waits for h3, which has its data')
-      .first()
-      .waitFor();
+    await tasks!.locator('.task-message', { hasText: 'h3' }).first().waitFor();
     expect(await seriousFindings(page)).toEqual([]);
   });
 
@@ -139,6 +129,6 @@ function losses(): void {
     await deploy('far', { placement, update_config: { monitor: '3s' } });
     const page = await changeImage('far_app');
     await bed.kill('h1');
-    expect(await endOf(page)).toMatch(/to app:2: done/);
+    expect(await toneOfEnd(page)).toBe('ok');
   });
 }

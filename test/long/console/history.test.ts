@@ -10,7 +10,7 @@ import { summaryOf } from '../../../protocol/shared/history.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
-import { api, cli, deploy, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { api, deploy, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
 const ready = available();
@@ -83,7 +83,6 @@ describe.skipIf(!ready.ok)('past usage', () => {
   it('shows known work, memory and traffic, read from cgroups', async () => {
     await expectWork();
     expect(summaryOf((await usageOf('idle'))!.sentBytesPerSecond)).toBeNull();
-    expect((await cli(bed.host(1), 'top', '--since', '1h')).out).toMatch(/^load_work +[\d.]+ % /m);
     expect(statSync(join(bed.host(2).dataDir, 'usage.bin')).size).toBeLessThan(8_000_000);
   });
 
@@ -97,7 +96,7 @@ describe.skipIf(!ready.ok)('past usage', () => {
       id,
     );
     connection.close();
-    expect(lines).toEqual([expect.stringContaining("Docker's stats")]);
+    expect(lines, 'it tells once that it falls back').toHaveLength(1);
     expect(counters?.cpuMs).toBeGreaterThan(cpuMs * 0.9);
     expect(counters?.memoryBytes).toBeGreaterThan(32 * MIB);
     expect(counters?.receivedBytes).toBeGreaterThan(20 * MIB);
@@ -126,8 +125,5 @@ describe.skipIf(!ready.ok)('past usage', () => {
     expect(silent.map(({ host }) => host)).toEqual(['h2']);
     expect(hosts).toMatchObject([{ host: 'h2', seenBy: 'h1' }]);
     expect(summaryOf(hosts[0]!.usage.memoryBytes)?.mean).toBeGreaterThan(0);
-    const { out } = await cli(bed.host(1), 'top', '--since', '1h');
-    console.log(out);
-    expect(out).toContain('no figures from h2');
   });
 });

@@ -96,7 +96,8 @@ test.skipIf(why)('the tiles of a box are one stop of the Tab key, and arrows mov
   await page.keyboard.press('ArrowRight');
   expect(await focused()).toBe(await box.locator('.tile').nth(1).getAttribute('aria-label'));
   await page.keyboard.press('Tab');
-  expect(await focused()).toBe('What if h3 is lost');
+  expect(await focused()).toMatch(/\bh3\b/);
+  expect(await page.locator('.tile:focus').count()).toBe(0);
 });
 
 test.skipIf(why).each([
@@ -118,9 +119,7 @@ test.skipIf(why).each([
     });
     await appears(`[data-box="${lost}"] .is-gone`);
   });
-  expect(await page.locator('.headline').textContent()).toMatch(
-    `${lost} failed, everything served again after`,
-  );
+  expect(await page.locator('.headline.tone-ok').textContent()).toContain(lost);
   expect(await page.evaluate('flights')).toBe(flights);
 });
 

@@ -8,9 +8,10 @@ import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
 import { cli, deploy, mesh } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { noticeOf } from './tones.ts';
 
 const DB = `services: { db: { image: ${WEB_IMAGE}, volumes: [data:/data], stop_grace_period: 1s } }\nvolumes: { data: {} }`;
-const WEB = `services: { web: { image: ${WEB_IMAGE}, deploy: { replicas: 6 } } }`;
+const WEB = `services: { web: { image: ${WEB_IMAGE}, deploy: { replicas: 3 } } }`;
 
 describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map on three hosts', () => {
   let bed: Bed;
@@ -20,7 +21,7 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
   const set = async (verb: string, host: string) =>
     expect(await cli(bed.host(1), 'host', verb, host)).toMatchObject({ code: 0 });
   const hostsOf = async (service: string) => (await running(bed, service)).map(({ host }) => host);
-  const headline = async () => (await page.locator('.headline').textContent()) ?? '';
+  const headline = (tone: string, hasText = '') => page.locator(`.headline.tone-${tone}`, { hasText });
 
   beforeAll(async () => {
     bed = await mesh('map', 3);
@@ -41,11 +42,10 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
   it('drains a host with its data', async () => {
     await page.getByRole('link', { name: 'h3', exact: true }).click();
     await page.getByRole('button', { name: 'Drain' }).click();
-    await page.getByLabel('Move the data too: store_data').check();
+    await page.getByRole('dialog').getByLabel('store_data').check();
     await page.getByText('shoal host drain h3 --with-data').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
-    await page.getByText('h3 runs nothing more').waitFor();
-    console.log(await page.locator('.notice').allTextContents());
+    await noticeOf(page, 'ok', 'h3').waitFor();
     await expect.poll(() => hostsOf('store_db')).toEqual([2]);
   });
 
@@ -54,19 +54,17 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
     await deploy(bed, 1, 'shop', WEB);
     expect(await hostsOf('shop_web')).toContain(1);
     await page.getByRole('link', { name: 'shoal' }).click();
-    await page.getByText('Everything is served').waitFor();
-    const beforeMs = Date.now();
+    await headline('ok').waitFor();
     await bed.kill(1);
-    await page.getByText('h1 failed, everything served again after').waitFor();
-    console.log(`${await headline()} By the test's clock: ${Date.now() - beforeMs} ms`);
-    expect((await hostsOf('shop_web')).filter((host) => host !== 1)).toHaveLength(6);
+    await headline('ok', 'h1').waitFor();
+    expect((await hostsOf('shop_web')).filter((host) => host !== 1)).toHaveLength(3);
   });
 
   it('names the database that waits for its data, and claims nothing', async () => {
     await bed.kill(2);
-    await expect.poll(() => hostsOf('shop_web')).toEqual([3, 3, 3, 3, 3, 3]);
-    await expect.poll(() => page.locator('[data-box] .tile.tone-ok').count()).toBe(6);
-    await expect.poll(headline).toContain('h2 failed, store_db.1 waits for its data');
-    expect(await page.locator('main').textContent()).not.toMatch(/everything served/i);
+    await expect.poll(() => hostsOf('shop_web')).toEqual([3, 3, 3]);
+    await expect.poll(() => page.locator('[data-box] .tile.tone-ok').count()).toBe(3);
+    await headline('bad', 'store_db.1').waitFor();
+    expect(await page.locator('.troubles .tone-ok').count()).toBe(0);
   });
 });

@@ -9,6 +9,9 @@ import { launchBrowser, openLink, servingHost } from '../../console/harness.ts';
 
 const why = await ensureChromium(console.log);
 
+const SOCKET = /SHOAL_SOCKET=(\S+)\s/;
+const LINK = /^(http:\S+)\n/m;
+
 test.skipIf(why)('the plug of the serving host is pulled, and the host comes back', async () => {
   const demo = spawn(process.execPath, [
     join(import.meta.dirname, '../../../cli/demo/main.ts'),
@@ -25,12 +28,14 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
     stream.on('data', (chunk) => {
       out += chunk;
     });
-  await expect.poll(() => out, { timeout: 300_000 }).toContain('Ctrl-C removes all of it.');
-  const client = createClient(/SHOAL_SOCKET=(\S+)/.exec(out)![1]!);
+  await expect
+    .poll(() => out, { timeout: 300_000 })
+    .toSatisfy((text: string) => SOCKET.test(text) && LINK.test(text));
+  const client = createClient(SOCKET.exec(out)![1]!);
   const ping = () => client.call('GET /ping', {});
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());
-  const page = await openLink(browser, /^http:\S+$/m.exec(out)![0]);
+  const page = await openLink(browser, LINK.exec(out)![1]!);
   expect(await servingHost(page)).toBe('ant');
   // On one machine the kernel still answers for a host without power, so only its tasks show the loss.
   // A busy host may bid too late for all replicas, so a global service gives it a task.
@@ -41,7 +46,7 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
 
   await page.getByRole('button', { name: 'Pull the plug: ant' }).click();
   await expect.poll(() => servingHost(page)).not.toBe('ant');
-  await expect(ping()).rejects.toThrow('no agent answers');
+  await expect(ping()).rejects.toThrow();
   await page.locator('[aria-label="ant"].is-lost').waitFor();
   const serving = page.locator('.box:not(.is-lost) [data-task^="demo_web."] .tone-ok');
   await expect.poll(() => serving.count()).toBe(3);

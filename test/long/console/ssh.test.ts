@@ -43,10 +43,9 @@ describe.skipIf(withoutSshd)('the console by ssh', () => {
     rmSync(HOME, { recursive: true });
   });
 
-  test('says whether it has another host, and ends with 0 at Ctrl-C', async () => {
-    const [alone, both] = [await serve(servers[0]!), await serve(...servers)];
-    await expect.poll(alone.told).toContain('no other host to change to if h1 fails: name several');
-    await expect.poll(both.told).toContain('If h1 fails, it changes to h2.');
+  test('names the host that it would change to, and ends with 0 at Ctrl-C', async () => {
+    const both = await serve(...servers);
+    await expect.poll(both.told).toContain('h2');
     await readyTab(both.url);
     both.process.kill('SIGINT');
     expect(await once(both.process, 'exit')).toEqual([0, null]);

@@ -1,8 +1,10 @@
 // Logs, shell and timeline in Chromium under a flood, in a read-only console, and while the console's host is killed.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import type { EventInfo } from '../../../protocol/contract/streams.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { type Bed, openLink, raiseConsole, socketFlags, startConsole } from '../../console/harness.ts';
 import { enter, logTexts } from '../../console/reading.ts';
+import { noticeOf } from './tones.ts';
 
 const why = await ensureChromium(console.log);
 
@@ -18,7 +20,7 @@ const ONCE = `services:
     image: x
     command: [sh, -c, 'echo needle; seq 900']
     deploy: {restart_policy: {condition: none}}`;
-const FLOOD = 'for i in 1 2 3 4; do sleep 1; seq 10000; done; echo over; sleep 600';
+const FLOOD = 'for i in 1 2; do sleep 1; seq 10000; done; echo over; sleep 600';
 
 describe.skipIf(why)('streams in the console', () => {
   let bed: Bed;
@@ -35,6 +37,12 @@ describe.skipIf(why)('streams in the console', () => {
     return page;
   };
 
+  async function eventsOf(service: string): Promise<EventInfo[]> {
+    const printed = await bed.shoal('events', '--json', '--service', service);
+    const lines = printed.trim().split('\n');
+    return lines.map((line) => JSON.parse(line));
+  }
+
   test('a flood leaves a bounded number of lines, and scrolling up pauses', async () => {
     const page = await bed.open('#/logs?of=stack:loud&since=1h');
     await page.getByRole('alert').getByText(/loud/).waitFor();
@@ -42,7 +50,7 @@ describe.skipIf(why)('streams in the console', () => {
     await expect
       .poll(async () => (await logTexts(page)).at(-1), { timeout: 240_000, interval: 1_000 })
       .toBe('over');
-    await page.getByText(/^10,?000 lines · [\d,]+ older lines dropped/).waitFor();
+    await page.getByText(/^10,?000\b/).waitFor();
     expect(await logTexts(page)).toHaveLength(400);
     await page.getByRole('log').press('Home');
     await page.getByText('paused').waitFor();
@@ -55,7 +63,7 @@ describe.skipIf(why)('streams in the console', () => {
     await bed.deploy('job', ONCE, '--detach');
     await expect.poll(() => bed.shoal('logs', '--previous', 'job')).toContain('900');
     const page = await bed.open('#/logs?of=stack:job&ended=1&q=needle');
-    await page.getByText('0 of 200 lines').waitFor();
+    await page.getByText(/^0\b.*\b200\b/).waitFor();
     await page.getByRole('button', { name: 'Search older lines too' }).click();
     await expect.poll(() => logTexts(page)).toEqual(['needle']);
   });
@@ -64,7 +72,7 @@ describe.skipIf(why)('streams in the console', () => {
     const served = await startConsole(['--read-only', ...socketFlags(bed.hosts)]);
     try {
       const page = await tabAt('#/shell/app_near.1', served.url);
-      await page.getByText('This console is read-only').waitFor();
+      await page.locator('.empty', { hasText: 'shoal exec' }).waitFor();
       expect(await page.locator('.xterm').count()).toBe(0);
       await page.close();
     } finally {
@@ -76,24 +84,24 @@ describe.skipIf(why)('streams in the console', () => {
     const logs = await bed.open('#/logs?of=app_far');
     const timeline = await tabAt('#/timeline');
     const shell = await tabAt('#/shell/app_near.1');
-    const deployed = timeline.getByRole('cell', { name: /app_far was deployed/ });
+    const events = await eventsOf('app_far');
+    const deployment = events.find(({ kind }) => kind === 'service.deployed');
+    // The page shows who asked in a cell of its own.
+    const [what] = deployment!.text.split(',');
+    const deployed = timeline.getByRole('row').filter({ hasText: what! });
     await deployed.waitFor();
     await enter(shell, 'true');
     await expect.poll(async () => (await logTexts(logs)).length).toBeGreaterThan(2);
     await bed.kill('h1');
-    await shell.getByText('The shell was cut off').waitFor();
-    await logs.getByText(/No answer from h1/).waitFor();
+    await noticeOf(shell, 'bad').waitFor();
+    await noticeOf(logs, 'warn', 'h1').waitFor();
     const before = (await logTexts(logs)).length;
     await expect.poll(async () => (await logTexts(logs)).length).toBeGreaterThan(before + 4);
     const numbers = (await logTexts(logs)).map(Number);
     expect(numbers).toEqual(numbers.map((_, at) => numbers[0]! + at));
-    expect(await logs.getByText('lines may be missing here').count()).toBe(0);
+    expect(await logs.locator('.log-line.shoal').count()).toBe(0);
     await timeline.locator('[data-lane=h1] .outage').last().waitFor();
-    await timeline.getByText(/No answer from h1/).waitFor();
-    await timeline
-      .getByRole('cell', { name: /h1 (failed|is down|may be down)/ })
-      .first()
-      .waitFor();
+    await noticeOf(timeline, 'warn', 'h1').waitFor();
     expect(await deployed.count()).toBe(1);
   });
 });

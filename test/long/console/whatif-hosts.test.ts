@@ -6,6 +6,7 @@ import type { WhatIf } from '../../../protocol/contract/whatif.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { cli, deploy, HEAL_MS, hostsAt, mesh, tasksAt } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
@@ -57,15 +58,13 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
   /** Asks h2, makes the change, and waits until the engines run the foreseen tasks. Returns the outcomes by service. */
   async function compare(flag: string, change: () => Promise<unknown>): Promise<string[]> {
     const before = await runningTasks();
-    expect((await cli(bed.host(2), 'whatif', flag, 'h2')).out).toMatch(
-      /^shop_db\.1 +h2 +its data is on h2$/m,
-    );
     const { code, out } = await cli(bed.host(2), 'whatif', flag, 'h2', '--json');
     const [{ tasks, dark }] = (JSON.parse(out).data as WhatIf).cases as [WhatIf['cases'][0]];
     expect(code).toBe(1);
     expect(await runningTasks(), 'the question changes nothing').toEqual(before);
     expect(dark).toContainEqual({ type: 'port', name: '5432/tcp', service: 'shop_db', isBrief: false });
-    const staying = tasks.filter(({ why }) => why?.includes('it stays where it is'));
+    // A drained host cannot know that the others lack an image, so it keeps that task (rule C12).
+    const staying = tasks.filter(({ service }) => flag === '--drain' && service === 'shop_own');
     const gone = tasks.filter((task) => task.to === null && !staying.includes(task)).map(({ task }) => task);
     const foreseen = before.filter((name) => !gone.includes(name));
     await change();
@@ -89,9 +88,10 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
   ];
 
   it('tries each host, and refuses a name that no host has', async () => {
-    const { code, out } = await cli(bed.host(1), 'whatif');
+    const { code, out } = await cli(bed.host(1), 'whatif', '--json');
+    const { cases }: WhatIf = JSON.parse(out).data;
     expect(code).toBe(1);
-    expect(out).toContain('A task would find no host without h1 or h2 or h3');
+    expect(cases.flatMap(({ lose, fits }) => (fits ? [] : lose)).toSorted()).toEqual(['h1', 'h2', 'h3']);
     expect(await cli(bed.host(1), 'whatif', '--lose', 'h9')).toMatchObject({
       code: 1,
       err: expect.stringContaining('h9'),
@@ -105,7 +105,7 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
   it('foresees a drain', async () => {
     await bed.raise(2);
     await untilAllRun();
-    const drain = async (): Promise<unknown> => ok(await bed.shoal(1, 'host', 'drain', '-d', 'h2'));
+    const drain = () => tell(bed.host(1), 'host', 'drain', '-d', 'h2');
     const isOther = (line: string): boolean => !line.startsWith('shop_web');
     expect((await compare('--drain', drain)).filter(isOther)).toEqual(OUTCOMES.filter(isOther));
   });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { compare, randomCase, servicesIn } from '../../unit/whatif/compare.ts';
 
-const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 60) }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 20) }, (_, at) => at + 1);
 
 it.each(SEEDS)('foresees how many tasks of each service run in mesh %i', (seed) => {
   const { mesh, asked, change } = randomCase(seed);
