@@ -24,7 +24,8 @@ export function ask({ life, member, host }: Machine, { route, params = {}, body 
   let end: 'done' | 'failed' | null = null;
   const asked: Asked = { end: () => end ?? (life.isDead ? 'lost' : null), said: [], cancel: null };
   const caller = { name: null, right: 'admin' };
-  const request = { host: { name: host.name, member }, params, body, caller, query: new URLSearchParams() };
+  const own = { name: host.name, member, keyFiles: () => null };
+  const request = { host: own, params, body, caller, query: new URLSearchParams() };
   async function hear(written: object): Promise<void> {
     const line = written as OperationLine<unknown>;
     if (life.isDead) return;
