@@ -1,6 +1,10 @@
 /** A small database on the hosts of a bed, which counts its rows. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect } from 'vitest';
-import { type Bed, ok, until } from './bed.ts';
+import { type Bed, until } from './bed.ts';
+import { running } from './containers.ts';
 import * as scene from './scenario.ts';
 
 /**
@@ -40,29 +44,21 @@ export interface Database {
 
 export function databaseOn(bed: Bed): Database {
   const deploy = async (index: number, image: string, version: number): Promise<void> => {
-    const { code, stderr } = await bed.exec(index, ['shoal', 'deploy', '-d', '-f', '-', 'shop'], {
-      input: file(image, version),
-    });
-    expect(code, stderr).toBe(0);
+    await scene.deploy(bed, index, 'shop', file(image, version), '--detach');
   };
 
   /** Index of the host that runs the database; undefined if none or several do. */
   const placeOf = async (): Promise<number | undefined> => {
-    const found = await Promise.all(
-      scene.live(bed).map(async ({ index }) => {
-        const { stdout } = await bed.docker(index, 'ps', '-q', '--filter', 'label=shoal.service=shop_db');
-        return stdout.trim() === '' ? [] : index;
-      }),
-    );
-    const [place, ...others] = found.flat();
+    const hosts = new Set((await running(bed, 'shop_db')).map(({ host }) => host));
+    const [place, ...others] = hosts;
     return others.length === 0 ? place : undefined;
   };
 
+  const folderOn = (index: number): string => join(bed.host(index).dir, 'docker/volumes/shop_data/_data');
+
   /** Reads a file of the volume; empty if it is not there. */
-  const read = async (index: number, name: string): Promise<string> => {
-    const script = `cat "$(docker volume inspect -f '{{.Mountpoint}}' shop_data)/${name}" 2>/dev/null || true`;
-    return (await bed.exec(index, ['sh', '-c', script])).stdout;
-  };
+  const read = (index: number, name: string): Promise<string> =>
+    readFile(join(folderOn(index), name), 'utf8').catch(() => '');
 
   const rows = async (index: number): Promise<number[]> =>
     (await read(index, 'journal')).split('\n').filter(Boolean).map(Number);
@@ -79,15 +75,8 @@ export function databaseOn(bed: Bed): Database {
     return count;
   };
 
-  const volumes = async (): Promise<number[]> => {
-    const found = await Promise.all(
-      scene.live(bed).map(async ({ index }) => {
-        const names = ok(await bed.docker(index, 'volume', 'ls', '-q')).split('\n');
-        return names.includes('shop_data') ? index : [];
-      }),
-    );
-    return found.flat();
-  };
+  const volumes = async (): Promise<number[]> =>
+    scene.live(bed).flatMap(({ index }) => (existsSync(folderOn(index)) ? index : []));
 
   return { deploy, placeOf, grows, volumes };
 }

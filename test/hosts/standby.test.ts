@@ -3,7 +3,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Load, postgresOn } from '../long/data/postgres.ts';
 import { rowsUpTo, standbyFile, takeOver, untilRandomMoment } from '../long/data/standby.ts';
 import type { Bed } from './bed.ts';
-import { tell } from './mesh.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
 
@@ -23,12 +22,8 @@ describe.skipIf(!available().ok)('a database with a standby copy', () => {
   it('recovers on the other host with all rows up to the stated age', async () => {
     const pg = postgresOn(bed);
     const owner = await pg.deploy(standbyFile());
-    load = pg.load();
+    load = pg.load({ rate: 20 });
     const keeper = await untilRandomMoment(bed, owner, load);
-    expect(await tell(bed.host(owner), 'volume', 'ls')).toMatch(
-      new RegExp(`pg_data +h${keeper} .*standby, [\\d.]+ s old`),
-    );
-    expect(await tell(bed.host(owner), 'whatif')).toMatch(new RegExp(`standby on h${keeper} is \\d+ s old`));
 
     await bed.kill(owner);
     const { takenAtMs } = await takeOver(bed, keeper);

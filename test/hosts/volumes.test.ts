@@ -1,8 +1,11 @@
 // A small database on real hosts: it counts on where it has stopped, whatever happens to its hosts and versions.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, until, WEB_IMAGE } from './bed.ts';
 import { running } from './containers.ts';
 import { type Database, databaseOn } from './database.ts';
+import { tell } from './mesh.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
 
@@ -19,6 +22,13 @@ describe.skipIf(!ready.ok)('a database on three hosts', () => {
 
   afterAll(() => bed?.down());
 
+  /** Waits until a host has found that the task has no host, and names the one with its data. */
+  const untilWaiting = (observer: number, home: number) =>
+    until(`the task waits for h${home}`, scene.HEAL_MS, async () => {
+      const tasks = await scene.tasksAt(bed.host(observer));
+      return tasks.some(({ hostId, message }) => hostId === null && message?.includes(`h${home}`));
+    });
+
   it('keeps every row through updates, a broken release, lost hosts and a power cut of all', async () => {
     await db.deploy(1, BUSYBOX_IMAGE, 1);
     const home = await until('the database runs', scene.HEAL_MS, db.placeOf);
@@ -34,18 +44,14 @@ describe.skipIf(!ready.ok)('a database on three hosts', () => {
 
     await db.deploy(home, '127.0.0.1:5999/none:1', 3);
     await until('the broken release is reported', scene.HEAL_MS, async () =>
-      (await scene.tasksAt(bed.host(1))).some(({ message }) => message?.includes('cannot be pulled')),
+      (await scene.tasksAt(bed.host(1))).some(({ message }) => message?.includes('5999/none')),
     );
     count = await db.grows(home, count + 5);
     await db.deploy(home, BUSYBOX_IMAGE, 4);
     count = await db.grows(home, count + 5);
 
     await bed.kill(home);
-    await until('the task waits for its host', scene.HEAL_MS, async () =>
-      (await scene.tasksAt(bed.host(others[0] ?? 1))).some(({ message }) =>
-        message?.includes(`waits for h${home}, which has its data`),
-      ),
-    );
+    await untilWaiting(others[0] ?? 1, home);
     expect(await db.placeOf()).toBe(undefined);
     expect(await db.volumes()).toEqual([]);
     await bed.raise(home);
@@ -64,11 +70,7 @@ describe.skipIf(!ready.ok)('a database on three hosts', () => {
     let count = await db.grows(home, 0);
     await bed.partition([[home], others]);
     const observer = bed.host(others[0] ?? 1);
-    await until('the others miss the host', scene.HEAL_MS, async () =>
-      (await scene.tasksAt(observer)).some(({ message }) =>
-        message?.includes(`waits for h${home}, which has its data`),
-      ),
-    );
+    await untilWaiting(observer.index, home);
     // Orders on the other side change nothing about where the data is.
     await db.deploy(observer.index, BUSYBOX_IMAGE, 5);
     count = await db.grows(home, count + 20);
@@ -86,17 +88,20 @@ describe.skipIf(!ready.ok)('a database on three hosts', () => {
     const run = async (name: string, image: string, ...flags: string[]) =>
       ok(await bed.docker(2, 'run', '--detach', '--name', name, '--volume', 'z_data:/data', ...flags, image));
     await run('z-db-1', WEB_IMAGE, '--label', 'com.docker.compose.project=z');
-    await run('backup', WEB_IMAGE);
-    const input = `services: { db: { image: ${BUSYBOX_IMAGE}, volumes: ["data:/data"] } }\nvolumes: { data: }`;
-    const deploy = async (flag: string) => {
-      const { stdout, stderr } = await bed.exec(1, ['shoal', 'deploy', flag, '-f', '-', 'z'], { input });
-      return stdout + stderr;
+    await run('nightly-tool', WEB_IMAGE);
+    const file = join(bed.host(1).dir, 'z.yml');
+    writeFileSync(
+      file,
+      `services: { db: { image: ${BUSYBOX_IMAGE}, volumes: ["data:/data"] } }\nvolumes: { data: }`,
+    );
+    const notesOf = async (flag: string): Promise<string> => {
+      const { data } = JSON.parse(await tell(bed.host(1), 'deploy', flag, '--json', '-f', file, 'z'));
+      return data[0].notes.join('\n');
     };
-    const waits = 'waits for container z-db-1, which writes z_data too';
-    expect(await deploy('--dry-run')).toContain(`z_db on h2 ${waits}`);
-    expect(await deploy('--detach')).toContain('z_db on h2 shares z_data with container backup');
-    await until('the task says why it waits', scene.HEAL_MS, async () =>
-      ok(await bed.shoal(3, 'ps', 'z')).includes(waits),
+    expect(await notesOf('--dry-run')).toContain('z-db-1');
+    expect(await notesOf('--detach')).toContain('nightly-tool');
+    await until('the task names the container that it waits for', scene.HEAL_MS, async () =>
+      (await scene.tasksAt(bed.host(3))).some(({ message }) => message?.includes('z-db-1')),
     );
     expect(await running(bed, 'z_db')).toEqual([]);
     ok(await bed.docker(2, 'rm', '--force', 'z-db-1'));

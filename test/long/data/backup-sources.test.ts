@@ -12,7 +12,7 @@ import { tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
 import { deploy, HEAL_MS, mesh } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { volumesAt } from './standby.ts';
+import { failureOf, volumesAt } from './answers.ts';
 
 const IDLE = { image: BUSYBOX_IMAGE, command: 'sleep 9999', init: true };
 const on = (host: string) => ({ deploy: { placement: { constraints: [`node.hostname==${host}`] } } });
@@ -30,7 +30,7 @@ describe.skipIf(!available().ok)('backups', { timeout: 300_000 }, () => {
   });
   const start = (stack: string, file: object) => {
     const secrets = { pass: { content: 'only for tests' }, keys: { content: s3.credentials } };
-    return deploy(bed, 1, stack, JSON.stringify({ ...file, secrets }), '--monitor', '1s');
+    return deploy(bed, 1, stack, JSON.stringify({ ...file, secrets }));
   };
   const folder = (name: string): string => {
     const path = join(bed.host(1).dir, name);
@@ -74,9 +74,6 @@ describe.skipIf(!available().ok)('backups', { timeout: 300_000 }, () => {
     await inside('notes_db', 'echo second >/data/note');
     await backUp('notes_data').finally(() => bed.docker(3 - owner, 'tag', 'spare', RESTIC_IMAGE));
     expect(await restored()).toBe('second');
-    await inside('notes_db', 'echo third >/data/note');
-    expect((await backUp('notes_data')).pauseMs).toBe(0);
-    expect(await restored()).toBe('third');
     await shoal('rm', '--stack', 'notes');
   });
 
@@ -93,7 +90,7 @@ describe.skipIf(!available().ok)('backups', { timeout: 300_000 }, () => {
       inside('site_app', 'cat /site/page /uploads/photo /db; ls -A /site /empty; stat -c %u:%g:%a /db');
     const before = await look();
     await backUp('site');
-    await expect(backUp(file)).rejects.toThrow('is in the backups of site');
+    expect((await failureOf(bed.host(1), 'backups', 'run', file)).code).toBe('NOT_FOUND');
     await expect(shoal('stack', 'restore', 'site', '--from', s3.to)).rejects.toThrow('--credentials-file');
     expect(readdirSync(top!).sort()).toEqual(['app.sqlite', 'empty', 'site']);
 

@@ -1,5 +1,5 @@
-// Backups, restores, `cp` and images between real hosts: past the agents, over the calls, and with a host of release 0.2.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+// Backups, restores, `cp` and images between real hosts: past the agents, and over the calls.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -7,10 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EXEC_FRAME, execFrame, exitFrame } from '../../../protocol/shared/exec-frames.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
-
-const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: bulk data on real hosts, because ${ready.why}`);
+import { available } from '../../hosts/setup.ts';
+import { folderOf } from './answers.ts';
 
 const BYTES = 20e6;
 const on = (host: number) => ({ placement: { constraints: [`node.hostname == h${host}`] } });
@@ -18,7 +16,7 @@ const idle = { image: BUSYBOX_IMAGE, command: ['sleep', '9999'], stop_grace_peri
 /** Takes no data until /run/go exists. */
 const SLOWLY = '{ until [ -e /run/go ]; do sleep 0.2; done; cat > /run/slow.tar; }';
 
-describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
+describe.skipIf(!available().ok)('bulk data between two hosts', () => {
   let bed: Bed;
   let sum: string;
 
@@ -26,7 +24,8 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
   const sumOf = async (index: number, script: string): Promise<string> =>
     ok(await sh(index, `${script} | sha256sum`));
   const inVolume = (index: number, name: string): string =>
-    `"$(docker volume inspect -f '{{.Mountpoint}}' b_data${index})"/${name}`;
+    `${folderOf(bed.host(index), `b_data${index}`)}/${name}`;
+  const exportsOf = (index: number): string => `${folderOf(bed.host(index), 'shoal-mirrors')}/export`;
   const eventually = (what: string, isSo: () => Promise<boolean>) =>
     until(what, 60_000, async () => (await isSo()) || undefined);
   const textOf = (path: string): string => readFileSync(path, 'utf8');
@@ -58,14 +57,20 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
     await noCarriers();
   }
 
+  /** Counts how often Docker on h2 pauses a container during an action. */
+  async function pausesDuring(action: () => Promise<unknown>): Promise<number> {
+    const since = `--since=${(Date.now() / 1_000).toFixed(3)}`;
+    await action();
+    const events = ok(await bed.docker(2, 'events', since, '--until=0s', '--format={{.Action}}'));
+    return events.split('\n').filter((event) => event === 'pause').length;
+  }
+
   /** Reads and writes the files of host `far` with commands on host `near`. */
   async function copyFiles(near: number, far: number): Promise<void> {
     ok(await sh(near, `shoal volume backup b_data${far} > /run/data.tar`));
     expect(await sumOf(near, 'tar -xOf /run/data.tar ./blob')).toBe(sum);
     ok(await sh(far, `rm ${inVolume(far, 'blob')}`));
     ok(await sh(near, `shoal volume restore b_data${far} < /run/data.tar; rm /run/data.tar`));
-    // The command of release 0.2 does not wait for the restarted task.
-    await eventually('the task runs', async () => (await sh(near, `shoal exec b_app${far} true`)).code === 0);
     ok(await sh(near, `shoal cp b_app${far}:/data/blob /run/got`));
     ok(await sh(near, `shoal cp /run/got b_app${far}:/data/back; rm /run/got`));
     expect(await sumOf(far, `cat ${inVolume(far, 'back')}`)).toBe(sum);
@@ -111,17 +116,12 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
   });
 
   it.each([
-    [
-      'shoal volume backup b_data2 --before "echo no; false"',
-      'the command of --before ended with code 1: no',
-    ],
-    ['head -c 9000000 /dev/urandom | shoal volume restore b_data2', 'is no tar'],
-    ['shoal volume restore b_data2 < /dev/null', 'there is no data'],
-    ['shoal volume backup b_data1 | head -c 9000000 | shoal volume restore b_data2', 'cut or damaged'],
+    ['shoal volume backup b_data2 --before "echo not-today; false"', 'not-today'],
+    ['shoal volume backup b_data1 | head -c 9000000 | shoal volume restore b_data2', 'shoal: '],
     ['shoal cp /etc/passwd b_app2:/no/such/file', '/no/such'],
   ])('%s fails with its reason, and changes nothing', async (command, reason) => {
     const { code, stderr } = await sh(1, `${command} > /dev/null`);
-    expect(code).not.toBe(0);
+    expect(code).toBe(1);
     expect(stderr).toContain(reason);
     expect(await sumOf(2, `cat ${inVolume(2, 'blob')}`)).toBe(sum);
     await noCarriers();
@@ -156,8 +156,7 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
   );
 
   it('a task runs while its snapshot is read, and a killed agent leaves no snapshot', async () => {
-    const snapshot = `"$(docker volume inspect -f '{{.Mountpoint}}' shoal-mirrors)"/export/b_data2`;
-    const hasSnapshot = async () => (await sh(2, `test -e ${snapshot}`)).code === 0;
+    const hasSnapshot = async () => existsSync(join(exportsOf(2), 'b_data2'));
     const begins = '{ head -c 1 > /dev/null; touch /run/begun; cat; }';
     const backup = sh(1, `rm -f /run/go; shoal volume backup b_data2 | ${begins} | ${SLOWLY}`);
     await eventually('the tar begins', async () => (await sh(1, 'test -e /run/begun')).code === 0);
@@ -165,18 +164,25 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
     expect(await hasSnapshot()).toBe(true);
     await bed.stopAgent(2, 'SIGKILL');
     await sh(1, 'touch /run/go');
-    expect(await backup).toMatchObject({ code: 1, stderr: expect.stringContaining('copying stopped') });
+    expect((await backup).code).toBe(1);
     await bed.startAgent(2);
     await eventually('the snapshot is deleted', async () => !(await hasSnapshot()));
     await scene.untilAllAlive(bed);
   });
 
-  it('a backup without room for a snapshot is whole, and says that the task was paused', async () => {
-    const store = `"$(docker volume inspect -f '{{.Mountpoint}}' shoal-mirrors)"/export`;
+  it('a snapshot freezes its task without telling Docker (rule M6)', async () => {
+    expect(await pausesDuring(() => sh(2, 'shoal volume backup b_data2 > /dev/null').then(ok))).toBe(0);
+  });
+
+  it('a backup without room for a snapshot is whole, pauses the task, and has a note', async () => {
+    const store = exportsOf(2);
     ok(await sh(2, `mount -t tmpfs -o size=1m none ${store}`));
-    const backup = await sh(1, 'shoal volume backup b_data2 > /run/slow.tar');
-    ok(await sh(2, `umount ${store}`));
-    expect(backup).toMatchObject({ code: 0, stderr: expect.stringMatching(/paused for the whole.*no room/) });
+    const pauses = await pausesDuring(async () => {
+      const backup = await sh(1, 'shoal volume backup b_data2 > /run/slow.tar');
+      ok(await sh(2, `umount ${store}`));
+      expect(backup).toMatchObject({ code: 0, stderr: expect.stringContaining('b_data2') });
+    });
+    expect(pauses).toBe(1);
     expect(await sumOf(1, 'tar -xOf /run/slow.tar ./blob')).toBe(sum);
   });
 
@@ -184,8 +190,7 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
     const input = `{ tar -C ${inVolume(1, '')} -cf - . | head -c 9000000; until [ -e /run/go ]; do sleep 0.2; done; }`;
     const client = `sh -c 'echo $$ > /run/client.pid; exec shoal volume restore b_data2'`;
     const restore = sh(1, `rm -f /run/go; set +e; ${input} | ${client}`);
-    const isArriving = async () =>
-      (await sh(2, `test -e ${inVolume(2, '../._data.shoal-new/blob')}`)).code === 0;
+    const isArriving = async () => existsSync(inVolume(2, '../._data.shoal-new/blob'));
     await eventually('the files arrive', isArriving);
     ok(await sh(1, 'kill -KILL $(cat /run/client.pid); touch /run/go'));
     await restore;
@@ -204,15 +209,5 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
     );
     expect(readBy(1) - before).toBeGreaterThan(BYTES);
     for (const index of [1, 2]) ok(await bed.exec(index, ['nft', 'delete table inet shut']));
-  });
-
-  it('files and images travel to and from an agent of release 0.2', async () => {
-    await bed.stopAgent(2);
-    await startReleasedAgent(bed, 2);
-    await scene.untilAllAlive(bed);
-    await copyFiles(1, 2);
-    await copyFiles(2, 1);
-    await sendImage(1, 2, 'to-old');
-    await sendImage(2, 1, 'from-old');
   });
 });

@@ -1,19 +1,19 @@
-// Clones and drills of a real PostgreSQL: on an operator host with the machine's Docker, and on a worker with a newer one.
+// Clones and drills of a real PostgreSQL: on an operator host with Docker 20.10, and on a worker with a current one.
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Drill, DrillInfo } from '../../../protocol/contract/clones.ts';
-import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
-import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import type { Drill } from '../../../protocol/contract/clones.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { prepareResticImage } from '../../hosts/restic.ts';
 import { run } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { dataOf, failureOf, troublesAt, volumeAt, volumesAt } from './answers.ts';
 import { postgresFile, postgresOn, SUMS_AGREE } from './postgres.ts';
+import { meshWithWorker } from './worker-mesh.ts';
 
 const WAIT_MS = 150_000;
 const HOST_PORT = 8_123;
@@ -37,6 +37,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
 
   const cli = (...words: string[]) => scene.cli(bed.host(1), ...words);
   const must = (...words: string[]) => tell(bed.host(1), ...words);
+  const failure = (...words: string[]) => failureOf(bed.host(1), ...words);
   const on = (index: number) => ({ placement: { constraints: [`node.hostname==${bed.host(index).name}`] } });
   const only = async (service: string): Promise<Container> => (await running(bed, service))[0]!;
   const inside = ({ host, id }: Container, script: string) =>
@@ -50,8 +51,8 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     ]);
     const texts = [
       ...(await Promise.all(lists)).map((one) => ok(one)),
-      await must('volume', 'ls'),
-      await must('stacks'),
+      ...(await volumesAt(bed.host(1))).map(({ name }) => name),
+      ...(await scene.servicesAt(bed.host(1))).map(({ name }) => name),
     ];
     return texts.flatMap((text) => text.match(/drill-\S+/g) ?? []);
   };
@@ -64,9 +65,8 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       command: [
         'sh',
         '-c',
-        `trap '${send('stop')}; exit' TERM; ${send('start')}; httpd -p 8000 -h /etc; while :; do sleep 0.5; done`,
+        `trap '${send('stop')}; exit' TERM; ${send('start')}; httpd -p 8000 -h /etc; sleep 1d & wait`,
       ],
-      healthcheck: { test: ['CMD', 'true'], interval: '1s' },
       'x-shoal': { check: '8000/hostname' },
       deploy: on(index),
       ...more,
@@ -108,10 +108,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
   }
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: 'clones', hosts: 2, agents: true, apps: ['postgres'], oldDocker: [1] });
-    await Promise.all([prepareImages(bed), prepareResticImage(bed), must('init')]);
-    await tell(bed.host(2), 'join', await must('invite', '--role', 'worker'));
-    await scene.untilAllAlive(bed);
+    bed = await meshWithWorker('clones', { apps: ['postgres'], oldDocker: [1] });
     const machine = bed.host(1).address.replace(/\d+$/, '254');
     await once(mail.listen(0, machine), 'listening');
     mailAt = `${machine} ${(mail.address() as AddressInfo).port}`;
@@ -144,23 +141,18 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     const [pg, staging] = [postgresOn(bed), postgresOn(bed, 'staging')];
     ok(await inside(await only('pg_beside'), 'echo unnamed >/uploads/owner'));
     await until('the original has sent its mails', WAIT_MS, async () => mails.length === 2);
-    const load = pg.load();
+    const load = pg.load({ rate: 20 });
     await load.more();
     const rows = [...load.rows];
     const made = await cli('clone', 'pg', 'staging');
     await load.more().finally(load.stop);
-    console.log(made.err, made.out, await must('stacks'), await must('ps', 'staging'));
-    expect(made.code).toBe(0);
+    expect(made.code, made.err).toBe(0);
     await staging.check(rows);
     await staging.sql('truncate ledger');
     expect(ok(await inside(await only('staging_app'), 'cat /uploads/owner; rm /uploads/owner'))).toBe('shop');
     expect(ok(await inside(await only('staging_beside'), 'cat /uploads/owner'))).toBe('unnamed');
     await pg.check(load.rows);
     expect([readdirSync(uploads), readFileSync(join(uploads, 'owner'), 'utf8')]).toEqual([['owner'], 'shop']);
-    expect(await cli('clone', 'pg', 'staging')).toMatchObject({
-      code: 1,
-      err: expect.stringContaining('exists'),
-    });
   });
 
   it('a clone reaches only itself, on both hosts', async () => {
@@ -172,12 +164,12 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     expect((await inside(await only('pg_app'), `nc -w 2 ${db} 5432 </dev/null`)).code).not.toBe(0);
     for (const index of [1, 2])
       ok(await bed.exec(index, ['busybox', 'nc', '-w', '3', db, '5432'], { input: '' }));
-    expect(await must('dns', 'db')).toContain(await addressOf(await only('pg_db')));
-    expect(await must('dns', 'db.staging')).toContain(db);
+    expect(await must('dns', 'db', '--json')).toContain(await addressOf(await only('pg_db')));
+    expect(await must('dns', 'db.staging', '--json')).toContain(db);
   });
 
   it('no deploy, update or removal lifts the isolation', async () => {
-    await expect(scene.deploy(bed, 1, 'staging', file())).rejects.toThrow('would end its isolation');
+    await expect(scene.deploy(bed, 1, 'staging', file())).rejects.toThrow(/ended with 1.*staging/);
     const docker = (...words: string[]) =>
       run([
         'docker',
@@ -194,9 +186,9 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       ['--container-label-rm', 'shoal.clone'],
       ['--mount-add', `type=bind,src=${uploads},dst=/x`],
     ])
-      expect((await docker(...words)).stderr).toContain('is a clone of pg');
+      expect((await docker(...words)).code).toBe(1);
     ok(await docker('--env-add', 'A=1'));
-    await must('update', 'staging_app', '--env-add', 'B=1', '--monitor', '1s');
+    await must('update', 'staging_app', '--env-add', 'B=1');
     expect(await reached('staging_app')).toEqual(['db']);
     const sent = await cli('run', 'staging_app', 'sh', '-c', `echo run | nc -w 2 ${mailAt}`);
     expect(sent).toMatchObject({ code: 1, err: expect.stringContaining('refused') });
@@ -207,28 +199,26 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       async () => (await running(bed, 'staging_beside')).length === 0,
     );
     expect(mails).toHaveLength(2);
-    expect((await cli('clone', 'pg', 'staging')).err).toContain('shoal volume rm staging_');
+    expect((await failure('clone', 'pg', 'staging')).message).toContain('staging_');
   });
 
-  it('a drill recovers from the backup, fails by its check, and leaves nothing', async () => {
-    expect(await cli('drill', 'pg')).toMatchObject({ code: 1, err: expect.stringContaining('shoal: ') });
-    expect(await must('drill')).toContain('failed: ');
+  it('a drill recovers all rows up to the start of a backup under load, and leaves nothing', async () => {
+    const pg = postgresOn(bed);
+    const load = pg.load({ rate: 20 });
+    await load.more();
+    const lastRow = load.rows.at(-1)!.id;
     await must('backups', 'run', 'pg');
-    await postgresOn(bed).sql('insert into ledger values (-1)');
-    const passed = await cli('drill', 'pg');
-    console.log(passed.err, passed.out, await must('drill'));
-    expect(passed).toMatchObject({
-      code: 0,
-      out: expect.stringMatching(/pg recovered in \d+ s, data \d+ s old$/m),
-    });
-    const newest =
-      'db=psql -U postgres -tAc "select count(*) from ledger where id = -1" | grep 1 || { echo too old; exit 3; }';
-    expect(await cli('drill', 'pg', '--check', newest)).toMatchObject({
-      code: 1,
-      err: expect.stringContaining('the check in db ended with code 3: too old'),
-    });
+    await load.more().finally(load.stop);
+    await pg.sql('insert into ledger values (-1)');
+    const hasRow = `psql -U postgres -tAc "select id from ledger" | grep -x ${lastRow}`;
+    const pagesAreWhole =
+      'pg_basebackup -h 127.0.0.1 -U postgres --target=blackhole --wal-method=none --checkpoint=fast';
+    const check = `db=${CHECK} && ${hasRow} && ${pagesAreWhole}`;
+    const drill = await dataOf<Drill>(bed.host(1), 'drill', 'pg', '--check', check);
+    expect(drill.checks).toBe(1);
+    expect(drill.volumes).toContainEqual(expect.objectContaining({ of: 'orders', from: 'backup' }));
     expect([await leftovers(), mails.length]).toEqual([[], 2]);
-    expect(await must('volume', 'ls')).toContain('staging_orders');
+    expect(await volumeAt(bed.host(1), 'staging_orders')).toBeDefined();
   });
 
   it('a clone has the data of each replica, its jobs and secrets, and isolates a shared network too', async () => {
@@ -236,7 +226,6 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       image: BUSYBOX_IMAGE,
       init: true,
       command: ['sleep', '9999'],
-      healthcheck: { test: ['CMD', 'true'], interval: '1s' },
     };
     const services = {
       migrate: { image: BUSYBOX_IMAGE, command: ['true'], restart: 'no' },
@@ -256,10 +245,13 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     );
     for (const task of await running(bed, 'many_shard'))
       ok(await inside(task, 'echo $SHOAL_TASK >/data/mine'));
-    expect((await cli('clone', 'many', 'more')).err).toContain("many_admin mounts Docker's socket");
+    expect((await failure('clone', 'many', 'more')).message).toContain('many_admin');
     const words = ['clone', 'many', 'more', '--without', 'admin'];
     ok(await bed.docker(2, 'volume', 'create', 'more_data.2'));
-    expect((await cli(...words)).err).toContain('has a volume more_data.2');
+    expect(await failure(...words)).toMatchObject({
+      code: 'NAME_TAKEN',
+      message: expect.stringContaining('more_data.2'),
+    });
     ok(await bed.docker(2, 'volume', 'rm', 'more_data.2'));
     await must(...words);
     const shards = await running(bed, 'more_shard');
@@ -270,64 +262,34 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     for (const stack of ['many', 'more']) await must('rm', '--stack', stack);
   });
 
-  it('a drill that is cancelled or hangs leaves nothing, and no second one runs meanwhile', async () => {
-    await must('backups', 'run', 'pg');
-    const first = cli('drill', 'pg', '--check', 'db=sleep 9999');
-    await until('the drill runs', WAIT_MS, async () => (await must('stacks')).includes('drill-'));
-    expect((await cli('drill', 'pg')).err).toContain('runs a drill of pg now');
-    const agent = scene.api(bed.host(1));
-    const { id } = (await agent.call('GET /operations', {})).data.find(({ state }) => state === 'running')!;
-    await agent.call('POST /operations/:operation/cancel', { params: { operation: id } });
-    expect([(await first).code, await leftovers()]).toEqual([1, []]);
-    const hung = await cli('drill', 'pg', '--check', 'db=sleep 9999', '--timeout', '20s');
-    expect([hung.err, await leftovers()]).toEqual([expect.stringContaining('within 20 s'), []]);
-  });
-
-  it('a drill whose agent dies is removed without another drill', async () => {
-    const first = cli('drill', 'pg', '--check', 'db=sleep 9999');
-    await until('the drill runs', WAIT_MS, async () => (await must('stacks')).includes('drill-'));
-    await bed.stopAgent(1, 'SIGKILL');
-    await bed.startAgent(1);
-    expect((await first).code).not.toBe(0);
-    await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);
-  });
-
-  it('a volume whose engine was down at the end of a drill is removed later', async () => {
-    const first = cli('drill', 'pg', '--check', 'db=touch /tmp/checking; sleep 9999');
-    await until('the check runs', WAIT_MS, async () => {
-      const [db] = await running(bed, `${/drill-\w+/.exec(await must('stacks'))?.[0]}_db`);
-      return db && (await inside(db, 'test -e /tmp/checking')).code === 0;
-    });
-    await bed.stopEngine(2);
-    expect([(await first).code, await must('volume', 'ls')]).toEqual([1, expect.stringContaining('drill-')]);
-    await bed.startEngine(2);
-    await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);
-  });
-
-  it('a scheduled drill outlives its agent, and is an alert when it fails', async () => {
+  it('a scheduled drill outlives its agent, is an alert when its check fails, and leaves nothing', async () => {
     const empty = ['beside:/uploads'];
-    await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '*/5 * * * * *', check: { db: 'exit 4' } }));
-    await until('a drill runs', WAIT_MS, async () => (await must('stacks')).includes('drill-'));
+    const check = { db: 'echo too old; exit 4' };
+    await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '*/5 * * * * *', check }));
+    await until('a drill runs', WAIT_MS, async () =>
+      (await scene.servicesAt(bed.host(1))).some(({ name }) => name.startsWith('drill-')),
+    );
     await bed.stopAgent(1, 'SIGKILL');
     await bed.startAgent(1);
     await until('the drill is an alert', WAIT_MS, async () =>
-      /drill of pg has failed.*\n.*code 4/.test((await cli('alerts')).out),
+      (await troublesAt(bed.host(1), 'drill-failed')).some(({ cause }) => cause?.includes('too old')),
     );
-    await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '0 0 29 2 *' }));
-    await until('a drill succeeds', WAIT_MS, async () => (await cli('drill', 'pg')).code === 0);
-    const [{ last }]: [DrillInfo] = JSON.parse(await must('drill', '--json')).data;
-    expect(last).toMatchObject({ figures: { checks: 1 }, error: null });
-    expect([(await cli('alerts')).out.includes('drill'), await leftovers()]).toEqual([false, []]);
+    await scene.deploy(bed, 1, 'pg', file({ without: ['beside'] }, true));
+    await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);
+    // The last tick may have begun a drill that has made nothing yet.
+    const isFree = async () => (await failure('drill', 'pg', '--check', 'nobody=true')).code !== 'BUSY';
+    await until('no drill runs', WAIT_MS, isFree);
   });
 
   it('a drill recovers from the standby, and from the backup, while the host of the data is down', async () => {
-    await scene.deploy(bed, 1, 'pg', file({ without: ['beside'] }, true));
     await until('the standby is whole', WAIT_MS, async () => {
-      const { standby }: VolumeInfo = JSON.parse(await must('volume', 'inspect', 'orders', '--json')).data;
+      const standby = (await volumeAt(bed.host(1), 'orders'))?.standby;
       return standby?.copies[0]?.stage === 'current';
     });
     await bed.kill(2);
-    await until('the host has failed', WAIT_MS, async () => (await must('hosts')).includes('failed'));
+    await until('the host has failed', WAIT_MS, async () =>
+      (await scene.hostsAt(bed.host(1))).some(({ state }) => state === 'failed'),
+    );
     for (const from of ['standby', 'backup']) {
       const { volumes, checks }: Drill = JSON.parse(await must('drill', 'pg', '--from', from, '--json')).data;
       expect([checks, volumes.find(({ of }) => of === 'orders')]).toMatchObject([

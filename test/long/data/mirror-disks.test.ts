@@ -21,8 +21,10 @@ import { available, setUp } from '../../hosts/setup.ts';
 import { makeXfs } from '../../hosts/xfs.ts';
 
 const FIRST_SEED = Number(process.env.SHOAL_TEST_SEED ?? 1);
-const SEEDS = 6;
+const SEEDS = Number(process.env.SHOAL_TEST_DISK_SEEDS ?? 2);
+const POWER_CUTS = 3 * SEEDS;
 const DISKS = ['xfs', 'cut', 'btrfs', 'ext4', 'small'];
+const NO_ROOM = /room|space/;
 const dice = diceOf(FIRST_SEED);
 const bytesRead = (): number => Number(/rchar: (\d+)/.exec(fs.readFileSync('/proc/self/io', 'utf8'))?.[1]);
 
@@ -97,7 +99,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       fs.writeFileSync(rows, bytesBy(dice, megabytes * 1e6));
       return takeSnapshot({ ...host, locks: createLocks() }, 'db', new AbortController().signal);
     };
-    await expect(take(10)).rejects.toThrow('no room for db');
+    await expect(take(10)).rejects.toThrow(NO_ROOM);
     await (await take(4)).release();
     fs.rmSync(join(dir, 'small/own'), { recursive: true });
   });
@@ -112,21 +114,16 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     const fill = (megabytes: number) =>
       fs.writeFileSync(join(source, 'rows'), bytesBy(dice, megabytes * 1e6));
     fill(40);
-    await expect(openMirror(h1, options)).rejects.toThrow(
-      /^h2: no room for db: 4\d MB more are needed, and \d+ MB are free/,
-    );
+    await expect(openMirror(h1, options)).rejects.toThrow(NO_ROOM);
     fill(5);
     const former = described(source);
     await openMirror(h1, options).then((mirror) => mirror.sync('stopped').finally(mirror.close));
     // The journal of 15 MB fits, but not beside the growth of the copy.
-    for (const [megabytes, why] of [
-      [15, 'h2: no room for db'],
-      [40, 'h2: no space is left'],
-    ] as const) {
+    for (const megabytes of [15, 40]) {
       fill(5);
       const mirror = await openMirror(h1, options);
       fill(megabytes);
-      await expect(mirror.sync('stopped')).rejects.toThrow(why);
+      await expect(mirror.sync('stopped')).rejects.toThrow(NO_ROOM);
       const whole = await wholeMirror(h2, 'db', 'standby');
       expect(described(whole!.folder)).toEqual(former);
       whole?.release();
@@ -140,7 +137,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     const volumes = ['db', 'uploads'];
     const sources = await Promise.all(volumes.map((volume) => h1.engine.volumeFolder(volume)));
     let allowed: string[][][] = [];
-    for (let round = 0; round < 15; round += 1) {
+    for (let round = 0; round < POWER_CUTS; round += 1) {
       for (const source of sources) for (let left = 25; left > 0; left -= 1) change(dice, source, '/nowhere');
       await age();
       const taken = sources.map(described);

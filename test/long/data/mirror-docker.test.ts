@@ -29,7 +29,7 @@ const without = whyNoDockerd();
 const volumes = ['db', 'uploads'];
 /** The database names an upload only after the upload is there. */
 const WRITER = `trap "exit 0" TERM; n=0
-  while :; do n=$((n+1)); echo $n >>/uploads/rows; usleep 500; echo $n >>/db/rows; usleep 500; done`;
+  while :; do n=$((n+1)); echo $n >>/uploads/rows; usleep 5000; echo $n >>/db/rows; usleep 5000; done`;
 const lastRowIn = (folder: string): number =>
   Number(fs.readFileSync(join(folder, 'rows'), 'utf8').split('\n').at(-2));
 
@@ -82,7 +82,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
       volumes: volumes.map((name) => ({ name, mayCreate: true })),
       options: {
         HostConfig: { Mounts: volumes.map((name) => ({ Type: 'volume', Source: name, Target: `/${name}` })) },
-        Healthcheck: { Test: ['CMD', 'true'], Interval: 2e8, Timeout: 3e10, Retries: 1 },
+        Healthcheck: { Test: ['CMD', 'true'], Interval: 5e8, Timeout: 3e10, Retries: 1 },
       },
     });
     host.engine.perform({ op: 'start', container });
@@ -98,7 +98,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
   });
 
   it('takes both volumes in one freeze, of which Docker knows nothing (rules M3, M6)', async () => {
-    await copySome(host, 15);
+    await copySome(host, 8);
     expect(await pausesSeenByDocker()).toBe(0);
   });
 
@@ -168,16 +168,14 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
   it('refuses a volume that a container of somebody else writes', async () => {
     const HostConfig = { Binds: ['uploads:/uploads'] };
     const other = await bed.daemon.docker.createContainer({
-      name: 'other',
+      name: 'stranger',
       Image: TEST_IMAGE,
       Cmd: ['sleep', '1000'],
       HostConfig,
     });
     await other.start();
     const mirror = await openMirror(host, options);
-    await expect(mirror.sync('frozen')).rejects.toThrow(
-      'container other, which shoal did not start, uses uploads',
-    );
+    await expect(mirror.sync('frozen')).rejects.toThrow(/stranger.*uploads/);
     await other.remove({ force: true });
     await expectWriting();
   });

@@ -12,14 +12,16 @@ import {
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { BackupInfo } from '../../../protocol/contract/backups.ts';
+import type { RestoredStack, RestoredVolume } from '../../../protocol/contract/recover.ts';
 import { type BackupServer, startSftp } from '../../hosts/backup-servers.ts';
-import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { prepareResticImage } from '../../hosts/restic.ts';
 import { must } from '../../hosts/run.ts';
-import { api, cli, deploy, HEAL_MS, hostsAt, untilAllAlive } from '../../hosts/scenario.ts';
+import { api, cli, deploy, HEAL_MS, hostsAt } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { dataOf, failureOf, volumesAt } from './answers.ts';
+import { meshWithWorker } from './worker-mesh.ts';
 
 const FILL =
   'cd /data; echo first > note; ln note twin; ln -s note link; head -c 3000000 /dev/urandom > big; chown 70:71 . note; chmod 750 .';
@@ -35,10 +37,15 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   let first: { at: string; look: string };
 
   const shoal = (...args: string[]) => tell(bed.host(1), ...args);
-  const tried = async (...args: string[]): Promise<string> => {
-    const { code, out, err } = await cli(bed.host(1), ...args);
-    return `${code} ${err}${out}`;
-  };
+  const failure = (...args: string[]) => failureOf(bed.host(1), ...args);
+  const volumeNames = async () => (await volumesAt(bed.host(1))).map(({ name }) => name);
+  /** Returns the exit code of a restore of the stack, its notes, and the result of each item by its type and name. */
+  async function restoreStack(...more: string[]) {
+    const { code, out } = await cli(bed.host(1), 'stack', 'restore', 'blog', '--json', ...more);
+    const { items, notes }: RestoredStack = JSON.parse(out).data;
+    const results = Object.fromEntries(items.map(({ type, name, result }) => [`${type} ${name}`, result]));
+    return { code, results, notes, images: items.filter(({ type }) => type === 'image') };
+  }
   const inside = (script: string, service = 'blog_db') => shoal('exec', service, 'sh', '-c', script);
   const backUp = async (): Promise<BackupInfo> =>
     JSON.parse(await shoal('backups', 'run', 'blog', '--json')).data;
@@ -58,13 +65,8 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   };
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: 'long-same-mesh', hosts: 2, agents: true });
-    await prepareImages(bed);
-    await shoal('init');
-    await tell(bed.host(2), 'join', await shoal('invite', '--role', 'worker'));
-    await untilAllAlive(bed);
+    bed = await meshWithWorker('long-same-mesh');
     server = await startSftp(bed);
-    await prepareResticImage(bed);
     const { dir } = bed.host(1);
     folder = join(dir, 'uploads');
     mkdirSync(folder);
@@ -105,7 +107,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
       configs: { greeting: { content: 'hello' } },
     };
     await shoal('host', 'label', 'h2', 'disk=ssd');
-    await deploy(bed, 1, 'blog', JSON.stringify(compose), '--monitor', '1s');
+    await deploy(bed, 1, 'blog', JSON.stringify(compose));
     const content = Buffer.from('{}').toString('base64');
     await api(bed.host(1)).call('POST /files', { body: { kind: 'login', name: 'docker.io', content } });
     await inside(FILL);
@@ -120,27 +122,18 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     await bed?.down();
   });
 
-  it('refuses volumes with data, and says which backups there are', async () => {
-    expect(await tried('stack', 'restore', 'blog')).toMatch(/^1 .*blog_data has data on h2.*--keep-data/s);
-    expect(await tried('volume', 'restore', 'blog_data', '--at', 'latest')).toMatch(
-      /^1 .*--as NAME.*--overwrite/s,
-    );
-    expect(await tried('stack', 'restore', 'blog', '--at', '2d')).toMatch(
-      /^1 .*the oldest backup of the stack blog is of/s,
-    );
-    expect(await tried('stack', 'restore', 'blgo', ...flags)).toMatch(
-      /^1 .*no backup of the stack blgo, only of the stack blog/s,
-    );
-    const wrong = flags.with(3, join(bed.host(1).dir, 'token'));
-    expect(await tried('stack', 'restore', 'blog', ...wrong)).toMatch(/^1 .*the password does not open/s);
-    expect(await inside('cat /data/note')).toBe('third');
-  });
-
   it('fills another volume beside the original, here from the repository as a folder', async () => {
     const from = flags.with(1, `${server.folder}/`).slice(0, 4);
-    expect(await shoal('volume', 'restore', 'blog_data', ...from, '--as', 'beside')).toContain(
-      'beside on h2',
+    const restored = await dataOf<RestoredVolume>(
+      bed.host(1),
+      'volume',
+      'restore',
+      'blog_data',
+      ...from,
+      '--as',
+      'beside',
     );
+    expect(restored).toMatchObject({ volume: 'beside', host: 'h2' });
     const { stdout } = await bed.docker(
       2,
       'run',
@@ -161,9 +154,9 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
       renameSync(`${path}.new`, path);
     };
     for (const { path, bytes } of packs) put(path, Buffer.from(bytes).fill(0, 500_000, 500_100));
-    const said = await tried('volume', 'restore', 'blog_data', '--at', 'latest', '--overwrite');
+    const { message } = await failure('volume', 'restore', 'blog_data', '--at', 'latest', '--overwrite');
     for (const { path, bytes } of packs) put(path, bytes);
-    expect(said).toMatch(/^1 .*cannot restore blog_data on h2/s);
+    expect(message).toMatch(/blog_data.*h2/);
     expect(await inside('cat /data/note')).toBe('third');
   });
 
@@ -177,7 +170,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
       renameSync(`${path}.aside`, path);
     });
     const names = async (...words: string[]) => (await bed.docker(2, ...words)).stdout;
-    const restoring = tried(
+    const restoring = failure(
       'volume',
       'restore',
       'blog_data',
@@ -192,27 +185,27 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     const client = api(bed.host(1));
     const operation = (await client.call('GET /operations', {})).data.at(-1)!.id;
     await client.call('POST /operations/:operation/cancel', { params: { operation } });
-    expect(await restoring).toMatch(/^1 .*cancelled/s);
+    expect((await restoring).code).toBe('CANCELLED');
     await expect
       .poll(async () => (await names('ps')) + (await names('volume', 'ls')), { timeout: HEAL_MS })
       .not.toMatch(/shoal-restic|halted/);
-    expect(await shoal('volume', 'ls')).not.toContain('halted');
+    expect(await volumeNames()).not.toContain('halted');
   });
 
   it('goes back to an earlier backup with --overwrite, with owners, modes and links', async () => {
-    expect(await shoal('volume', 'restore', 'blog_data', '--at', first.at, '--overwrite')).toContain(
-      '1 task runs',
-    );
+    await shoal('volume', 'restore', 'blog_data', '--at', first.at, '--overwrite');
     expect(await inside(LOOK)).toBe(first.look);
   });
 
   it('sets the replaced files aside, also for a tar, and one command goes back to them', async () => {
     await inside('echo fourth > /data/note');
     const tar = ['sh', '-c', 'shoal volume backup beside | shoal volume restore blog_data'];
-    const { code, stderr } = await bed.exec(1, tar);
+    const { code } = await bed.exec(1, tar);
     expect([code, await inside('cat /data/note')]).toEqual([0, 'second']);
-    expect(await shoal('volume', 'ls')).toMatch(/(set aside: blog_data before the restore of .*){2}/s);
-    await shoal(...(/`shoal (volume revert \S+)`/.exec(stderr)?.[1]?.split(' ') ?? []));
+    const asides = (await volumesAt(bed.host(1))).filter(({ aside }) => aside?.kind === 'restore');
+    expect(asides.map(({ aside }) => aside?.of)).toEqual(['blog_data', 'blog_data']);
+    const newer = asides.toSorted((a, b) => Date.parse(a.aside!.at) - Date.parse(b.aside!.at)).at(-1)!;
+    await shoal('volume', 'revert', newer.name);
     await expect.poll(() => inside('cat /data/note'), { timeout: HEAL_MS }).toBe('fourth');
   });
 
@@ -233,7 +226,6 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
         ),
       ).data.at;
     const start = Math.floor(Date.parse(last!.at) / 1_000) * 1_000;
-    expect(await shoal('backups', 'ls', 'blog')).toContain(`${last!.dataAt?.slice(0, 19)}Z`);
     expect(Date.parse(await restored(start, 'named'))).toBeGreaterThan(Date.parse(earlier!.dataAt!));
     expect(Date.parse(await restored(start + 1, 'before'))).toBeLessThanOrEqual(start);
   });
@@ -246,13 +238,15 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     renameSync(folder, `${folder}.former`);
     mkdirSync(folder);
     writeFileSync(join(folder, 'README'), 'stays');
-    expect(await tried('stack', 'restore', 'blog', ...flags, '--dry-run')).toMatch(
-      /blog_data +would be restored/,
-    );
-    expect(await shoal('volume', 'ls')).not.toMatch(/^blog_\w+ /m);
-    const said = await tried('stack', 'restore', 'blog', ...flags, '--at', first.at);
-    expect(said).toMatch(/^1 .*blog_cache +missing +not in this backup.*login +docker.io +restored/s);
-    expect(said).toMatch(/^image +\S+ +restored +the present image stays on h1$/m);
+    expect((await restoreStack(...flags, '--dry-run')).results).toMatchObject({
+      'volume blog_data': 'restored',
+    });
+    expect(await volumeNames()).not.toContain('blog_data');
+    expect(await restoreStack(...flags, '--at', first.at)).toMatchObject({
+      code: 1,
+      results: { 'volume blog_cache': 'missing', 'login docker.io': 'restored' },
+      images: [{ result: 'restored', detail: expect.stringContaining('h1') }],
+    });
     await expect.poll(() => inside(LOOK), { timeout: HEAL_MS }).toBe(first.look);
     expect(readdirSync(folder).sort()).toEqual(['README', 'photo']);
     expect(await running(bed, 'blog_cache')).toEqual([]);
@@ -266,11 +260,12 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     await until('h2 has failed', HEAL_MS, async () =>
       (await hostsAt(bed.host(1))).some(({ state }) => state === 'failed'),
     );
-    const said = await tried('stack', 'restore', 'blog', '--keep-data');
-    expect(said).toMatch(
-      /^0 .*the copy of blog_data on h2 may be newer.*blog_data +restored +\S+ MiB on h1/s,
-    );
-    expect(said).toMatch(/^image +\S+ +kept +the present image stays on h1$/m);
+    expect(await restoreStack('--keep-data')).toMatchObject({
+      code: 0,
+      results: { 'volume blog_data': 'restored' },
+      notes: expect.arrayContaining([expect.stringMatching(/blog_data.*h2/)]),
+      images: [{ result: 'kept' }],
+    });
     expect([await inside('cat /data/note'), await inside('cat /data/photo', 'blog_web')]).toEqual([
       'second',
       'a newer photo',

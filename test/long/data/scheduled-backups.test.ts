@@ -1,21 +1,25 @@
-// Backups on a schedule with real restic, on an operator host and a worker that runs PostgreSQL under pgbench.
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+// Backups on a schedule with real restic, on an operator host and a worker. Each test goes on where the last has ended.
+import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { BackupInfo } from '../../../protocol/contract/backups.ts';
 import { type BackupServer, startS3, startSftp } from '../../hosts/backup-servers.ts';
-import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { prepareResticImage, testedRestic } from '../../hosts/restic.ts';
+import { testedRestic } from '../../hosts/restic.ts';
 import { must } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { postgresFile, postgresOn } from './postgres.ts';
+import { eventsAt, failureOf, troublesAt } from './answers.ts';
+import { meshWithWorker } from './worker-mesh.ts';
 
 const PASSWORD = "it's a $ecret of the test";
 const NEVER = '0 0 29 2 *';
 const WAIT_MS = 150_000;
+
+/** A schedule with one tick a minute, the next of them in five seconds. */
+const soon = (): string => `${(new Date().getSeconds() + 5) % 60} * * * * *`;
 
 describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS }, () => {
   let bed: Bed;
@@ -54,23 +58,18 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
   /** Lets the schedule make at least one backup, and then ends it. */
   async function byTheSchedule(backup: object): Promise<BackupInfo> {
     const before = (await info('notes')).last?.id;
-    await notes({ ...backup, schedule: '*/20 * * * * *' });
+    await notes({ ...backup, schedule: soon() });
     await until('a tick has its backup', WAIT_MS, async () => (await info('notes')).last?.id !== before);
     await notes(backup);
     await until('no backup runs', WAIT_MS, async () => (await info('notes')).state === 'ok');
     return info('notes');
   }
+  /** `text`: a name of this test, or the words of restic. */
   const expectFailure = async (text: string): Promise<void> =>
-    expect(await cli('backups', 'run', 'notes')).toMatchObject({
-      code: 1,
-      err: expect.stringContaining(text),
-    });
+    expect((await failureOf(bed.host(1), 'backups', 'run', 'notes')).message).toContain(text);
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: 'backups', hosts: 2, agents: true, apps: ['postgres'] });
-    await Promise.all([prepareImages(bed), prepareResticImage(bed), tell(bed.host(1), 'init')]);
-    await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite', '--role', 'worker'));
-    await scene.untilAllAlive(bed);
+    bed = await meshWithWorker('backups');
     [s3, sftp] = await Promise.all([startS3(bed), startSftp(bed)]);
     // All hosts of a bed see this folder, like a share.
     folder = join(bed.host(1).dir, 'share');
@@ -81,44 +80,15 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await bed?.down();
   });
 
-  it('save a database on a worker to S3 while it writes, with every row up to the start', async () => {
-    const pg = postgresOn(bed);
-    const backup = { to: s3.to, schedule: NEVER, password: 'pass', credentials: 'keys' };
-    await pg.deploy(
-      postgresFile({
-        service: { deploy: { placement: { constraints: [`node.hostname==${bed.host(2).name}`] } } },
-        volume: { 'x-shoal': { backup } },
-        top: { secrets: secrets(s3.credentials) },
-      }),
-    );
-    const load = pg.load();
-    await load.more();
-    const rows = [...load.rows];
-    const made = await cli('backups', 'run', pg.volume);
-    await load.more().finally(load.stop);
-    expect(made).toMatchObject({ code: 0, out: expect.stringMatching(/^made backup \w{8} of pg_data/) });
-    await tell(bed.host(1), 'rm', '--stack', 'pg');
-    const [data, path] = [join(bed.host(1).dir, 'restored'), `/volumes/${pg.volume}`];
-    await restic(s3.folder, 'restore', `latest:${path}`, '--path', path, '--target', data);
-    await scene.deploy(
-      bed,
-      1,
-      'back',
-      postgresFile({ service: { volumes: [`${data}:/var/lib/postgresql/data`] } }),
-    );
-    await postgresOn(bed, 'back').check(rows);
-    await tell(bed.host(1), 'rm', '--stack', 'back');
-  });
-
   it('hold all volumes of a stack with what its commands wrote, and keep only whole backups', async () => {
     await notes({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
-    await expectFailure(`the folder ${folder} does not exist`);
+    await expectFailure(folder);
     mkdirSync(folder);
     for (const _ of [1, 2]) await tell(bed.host(1), 'backups', 'run', 'notes');
     expect(await info('notes')).toMatchObject({ count: 2, last: { deleted: [] } });
     await byTheSchedule({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
-    expect(await tell(bed.host(1), 'events', '--since', '1h')).toMatch(
-      /old backups of notes were deleted.* \w{8} of /,
+    expect(await eventsAt(bed.host(1), 'backup.deleted')).toContainEqual(
+      expect.objectContaining({ detail: 'notes' }),
     );
     expect(await info('notes')).toMatchObject({
       state: 'ok',
@@ -133,8 +103,9 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
       await restic(folder, 'dump', (await info('notes')).last!.id, '/backup/manifest.json'),
     );
     expect(snapshots).toHaveLength(3 + manifest.images.length);
-    const { snapshot, path } = manifest.volumes[1];
-    expect((await restic(folder, 'dump', snapshot, `${path}/dump`)).trim()).toBe('dumped');
+    const [path, target] = ['/volumes/notes_v2', join(bed.host(1).dir, 'restored')];
+    await restic(folder, 'restore', `latest:${path}`, '--path', path, '--target', target);
+    expect(readFileSync(join(target, 'dump'), 'utf8')).toBe('dumped\n');
     const [b] = await running(bed, 'notes_b');
     expect(ok(await bed.docker(2, 'exec', b!.id, 'ls', '/data'))).toBe('note');
   });
@@ -147,20 +118,20 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     const files = ids.map((id) => join(folder, 'snapshots', id));
     await must(['chattr', '+i', ...files]);
     const kept = await byTheSchedule({ keep: 1 }).finally(() => must(['chattr', '-i', ...files]));
-    expect(kept.last?.warning).toContain('delete');
+    expect(kept.last?.warning).toEqual(expect.any(String));
     expect(kept.backups.map(({ id }) => id)).toEqual(expect.arrayContaining(ids));
     expect(kept.last?.deleted?.filter(({ id }) => ids.includes(id))).toEqual([]);
   });
 
   it('fail with one line, and create no repository in place of one that is gone', async () => {
     await notes({ before: { a: 'echo no dump; exit 3' } });
-    await expectFailure('the command of before ended with code 3: no dump');
+    await expectFailure('no dump');
     await notes({ password: 'keys' });
-    await expectFailure('the password does not open the repository');
+    await expectFailure('password');
     renameSync(folder, `${folder}.away`);
     mkdirSync(folder);
     await notes({});
-    await expectFailure('shoal backups run --init notes');
+    await expectFailure('--init');
     expect(existsSync(join(folder, 'config'))).toBe(false);
     await notes({ to: s3.to, credentials: 'keys' }, s3.credentials.replace('only-for', 'wrong-for'));
     await expectFailure('signature');
@@ -201,7 +172,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await until('a backup succeeds', WAIT_MS, async () => (await cli('backups', 'run', 'notes')).code === 0);
     await sftp.close();
     await until('the backup is late', WAIT_MS, async () =>
-      /notes has had no backup since .*\n.*refused/.test((await cli('alerts')).out),
+      (await troublesAt(bed.host(1), 'backup-late')).some(({ cause }) => cause?.includes('refused')),
     );
     await restic(sftp.folder, 'check', '--read-data');
     expect(scene.idsOf(await running(bed, 'notes_b'))).toEqual(before);

@@ -1,126 +1,146 @@
-// Three hosts with `failover: auto`: a late standby, the death and the return of the owner, a partition, and the deletion.
+// Two standbys of a task with two volumes and `failover: auto`. Each test goes on where the last has ended.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { type Load, postgresFile, postgresOn } from './postgres.ts';
-import {
-  rowsUpTo,
-  standbyFile,
-  untilCopied,
-  untilRandomMoment,
-  untilSetAside,
-  VOLUME,
-  volumesAt,
-} from './standby.ts';
+import { folderOf, troublesAt } from './answers.ts';
+import { untilSetAside, VOLUME, volumesAt } from './standby.ts';
 
-describe.skipIf(!available().ok)('PostgreSQL with failover: auto', () => {
+/** Each number goes to both volumes, so a copy of one moment has as many lines in both, or one more in the first. */
+const WRITER =
+  'wc -l </data/rows >/data/found; wc -l </logs/rows >/logs/found; while :; do echo >>/data/rows; echo >>/logs/rows; sleep 0.05; done';
+
+const FILE = JSON.stringify({
+  services: {
+    db: {
+      image: BUSYBOX_IMAGE,
+      command: ['sh', '-c', WRITER],
+      stop_grace_period: '1s',
+      volumes: ['data:/data', 'logs:/logs'],
+    },
+  },
+  volumes: {
+    data: { labels: { tier: 'gold' }, 'x-shoal': { copies: 2, every: '2s', failover: 'auto', after: '10s' } },
+    logs: null,
+  },
+});
+
+const POLL = { timeout: scene.HEAL_MS, interval: 500 };
+
+describe.skipIf(!available().ok)('two standbys of two volumes', () => {
   let bed: Bed;
-  let load: Load;
-  const pg = () => postgresOn(bed);
-  const alerts = async (index: number): Promise<string> => (await scene.cli(bed.host(index), 'alerts')).out;
+  const task = () =>
+    until('one task runs', scene.HEAL_MS, async () => {
+      const [only, ...others] = await running(bed, 'pg_db');
+      return others.length === 0 ? only : undefined;
+    });
+  const inTask = async (script: string): Promise<string> => {
+    const { host, id } = await task();
+    return ok(await bed.docker(host, 'exec', id, 'sh', '-c', script));
+  };
 
-  /** Starts a second database on data that was set aside, as the guide advises. */
-  async function withAside(
-    name: string,
-    use: (old: ReturnType<typeof postgresOn>) => Promise<void>,
-  ): Promise<void> {
-    await scene.deploy(
-      bed,
-      1,
-      'old',
-      postgresFile({ volume: { external: true, name }, service: { ports: [] } }),
-    );
-    await use(postgresOn(bed, 'old'));
-    await tell(bed.host(1), 'rm', '--stack', 'old');
+  /** Waits until both other hosts have a copy of both volumes from after this call. Returns the owner and one of those hosts. */
+  async function untilBothCopied(): Promise<{ owner: number; keeper: number }> {
+    const [sinceMs, { host: owner }] = [Date.now(), await task()];
+    await until('both standbys are new', scene.HEAL_MS, async () => {
+      const copies = (await volumesAt(bed.host(owner))).flatMap(({ standby }) => standby?.copies ?? []);
+      return copies.length === 4 && copies.every(({ takenAt }) => Date.parse(takenAt ?? '') > sinceMs);
+    });
+    return { owner, keeper: (owner % 3) + 1 };
   }
 
   beforeAll(async () => {
-    bed = await scene.mesh('long-failover', 3, { apps: ['postgres'] });
-    await pg().deploy(standbyFile({ failover: 'auto', after: '10s' }, { labels: { tier: 'gold' } }));
-    load = pg().load();
+    bed = await scene.mesh('long-standbys', 3);
+    await scene.deploy(bed, 1, 'pg', FILE);
   });
 
-  afterAll(async () => {
-    await load?.stop();
-    await bed?.down();
-  });
+  afterAll(() => bed?.down());
+
+  async function removeAsides(): Promise<void> {
+    const asides = async () => (await volumesAt(bed.host(1))).filter(({ aside }) => aside);
+    const ofOwners = async () => (await asides()).filter(({ aside }) => aside?.kind === 'owner');
+    await expect.poll(ofOwners, POLL).toHaveLength(2);
+    for (const { name } of await asides()) await tell(bed.host(1), 'volume', 'rm', name);
+  }
+
+  const markIn = (index: number, volume: string): string =>
+    readFileSync(join(folderOf(bed.host(index), volume), 'mark'), 'utf8').trim();
 
   it('tells of a late standby with its cause, and of the end of that', async () => {
-    const owner = await pg().place();
-    await untilCopied(bed, owner, 0);
-    const writer = [
-      '--name',
-      'stranger',
-      '--network',
-      'none',
-      '-v',
-      `${VOLUME}:/data`,
-      'shoal/busybox:test',
-      'sleep',
-      '1000',
-    ];
-    ok(await bed.docker(owner, 'run', '-d', ...writer));
-    await expect
-      .poll(() => alerts(owner), { timeout: scene.HEAL_MS, interval: 1_000 })
-      .toMatch(/standby of pg_data is late.*stranger/s);
-    expect(await tell(bed.host(owner), 'volume', 'ls')).toMatch(/standby, \d+ s old, late/);
+    const { owner } = await untilBothCopied();
+    const causes = async () => (await troublesAt(bed.host(owner), 'standby-late')).map(({ cause }) => cause);
+    const writer = `--name stranger --network none -v ${VOLUME}:/data ${BUSYBOX_IMAGE} sleep 1000`;
+    ok(await bed.docker(owner, 'run', '-d', ...writer.split(' ')));
+    await expect.poll(causes, POLL).toEqual([expect.stringContaining('stranger')]);
     ok(await bed.docker(owner, 'rm', '-f', 'stranger'));
-    await until('the alert ends', scene.HEAL_MS, async () => !(await alerts(owner)).includes('standby'));
+    await expect.poll(causes, POLL).toEqual([]);
   });
 
-  it('takes over from a dead owner, whose data is kept whole when it returns', async () => {
-    const owner = await pg().place();
-    const keeper = await untilRandomMoment(bed, owner, load);
+  it('goes on after the death of either agent, and after the standbys were deleted by Docker', async () => {
+    const { owner, keeper } = await untilBothCopied();
+    for (const index of [owner, keeper]) await bed.stopAgent(index, 'SIGKILL');
+    ok(await bed.docker(keeper, 'volume', 'rm', 'shoal-mirrors'));
+    await Promise.all([owner, keeper].map((index) => bed.startAgent(index)));
+    await untilBothCopied();
+  });
+
+  it('follows a move to the host of a standby, and sets nothing aside', async () => {
+    const { keeper } = await untilBothCopied();
+    await tell(bed.host(1), 'volume', 'move', VOLUME, '--to', `h${keeper}`);
+    expect((await untilBothCopied()).owner).toBe(keeper);
+    expect((await volumesAt(bed.host(1))).map(({ name }) => name)).toEqual([VOLUME, 'pg_logs']);
+  });
+
+  it('takes over both volumes as they were at one moment, with their labels and the files of a restore', async () => {
+    const { host } = await task();
+    await inTask('echo saved >/data/mark');
+    ok(await bed.exec(host, ['sh', '-c', `shoal volume backup ${VOLUME} >/run/saved.tar`]));
+    await inTask('echo later >/data/mark');
+    await untilBothCopied();
+    ok(await bed.exec(host, ['sh', '-c', `shoal volume restore ${VOLUME} </run/saved.tar`]));
+    const gap = async (): Promise<number> =>
+      Number(await inTask('echo $(($(cat /data/found) - $(cat /logs/found)))'));
+    const before = await gap();
+    const { owner } = await untilBothCopied();
+
     await bed.kill(owner);
-    const rows = load.rows.splice(0);
-    const { takenAtMs } = await untilCopied(bed, keeper, 0);
-    expect(await pg().place()).toBe(keeper);
-    await pg().check(rowsUpTo(rows, takenAtMs));
+    const { host: keeper } = await task();
+    expect(await inTask('cat /data/mark')).toBe('saved');
+    expect([0, 1]).toContain((await gap()) - before);
     expect(ok(await bed.docker(keeper, 'volume', 'inspect', '-f', '{{.Labels.tier}}', VOLUME))).toBe('gold');
-    expect((await untilCopied(bed, keeper, Date.now())).keeper).toBe(6 - owner - keeper);
 
     await bed.raise(owner);
     const aside = await untilSetAside(bed, owner);
-    expect(await pg().place()).toBe(keeper);
+    expect((await untilBothCopied()).owner).toBe(keeper);
     expect(ok(await bed.docker(owner, 'volume', 'ls', '-q')).split('\n')).not.toContain(VOLUME);
-    await withAside(aside, (old) => old.check(rows));
     await tell(bed.host(1), 'volume', 'prune', '--yes');
-    await tell(bed.host(1), 'volume', 'rm', aside);
+    expect(markIn(owner, aside)).toBe('saved');
+    await removeAsides();
   });
 
   it('lets both sides of a partition write, and keeps what the former owner has written', async () => {
-    const owner = await pg().place();
-    const keeper = await untilRandomMoment(bed, owner, load);
+    const { owner } = await untilBothCopied();
+    const { id } = await task();
     await bed.partition([[owner], [1, 2, 3].filter((index) => index !== owner)]);
-    const both = await until('two databases run', scene.HEAL_MS, async () => {
-      const found = await running(bed, pg().service);
-      return found.length === 2 ? found : undefined;
-    });
-    const { id } = both.find(({ host }) => host === owner)!;
-    ok(await bed.docker(owner, 'exec', id, 'psql', '-U', 'postgres', '-c', 'insert into ledger values (-1)'));
+    await expect.poll(() => running(bed, 'pg_db'), POLL).toHaveLength(2);
+    ok(await bed.docker(owner, 'exec', id, 'sh', '-c', 'echo cut off >/data/mark'));
 
     await bed.healAll();
     const aside = await untilSetAside(bed, owner);
-    expect(await pg().place()).toBe(keeper);
-    await pg().check();
-    const cutOff = 'select count(*) from ledger where id = -1';
-    expect(await pg().sql(cutOff)).toBe('0');
-    await withAside(aside, async (old) => expect(await old.sql(cutOff)).toBe('1'));
-    await tell(bed.host(1), 'volume', 'rm', aside);
+    expect((await untilBothCopied()).owner).not.toBe(owner);
+    expect([await inTask('cat /data/mark'), markIn(owner, aside)]).toEqual(['saved', 'cut off']);
+    await removeAsides();
   });
 
-  it('deletes the standby with its volume', async () => {
-    const { keeper } = await untilCopied(bed, 1, Date.now());
-    await load.stop();
+  it('deletes the standbys with their volumes', async () => {
     await tell(bed.host(1), 'rm', '--stack', 'pg');
-    expect(await tell(bed.host(1), 'volume', 'rm', VOLUME)).toContain(`h${keeper}`);
+    await tell(bed.host(1), 'volume', 'rm', VOLUME, 'pg_logs');
     expect(await volumesAt(bed.host(1))).toEqual([]);
-    for (const index of [1, 2, 3]) {
-      const script = 'find "$(docker info -f {{.DockerRootDir}})/volumes" -name PG_VERSION';
-      expect(ok(await bed.exec(index, ['sh', '-c', script]))).toBe('');
-    }
+    for (const { index, dir } of bed.hosts())
+      expect(ok(await bed.exec(index, ['find', join(dir, 'docker/volumes'), '-name', 'rows']))).toBe('');
   });
 });

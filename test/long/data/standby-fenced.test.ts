@@ -3,8 +3,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { api, cli, HEAL_MS, mesh, tasksAt, untilAllAlive } from '../../hosts/scenario.ts';
+import { api, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { eventsAt, troublesAt, volumeAt, volumesAt } from './answers.ts';
 import { type Load, postgresOn, type Row } from './postgres.ts';
 import { startLoad } from './postgres-clients.ts';
 import { standbyFile, untilCopied, untilSetAside, VOLUME } from './standby.ts';
@@ -20,7 +21,6 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
   const without = (index: number): number[] => [1, 2, 3].filter((one) => one !== index);
   const stateOn = async (index: number): Promise<string> =>
     ok(await bed.docker(index, 'ps', '--filter', 'name=pg_db', '--format', '{{.State}} {{.ID}}'));
-  const troubles = async (index: number) => (await api(bed.host(index)).call('GET /alerts', {})).data;
 
   /** Starts clients that reach only these hosts. */
   function loadOn(hosts: number[]): Load {
@@ -32,32 +32,25 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
   /** Waits until the owner has promised to freeze, and returns it. */
   async function untilFenced(): Promise<number> {
     const owner = await pg().place();
-    await untilCopied(bed, owner, Date.now());
-    await expect
-      .poll(async () => (await cli(bed.host(owner), 'whatif')).out, WAIT)
-      .toContain('would take over after 20s');
+    const { keeper } = await untilCopied(bed, owner, Date.now());
+    // Until then `whatif` names the command for a takeover by hand.
+    const isAutomatic = async (): Promise<boolean> => {
+      const { data } = await api(bed.host(owner)).call('POST /whatif', { body: { lose: [`h${owner}`] } });
+      const why = data.cases[0]?.tasks[0]?.why ?? '';
+      return why.includes(`h${keeper}`) && !why.includes('shoal volume use');
+    };
+    await expect.poll(isAutomatic, WAIT).toBe(true);
     return owner;
   }
 
   beforeAll(async () => {
     bed = await mesh('long-fenced', 3, { apps: ['postgres'] });
-    await pg().deploy(standbyFile({ failover: 'fenced', after: '10s' }));
+    await pg().deploy(standbyFile({ failover: 'fenced', after: '10s', every: '2s' }));
   });
 
   afterAll(async () => {
     await Promise.all(loads.map((load) => load.stop()));
     await bed?.down();
-  });
-
-  it('freezes nothing while each agent restarts', async () => {
-    const owner = await untilFenced();
-    for (const index of [1, 2, 3]) {
-      await bed.stopAgent(index, 'SIGKILL');
-      await bed.startAgent(index);
-      await untilAllAlive(bed);
-    }
-    expect(await tell(bed.host(owner), 'events', '--since', '1h')).not.toContain('freezes');
-    expect(await stateOn(owner)).toMatch(/^running/);
   });
 
   it('freezes a lone survivor through a restart of its agent, until it is chosen', async () => {
@@ -68,22 +61,22 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     await expect.poll(() => stateOn(owner), WAIT).toBe(before.replace('running', 'paused'));
     await bed.stopAgent(owner, 'SIGKILL');
     await bed.startAgent(owner);
-    await expect.poll(async () => (await troubles(owner)).map(({ kind }) => kind), WAIT).toContain('frozen');
-    expect((await tasksAt(bed.host(owner)))[0]?.message).toContain(`shoal volume use ${VOLUME} h${owner}`);
+    await expect.poll(() => troublesAt(bed.host(owner), 'frozen'), WAIT).toHaveLength(1);
     expect(await stateOn(owner)).toBe(before.replace('running', 'paused'));
-    expect((await cli(bed.host(owner), 'volume', 'use', VOLUME, `h${owner}`)).err).toContain('both write');
+    await tell(bed.host(owner), 'volume', 'use', VOLUME, `h${owner}`);
     await load.more().finally(load.stop);
     expect(await stateOn(owner)).toBe(before);
     await pg().check(load.rows);
     for (const index of without(owner)) await bed.raise(index);
     await untilAllAlive(bed);
-    expect(await tell(bed.host(owner), 'events', '--since', '1h')).not.toContain('unhealthy');
+    expect(await eventsAt(bed.host(owner), 'task.failed')).toEqual([]);
   });
 
-  it('has never two writers in a partition, and the alert names the span of all missing rows', async () => {
+  it('has never two writers in a partition, and all missing rows lie between the standby and the set-aside data', async () => {
     const owner = await untilFenced();
     const [near, far] = [loadOn([owner]), loadOn(without(owner))];
     await Promise.all([near.more(), far.more()]);
+    const { takenAtMs } = await untilCopied(bed, owner, Date.now());
     await bed.partition([[owner], without(owner)]);
     await until('the standby runs', HEAL_MS, async () =>
       (await running(bed, pg().service)).some(({ host }) => host !== owner),
@@ -98,14 +91,12 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     const missing = [...near.rows, ...far.rows].filter(({ id }) => !stored.has(id));
     expect(missing.length).toBeGreaterThan(0);
     expect(Math.max(...missing.map(({ atMs }) => atMs))).toBeLessThan(far.rows[earlier]!.atMs);
-    const { text } = await until('the span is corrected', HEAL_MS, async () =>
-      (await troubles(without(owner)[0]!)).find(({ kind }) => kind === 'set-aside'),
-    );
-    const [since = 0, end = 0] = (text.match(/\d{4}-\S+ \S+ UTC/g) ?? []).map(Date.parse);
-    expect(
-      missing.filter(({ atMs }) => atMs < since || atMs > end),
-      text,
-    ).toEqual([]);
+    const observer = bed.host(without(owner)[0]!);
+    await expect.poll(() => troublesAt(observer, 'set-aside'), WAIT).toHaveLength(1);
+    const writtenAtMs = Date.parse((await volumeAt(observer, aside))?.aside?.at ?? '');
+    // The alert rounds this time up to a whole second.
+    const isInSpan = ({ atMs }: Row): boolean => atMs >= takenAtMs && atMs < writtenAtMs + 1_000;
+    expect(missing.filter((row) => !isInSpan(row))).toEqual([]);
     former = { host: owner, aside, rows: missing };
   });
 
@@ -114,7 +105,7 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     ok(await bed.docker(host, 'system', 'prune', '--all', '--force', '--volumes'));
     const listed = await bed.exec(1, ['sh', '-c', 'shoal volume backup "$0" | tar -t', aside]);
     expect(ok(listed)).toContain('PG_VERSION');
-    expect(await tell(bed.host(1), 'volume', 'ls')).toContain('pg_data of its former owner, written until');
+    expect((await volumeAt(bed.host(1), aside))?.aside).toMatchObject({ of: VOLUME, kind: 'owner' });
     // No registry is in reach, so the image comes from another host once this one is chosen as the keeper.
     const third = 6 - host - (await pg().place());
     await tell(bed.host(1), 'host', 'drain', `h${third}`);
@@ -124,10 +115,13 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     await tell(bed.host(1), 'volume', 'revert', aside);
     await expect.poll(() => pg().place(), WAIT).toBe(host);
     await pg().check(rows);
-    const { subject, text } = await until('the present data is set aside', HEAL_MS, async () =>
-      (await troubles(1)).find((one) => one.kind === 'set-aside' && !one.text.includes(aside)),
+    const { name } = await until('the present data is set aside', HEAL_MS, async () =>
+      (await volumesAt(bed.host(1))).find((one) => one.aside?.kind === 'owner' && one.name !== aside),
     );
-    await tell(bed.host(1), 'volume', 'accept', /which (\S+) has/.exec(text)![1]!);
-    expect((await troubles(1)).filter((one) => one.subject.name === subject.name)).toEqual([]);
+    const alerts = async () =>
+      (await troublesAt(bed.host(1), 'set-aside')).filter(({ text }) => text.includes(name));
+    await expect.poll(alerts, WAIT).toHaveLength(1);
+    await tell(bed.host(1), 'volume', 'accept', name);
+    expect(await alerts()).toEqual([]);
   });
 });

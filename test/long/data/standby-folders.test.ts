@@ -1,10 +1,10 @@
 // A standby while the folder of its owner is replaced, and while Docker prunes its host.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { failureOf, folderOf, troublesAt, volumeAt } from './answers.ts';
 import { untilCopied, untilSetAside, VOLUME } from './standby.ts';
 
 const file = (every: string, image = BUSYBOX_IMAGE, copies = 1): string =>
@@ -15,7 +15,6 @@ const file = (every: string, image = BUSYBOX_IMAGE, copies = 1): string =>
     volumes: { data: { 'x-shoal': { copies, every } } },
   });
 
-const folderOf = (volume: string): string => `"$(docker volume inspect -f {{.Mountpoint}} ${volume})"`;
 const POLL = { timeout: scene.HEAL_MS, interval: 1_000 };
 
 describe.skipIf(!available().ok)('a standby and the folders of its hosts', () => {
@@ -23,17 +22,15 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
   let [owner, keeper] = [0, 0];
   const sh = async (index: number, script: string): Promise<string> =>
     ok(await bed.exec(index, ['sh', '-ec', script]));
-  const listed = async (): Promise<string> => {
-    const { out, err } = await scene.cli(bed.host(owner), 'volume', 'ls');
-    return out + err;
-  };
+  const on = (index: number, volume = VOLUME): string => folderOf(bed.host(index), volume);
+  const standby = async () => (await volumeAt(bed.host(owner), VOLUME))?.standby;
 
   beforeAll(async () => {
     bed = await scene.mesh('long-standby-folders', 2);
     await scene.deploy(bed, 1, 'pg', file('1s'));
     owner = (await running(bed, 'pg_db'))[0]!.host;
     keeper = 3 - owner;
-    await sh(owner, `echo orders >${folderOf(VOLUME)}/rows`);
+    await sh(owner, `echo orders >${on(owner)}/rows`);
     await untilCopied(bed, owner, Date.now());
   });
 
@@ -49,17 +46,17 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
   });
 
   it('stays while the folder is a new, empty one, and is set aside once a task has begun anew in that', async () => {
-    await sh(owner, `data=${folderOf(VOLUME)}; mv $data $data.unmounted; mkdir $data`);
-    await expect.poll(listed, POLL).toContain('is the disk mounted?');
-    await sh(owner, `echo anew >${folderOf(VOLUME)}/rows`);
-    const aside = await untilSetAside(bed, keeper);
+    await sh(owner, `data=${on(owner)}; mv $data $data.unmounted; mkdir $data`);
+    await expect.poll(standby, POLL).toMatchObject({ isLate: true, why: expect.any(String) });
+    await sh(owner, `echo anew >${on(owner)}/rows`);
+    const aside = await untilSetAside(bed, keeper, 'standby');
     await untilCopied(bed, owner, Date.now());
-    expect(await sh(keeper, `cat ${folderOf(aside)}/rows`)).toBe('orders');
+    expect(await sh(keeper, `cat ${on(keeper, aside)}/rows`)).toBe('orders');
   });
 
   it('is deleted when no copy is asked for, unless its owner has got another folder since the last sync', async () => {
     const asides = async () => (await sh(keeper, 'docker volume ls -q --filter name=-aside-')).split('\n');
-    const mirrors = () => sh(keeper, `ls ${folderOf('shoal-mirrors')}/standby`);
+    const mirrors = () => sh(keeper, `ls ${on(keeper, 'shoal-mirrors')}/standby`);
     const copyOnce = async (): Promise<void> => {
       const sinceMs = Date.now();
       await scene.deploy(bed, owner, 'pg', file('4h'));
@@ -71,11 +68,11 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     expect(await asides()).toEqual(before);
 
     await copyOnce();
-    await sh(owner, `data=${folderOf(VOLUME)}; mv $data $data.lost; mkdir $data; echo third >$data/rows`);
+    await sh(owner, `data=${on(owner)}; mv $data $data.lost; mkdir $data; echo third >$data/rows`);
     await scene.deploy(bed, owner, 'pg', file('4h', BUSYBOX_IMAGE, 0));
     await expect.poll(mirrors, POLL).toBe('');
     const [aside = 'none'] = (await asides()).filter((name) => !before.includes(name));
-    expect(await sh(keeper, `cat ${folderOf(aside)}/rows`)).toBe('anew');
+    expect(await sh(keeper, `cat ${on(keeper, aside)}/rows`)).toBe('anew');
     await copyOnce();
   });
 
@@ -85,7 +82,7 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     await scene.deploy(bed, owner, 'pg', file('1h', image));
     await expect.poll(() => sh(keeper, `docker images -q ${image}`), POLL).not.toBe('');
     for (const index of [owner, keeper]) await sh(index, `docker rmi --force ${image}`);
-    await expect.poll(listed, POLL).toContain(`h${keeper} cannot get the image of pg_db`);
+    await expect.poll(standby, POLL).toMatchObject({ copies: [{ fault: expect.stringContaining('pg_db') }] });
   });
 
   it('does not take over just after Docker has deleted it', async () => {
@@ -93,18 +90,19 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     await scene.deploy(bed, owner, 'pg', file('2h'));
     await untilCopied(bed, owner, sinceMs);
     await sh(keeper, 'docker volume rm shoal-mirrors');
-    const { err } = await scene.cli(bed.host(owner), 'volume', 'use', VOLUME, `h${keeper}`);
-    expect(err).toMatch(/is gone from the disk|has no volume/);
+    const refused = await failureOf(bed.host(owner), 'volume', 'use', VOLUME, `h${keeper}`);
+    expect(refused.code).toBe('NOT_FOUND');
   });
 
   it('is missed without a sync or a question when Docker deletes it', async () => {
     await scene.deploy(bed, owner, 'pg', file('3h'));
     await untilCopied(bed, owner, 0);
     await bed.kill(owner);
-    const ps = (): Promise<string> => tell(bed.host(keeper), 'ps');
-    await expect.poll(ps, POLL).toContain('takes over with a standby copy');
+    const advice = async () => (await troublesAt(bed.host(keeper), 'waits-for-data'))[0]?.command;
+    const takeover = `shoal volume use ${VOLUME} h${keeper}`;
+    await expect.poll(advice, POLL).toBe(takeover);
     await sh(keeper, 'docker volume rm shoal-mirrors');
-    await until('ps names no takeover', scene.HEAL_MS, async () => !(await ps()).includes('takes over'));
+    await expect.poll(advice, POLL).not.toBe(takeover);
     expect((await scene.cli(bed.host(keeper), 'volume', 'use', VOLUME, `h${keeper}`)).code).toBe(1);
   });
 });

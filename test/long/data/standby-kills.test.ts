@@ -7,11 +7,11 @@ import { available } from '../../hosts/setup.ts';
 import { type Load, postgresOn, type Row } from './postgres.ts';
 import { rowsUpTo, standbyFile, takeOver, untilRandomMoment, untilSetAside } from './standby.ts';
 
-const KILLS = Number(process.env['SHOAL_TEST_KILLS'] ?? 4);
+const KILLS = Number(process.env['SHOAL_TEST_KILLS'] ?? 2);
 /** Four rounds meet each victim on each file system. */
 const ROUNDS = Array.from({ length: KILLS }, (_, at) => ({
   round: at + 1,
-  victim: at % 4 < 2 ? 'owner' : 'standby',
+  victim: [0, 3].includes(at % 4) ? 'owner' : 'standby',
 }));
 
 describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => {
@@ -26,7 +26,7 @@ describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => 
     owner = await postgresOn(bed).deploy(standbyFile());
     const type = 'stat -f -c %T "$(docker info -f {{.DockerRootDir}})/volumes"';
     expect(ok(await bed.exec(1, ['sh', '-c', type]))).toBe('xfs');
-    load = postgresOn(bed).load();
+    load = postgresOn(bed).load({ rate: 20 });
   });
 
   afterAll(async () => {

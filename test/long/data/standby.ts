@@ -2,10 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
-import { type Bed, type Host, until } from '../../hosts/bed.ts';
+import { type Bed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
-import { api, HEAL_MS, tasksAt } from '../../hosts/scenario.ts';
+import { HEAL_MS } from '../../hosts/scenario.ts';
+import { troublesAt, volumesAt } from './answers.ts';
 import { type Load, postgresFile, type Row } from './postgres.ts';
+
+export { volumesAt } from './answers.ts';
 
 export const VOLUME = 'pg_data';
 const EVERY_MS = 1_000;
@@ -22,9 +25,6 @@ export const standbyFile = (settings: object = {}, volume: object = {}): string 
       command: ['-c', 'min_wal_size=2MB', '-c', 'max_wal_size=8MB'],
     },
   });
-
-export const volumesAt = async (host: Host): Promise<VolumeInfo[]> =>
-  (await api(host).call('GET /volumes', {})).data;
 
 /** Waits until this host is told of a standby that was taken after `sinceMs`. Returns its host's index and its time. */
 export function untilCopied(
@@ -50,18 +50,14 @@ export async function untilRandomMoment(bed: Bed, owner: number, load: Load): Pr
   return keeper;
 }
 
-/** Runs the command that `ps` names on this host. Returns the index of the new owner, and the stated time of its standby. */
+/** Runs the command that the alert names on this host. Returns the index of the new owner, and the stated time of its standby. */
 export async function takeOver(bed: Bed, index: number): Promise<{ keeper: number; takenAtMs: number }> {
   const host = bed.host(index);
-  let said = '';
-  const [, command = ''] = await until('ps names the takeover', HEAL_MS, async () => {
-    said = (await tasksAt(host)).map(({ message }) => message).join('; ');
-    return /`shoal (volume use .*?)` takes over .* gives up at most the last \d+ s/.exec(said);
-  }).catch((cause) => {
-    throw new Error(`ps names no takeover: ${said}`, { cause });
-  });
+  const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
+    (await troublesAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal volume use')),
+  );
   const { takenAtMs } = await untilCopied(bed, index, 0);
-  await tell(host, ...command.split(' '));
+  await tell(host, ...command.split(' ').slice(1));
   return { keeper: Number(command.at(-1)), takenAtMs };
 }
 
@@ -72,11 +68,15 @@ export function rowsUpTo(rows: readonly Row[], takenAtMs: number): Row[] {
   return older;
 }
 
-/** Waits until the former owner has set its data aside. Returns the name of that volume. */
-export const untilSetAside = (bed: Bed, former: number): Promise<string> =>
-  until('the former data is set aside', HEAL_MS, async () => {
-    const { name: host } = bed.host(former);
-    const volumes = await volumesAt(bed.host(former));
-    return volumes.find(({ name, copies }) => name.startsWith(`${VOLUME}-aside-`) && copies[0]?.host === host)
-      ?.name;
+/** Waits until a host has set data aside: that of a former owner, or a standby. Returns the name of that volume. */
+export const untilSetAside = (
+  bed: Bed,
+  index: number,
+  kind: 'owner' | 'standby' = 'owner',
+): Promise<string> =>
+  until(`the ${kind}'s data is set aside`, HEAL_MS, async () => {
+    const host = bed.host(index);
+    const isMeant = ({ aside, copies }: VolumeInfo): boolean =>
+      aside?.of === VOLUME && aside.kind === kind && copies[0]?.host === host.name;
+    return (await volumesAt(host)).find(isMeant)?.name;
   });

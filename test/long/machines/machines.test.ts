@@ -15,6 +15,8 @@ let bed: Bed;
 const at = (name: string): string => join(bed.host(1).dir, name);
 const shoal = (...args: string[]) => cli(bed.host(1), ...args);
 const BASE = 'image: shoal/busybox:test, stop_grace_period: 0s';
+/** The advice for a host with Docker from snap. */
+const NAMES_SNAP = /apt-get install docker\.io/;
 const QUICKLY = ['--monitor', '0'];
 
 const withFiles = (more: string): string => `services:
@@ -81,7 +83,7 @@ describe.skipIf(!ready.ok)('machines', () => {
     chmodSync(bed.host(1).dataDir, 0o755);
     await pretend('selinux.sock', { info: { SecurityOptions: ['name=selinux'] } });
     expect(statSync(bed.host(1).dataDir).mode & 0o777).toBe(0o700);
-    expect(await deploy(bed, 1, 'se', withFiles(mounts(':Z', ':z')), ...QUICKLY)).toContain('SELinux labels');
+    await deploy(bed, 1, 'se', withFiles(mounts(':Z', ':z')), ...QUICKLY);
     expect(await containerOf('se_app')).toBe(before);
     expect(await shoal('restart', 'se_app')).toMatchObject({ code: 0 });
     const format = '{{range .Mounts}}{{.Destination}}={{.Mode}} {{end}}';
@@ -102,13 +104,11 @@ describe.skipIf(!ready.ok)('machines', () => {
     await pretend('snap.sock', { info, hidden: bed.host(1).dataDir });
     await deploy(bed, 1, 'snap', withFiles('init: false'), '--detach');
     await until('the task names the snap', HEAL_MS, async () =>
-      /Docker from snap cannot mount .*apt-get install docker.io/.test(
-        JSON.stringify(await tasksAt(bed.host(1))),
-      ),
+      (await tasksAt(bed.host(1))).some(({ message }) => NAMES_SNAP.test(message ?? '')),
     );
     for (const host of bed.hosts()) {
-      const { code, out } = await cli(host, 'doctor', '--network');
-      expect(out).toContain('h1: configs and domains do not work here. Docker from snap cannot mount');
+      const { code, out } = await cli(host, 'doctor', '--network', '--json');
+      expect(out).toMatch(NAMES_SNAP);
       expect(code).toBe(1);
     }
     await shoal('rm', '--stack', 'snap');

@@ -7,6 +7,7 @@ import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { cli, deploy, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { eventsAt } from '../data/answers.ts';
 
 const SLOW_MS = 400_000;
 const SHOP = `services: {web: {image: ${WEB_IMAGE}, deploy: {replicas: 3}}}`;
@@ -18,7 +19,7 @@ describe.skipIf(!available().ok)('three slow hosts', { timeout: 2 * SLOW_MS }, (
   const slowDown = (index: number): void => throttle(bed.name, index, bed.agentPid(index), 1 / 20);
   const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: SLOW_MS, interval: 3_000 });
   const untilSound = () => poll(() => cli(bed.host(1), 'doctor')).toMatchObject({ code: 0 });
-  const events = async () => (await cli(bed.host(1), 'events', '--since', '1h')).out;
+  const events = (kind: string) => eventsAt(bed.host(1), kind);
 
   beforeAll(async () => {
     bed = await raiseBed({ name: `slow-${process.pid}`, hosts: 3, agents: true });
@@ -35,8 +36,8 @@ describe.skipIf(!available().ok)('three slow hosts', { timeout: 2 * SLOW_MS }, (
     await poll(async () => (await running(bed, 'shop_web')).map(({ host }) => host).sort()).toEqual([
       1, 2, 3,
     ]);
-    await poll(async () => (await events()).match(/ serves on /g)).toHaveLength(3);
-    expect((await events()).match(/ goes to /g)).toHaveLength(3);
+    await poll(() => events('task.healthy')).toHaveLength(3);
+    expect(await events('task.claimed')).toHaveLength(3);
   });
 
   it('find each other after their agents were killed, say so, and keep their containers', async () => {
@@ -45,7 +46,8 @@ describe.skipIf(!available().ok)('three slow hosts', { timeout: 2 * SLOW_MS }, (
     await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index).then(() => slowDown(index))));
     await untilAllAlive(bed, SLOW_MS);
     await untilSound();
-    await poll(async () => (await events()).match(/has started: the last one was killed/g)).toHaveLength(3);
+    const kills = async () => (await events('agent.started')).filter(({ detail }) => detail === 'killed');
+    await poll(kills).toHaveLength(3);
     expect(await running(bed, 'shop_web')).toEqual(before);
   });
 

@@ -1,13 +1,15 @@
-// Second disks, mount points, replaced folders and shared folders on real hosts (rules D25, D26).
+// Second disks, mount points, replaced folders and shared folders on real hosts (rules D20, D25, D26).
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
+import type { DeployResult } from '../../../protocol/contract/results.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { bedDir } from '../../hosts/state.ts';
+import { dataOf, failureOf, troublesAt, volumeAt } from '../data/answers.ts';
 
 const POLL = { timeout: scene.HEAL_MS, interval: 500 };
 const DATABASE = ['sh', '-c', '[ -e /data/id ] || echo new >/data/id; exec sleep 1d'];
@@ -32,25 +34,31 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     mkdirSync(path, { recursive: true });
     return path;
   }
-  async function said(...args: string[]): Promise<string> {
-    const { out, err } = await scene.cli(bed.host(2), ...args);
-    return out + err;
-  }
-  async function deploy(stack: string, text: string) {
+  function deployWords(stack: string, text: string): string[] {
     const path = join(bed.host(1).dir, `${stack}.yml`);
     writeFileSync(path, text);
-    const { code, out, err } = await scene.cli(bed.host(1), 'deploy', '-f', path, stack);
-    return { code, text: out + err };
+    return ['deploy', '-f', path, stack];
   }
+  const deploy = async (stack: string, text: string): Promise<DeployResult> =>
+    (await dataOf<DeployResult[]>(bed.host(1), ...deployWords(stack, text)))[0]!;
+  const refusal = (stack: string, text: string) => failureOf(bed.host(1), ...deployWords(stack, text));
+  const about = (path: string) => ({ code: 'BAD_SPEC', message: expect.stringContaining(path) });
   const ids = async (stack: string) => scene.idsOf(await running(bed, `${stack}_app`));
-  const inTask = (stack: string, path = '/data/id') => said('exec', `${stack}_app`, 'cat', path);
+  const inTask = async (stack: string): Promise<string> =>
+    (await scene.cli(bed.host(2), 'exec', `${stack}_app`, 'cat', '/data/id')).out;
+  /** Waits until a task does not start, and names the command that accepts its folder. */
+  const untilWaiting = (stack: string, path: string) =>
+    until(`${stack} waits for ${path}`, scene.HEAL_MS, async () => {
+      const task = (await scene.tasksAt(bed.host(2))).find(({ service }) => service === `${stack}_app`);
+      return task?.message?.includes(`shoal volume accept ${path}`) && (await ids(stack)).length === 0;
+    });
+  const isMissing = async (volume: string) => (await volumeAt(bed.host(2), volume))?.copies[0]?.isMissing;
   const crash = async (stack: string) => sh(`docker kill ${(await running(bed, `${stack}_app`))[0]!.id}`);
-  const runNamed = (text: string) =>
-    tell(bed.host(2), ...(/`shoal (volume accept .*?)`/.exec(text)?.[1] ?? text).split(' '));
+  const accept = (path: string) => tell(bed.host(2), 'volume', 'accept', path, '--host', 'h1');
   const cloneAnew = (path: string) => sh(`mv ${path} ${path}.$$; mkdir ${path}; echo cloned >${path}/id`);
 
   beforeAll(async () => {
-    bed = await scene.mesh('long-folders', 3);
+    bed = await scene.mesh('long-folders', 2);
   });
   afterAll(() => bed?.down());
 
@@ -61,24 +69,21 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     const text = file({ volumes: [`${point}:/data`] });
     await scene.deploy(bed, 1, 'bare', text);
     await sh(`umount -l ${point}`);
-    expect(await deploy('bare', text)).toMatchObject({
-      code: 1,
-      text: expect.stringContaining('has lost its mount'),
-    });
+    expect(await refusal('bare', text)).toMatchObject(about(point));
     await bed.stopAgent(1);
     await bed.startAgent(1);
     await crash('bare');
-    await expect.poll(() => said('ps', 'bare'), POLL).toContain('is its disk mounted?');
-    expect(await said('volume', 'ls')).toContain('missing on its host');
-    await expect(sh(`tar -cC ${disk} . | shoal volume restore ${point}`)).rejects.toThrow('bare mount point');
+    await untilWaiting('bare', point);
+    expect(await isMissing(point)).toBe(true);
+    await expect(sh(`tar -cC ${disk} . | shoal volume restore ${point}`)).rejects.toThrow('ended with 1');
     expect(await sh(`ls ${point}`)).toBe('');
     await sh(`mount --bind ${disk} ${point}`);
     await expect.poll(() => inTask('bare'), POLL).toContain('customers');
 
     await sh(`umount -l ${point}`);
     await crash('bare');
-    await expect.poll(() => said('ps', 'bare'), POLL).toContain('volume accept');
-    await runNamed(await said('ps', 'bare'));
+    await untilWaiting('bare', point);
+    await accept(point);
     await expect.poll(() => inTask('bare'), POLL).toContain('new');
   });
 
@@ -95,12 +100,9 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     const text = file({ volumes: [mount(path)] });
     await scene.deploy(bed, 1, kind, text);
     await replace(path);
-    expect(await deploy(kind, text)).toMatchObject({
-      code: 0,
-      text: expect.stringContaining('on h1 was replaced'),
-    });
+    expect((await deploy(kind, text)).result).toBe('updated');
     await expect.poll(() => inTask(kind), POLL).toContain('cloned');
-    expect((await deploy(kind, text)).text).toContain('unchanged');
+    expect((await deploy(kind, text)).result).toBe('unchanged');
   });
 
   it.each([
@@ -114,10 +116,10 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
       await scene.deploy(bed, 1, stack, text);
       const before = await ids(stack);
       await replace(path);
-      const refused = await deploy(stack, text);
-      expect([refused.code, await ids(stack)]).toEqual([1, before]);
-      await runNamed(refused.text);
-      expect((await deploy(stack, text)).code).toBe(0);
+      expect(await refusal(stack, text)).toMatchObject(about(path));
+      expect(await ids(stack)).toEqual(before);
+      await accept(path);
+      await deploy(stack, text);
       expect(await ids(stack)).not.toEqual(before);
       expect(await inTask(stack)).toContain(content);
     },
@@ -127,12 +129,13 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     const path = folder('emptied');
     const text = file({ volumes: ['files:/data'] }, bound(path));
     await scene.deploy(bed, 1, 'emptied', text);
-    expect(await said('volume', 'ls', '--size')).not.toMatch(/emptied_files.*missing/);
+    expect(await isMissing('emptied_files')).toBeUndefined();
     await sh(`mv ${path} ${path}.old; mkdir ${path}; touch ${path}/.gitkeep`);
     await crash('emptied');
-    await expect.poll(() => said('ps', 'emptied'), POLL).toContain('is a new, empty folder');
+    await untilWaiting('emptied', path);
     await tell(bed.host(1), 'rm', '--stack', 'emptied');
-    await tell(bed.host(1), 'volume', 'rm', 'emptied_files');
+    const { notes } = await dataOf<{ notes: string[] }>(bed.host(1), 'volume', 'rm', 'emptied_files');
+    expect([notes.join(), await sh(`ls -A ${path}`)]).toEqual([expect.stringContaining(path), '.gitkeep']);
     await scene.deploy(bed, 1, 'emptied', text);
   });
 
@@ -147,40 +150,66 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     const [small, crowded] = [folder('small'), folder('crowded')];
     await sh(`mount -t tmpfs -o size=2m tmpfs ${small}; mount -t tmpfs -o nr_inodes=50 tmpfs ${crowded}`);
     await scene.deploy(bed, 1, 'full', file({ volumes: [`${small}:/data`, 'files:/files'] }, bound(crowded)));
+    const alerts = async () => (await troublesAt(bed.host(2), 'disk-full')).map(({ text }) => text).join();
     await sh(`cat /dev/zero >${small}/f || true`);
-    await expect.poll(() => said('alerts'), POLL).toContain(`the disk of ${small} on h1 is 100 % full`);
+    await expect.poll(alerts, POLL).toContain(small);
     await sh(`rm ${small}/f; cd ${crowded}; seq 60 | xargs touch || true`);
-    await expect
-      .poll(() => said('alerts'), POLL)
-      .toMatch(new RegExp(`${crowded} on h1 is 100 % full.*too many files`, 's'));
+    await expect.poll(alerts, POLL).toContain(crowded);
     await sh(`rm ${crowded}/*`);
-    await expect.poll(() => said('alerts'), POLL).not.toContain('% full');
+    await expect.poll(alerts, POLL).toBe('');
   });
 
-  it('spread and move the tasks of a shared folder, to the hosts that have it mounted', async () => {
+  it('refuse an empty folder beside a filled one, until an operator chooses', async () => {
+    const data = join(folder('checkout'), 'data');
+    for (const index of [1, 2]) await sh(`mount -t tmpfs tmpfs ${folder('checkout')}; mkdir ${data}`, index);
+    await sh(`touch ${data}/.gitkeep`);
+    await sh(`echo filled >${data}/id`, 2);
+    const text = file({ deploy: {}, volumes: [`${data}:/data`] });
+    expect((await refusal('rival', text)).message).toContain(`shoal volume use ${data} h2`);
+    await tell(bed.host(1), 'volume', 'use', data, 'h2');
+    await deploy('rival', text);
+    expect(await inTask('rival')).toBe('filled\n');
+  });
+
+  it("delete a former copy despite shoal's ended container, but not despite one of somebody else", async () => {
+    await sh(`docker run --rm --network none -v moved_data:/data ${BUSYBOX_IMAGE} touch /data/row`);
+    await deploy('moved', file({ deploy: {}, volumes: ['data:/data'] }, { data: {} }));
+    await tell(bed.host(1), 'volume', 'move', 'moved_data', '--to', 'h2');
+    const remove = ['volume', 'rm', 'moved_data', '--host', 'h1'];
+    await sh(`docker create --name stranger -v moved_data:/data ${BUSYBOX_IMAGE} true`);
+    expect((await failureOf(bed.host(1), ...remove)).message).toContain('stranger');
+    await sh('docker rm stranger');
+    expect(await sh('docker ps -aq -f volume=moved_data')).not.toBe('');
+    await tell(bed.host(1), ...remove);
+    expect(await sh('docker volume ls -q')).not.toContain('moved_data');
+  });
+
+  it('name the volume of a Compose project to a deploy that would begin empty', async () => {
+    await sh('docker volume create --label com.docker.compose.volume=pg project_pg', 2);
+    await sh(`docker run --rm --network none -v project_pg:/data ${BUSYBOX_IMAGE} touch /data/row`, 2);
+    const words = deployWords('anew', file({ deploy: {}, volumes: ['pg:/data'] }, { pg: {} }));
+    const [plan] = await dataOf<DeployResult[]>(bed.host(1), ...words, '--dry-run');
+    expect(plan?.notes?.join()).toContain('project_pg');
+  });
+
+  it('move the tasks of a shared folder to another host, once that has it mounted', async () => {
     const [server, nas] = [folder('server'), folder('nas')];
     const mount = (index: number) => sh(`mount --bind ${server} ${nas}`, index);
-    await Promise.all([mount(1), mount(2)]);
-    const [shared, deploying] = [{ 'x-shoal': { shared: true } }, { deploy: { replicas: 4 } }];
-    const { code, text } = await deploy(
+    await mount(1);
+    const [shared, deploying] = [{ 'x-shoal': { shared: true } }, { deploy: { replicas: 2 } }];
+    await deploy(
       'nas',
       file({ ...deploying, volumes: [{ type: 'bind', source: nas, target: '/data', ...shared }] }),
     );
-    expect([code, text]).toEqual([0, expect.stringContaining('in a partition')]);
-    await scene.deploy(bed, 1, 'vol', file({ ...deploying, volumes: ['files:/data'] }, bound(nas, shared)));
-    const hosts = async () =>
-      (await Promise.all(['nas_app', 'vol_app'].map((name) => running(bed, name)))).map((tasks) =>
-        tasks
-          .map(({ host }) => host)
-          .sort()
-          .join(''),
-      );
-    expect(await hosts()).toEqual(Array(2).fill(expect.stringMatching(/^1+2+$/)));
+    await deploy('vol', file({ ...deploying, volumes: ['files:/data'] }, bound(nas, shared)));
+    const hosts = async (): Promise<number[]> => {
+      const tasks = await Promise.all(['nas_app', 'vol_app'].map((name) => running(bed, name)));
+      return tasks.flat().map(({ host }) => host);
+    };
+    expect(await hosts()).toEqual([1, 1, 1, 1]);
+    expect(await sh(`ls ${nas}`, 2)).toBe('');
+    await mount(2);
     await bed.kill(1);
-    await expect.poll(hosts, POLL).toEqual(['2222', '2222']);
-    expect(await sh(`ls ${nas}`, 3)).toBe('');
-    await mount(3);
-    await tell(bed.host(2), 'host', 'drain', '--detach', 'h2');
-    await expect.poll(hosts, POLL).toEqual(['3333', '3333']);
+    await expect.poll(hosts, POLL).toEqual([2, 2, 2, 2]);
   });
 });

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { setUp } from '../../hosts/setup.ts';
+import { volumesAt } from '../data/answers.ts';
 import { untilCopied, VOLUME } from '../data/standby.ts';
 
 const ready = await setUp(console.warn, {
@@ -47,6 +47,7 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
     const { code, stdout, stderr } = await bed.exec(index, ['sh', '-c', script]);
     return { code, text: stderr + stdout };
   }
+  /** `text`: what the refusal must name. */
   const refusal = (text: string, code = 1) => ({ code, text: expect.stringContaining(text) });
   const typeOf = (index: number) => sh(index, `stat -fc %T ${rootOf(index)}/volumes`);
 
@@ -65,17 +66,17 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
   afterAll(() => bed?.down());
 
   it('stay as they are without systemd, without room, and for a disk with anything on it', async () => {
-    expect(await volumes(1, '1G --yes')).toEqual(refusal('there is no systemd'));
+    expect(await volumes(1, '1G --yes')).toEqual(refusal('systemd'));
     for (const { index } of bed.hosts()) await sh(index, WITH_SYSTEMD, SYSTEMCTL);
-    expect(await volumes(1, '50')).toEqual(refusal('such as 50G', 2));
-    expect(await volumes(1, '900T --yes')).toEqual(refusal('give at most'));
-    expect(await volumes(1, '/dev/null --yes')).toEqual(refusal('is no disk'));
+    expect(await volumes(1, '50')).toEqual(refusal('50', 2));
+    expect((await volumes(1, '900T --yes')).code).toBe(1);
+    expect(await volumes(1, '/dev/null --yes')).toEqual(refusal('/dev/null'));
     const disk = await sh(1, 'truncate -s 1G /run/disk; losetup --find --show /run/disk');
     try {
       await sh(1, `echo secret | dd of=${disk} bs=1k seek=100 2>&1`);
-      expect(await volumes(1, `${disk} --yes`)).toEqual(refusal('is not empty'));
+      expect(await volumes(1, `${disk} --yes`)).toEqual(refusal(disk));
       await sh(1, `mkfs.ext4 -q ${disk}`);
-      expect(await volumes(1, `${disk} --yes`)).toEqual(refusal('it has ext4'));
+      expect(await volumes(1, `${disk} --yes`)).toEqual(refusal('ext4'));
     } finally {
       await sh(1, `losetup --detach ${disk}`);
     }
@@ -84,7 +85,7 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
 
   it('stay, and Docker starts again, while another program writes there', async () => {
     const pid = await sh(1, `setsid sleep 600 >${rootOf(1)}/volumes/held 2>&1 & echo $!`);
-    expect(await volumes(1, '1G --yes')).toEqual(refusal(`sleep (process ${pid}) writes to`));
+    expect(await volumes(1, '1G --yes')).toEqual(refusal(pid));
     await sh(1, `kill ${pid}; docker info`);
     expect(await typeOf(1)).not.toBe('xfs');
   });
@@ -96,7 +97,7 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
     await untilCopied(bed, owner, Date.now());
     await sh(owner, `docker run -d --init --name plain -v own:/data ${BUSYBOX_IMAGE} sleep 1d`);
     const asked = await volumes(owner, '1G');
-    expect(asked).toEqual({ code: 2, text: expect.stringMatching(/pg_db.*plain \(not shoal's.*add --yes/s) });
+    expect(asked).toEqual({ code: 2, text: expect.stringMatching(/pg_db.*plain.*--yes/s) });
     for (const index of [owner, 3 - owner]) {
       expect(await volumes(index, '1G --yes')).toMatchObject({
         code: 0,
@@ -109,9 +110,8 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
     const former = await sh(owner, `cat ${data.replace('/volumes/', '/volumes.former/')}/count`);
     await expect.poll(() => sh(owner, `tail -n 1 ${data}/starts`), POLL).toBe(former);
     expect(await sh(owner, 'docker ps --format {{.Names}}')).toContain('plain');
-    const listed = await tell(bed.host(owner), 'volume', 'ls');
-    expect(listed).toContain('last pause');
-    expect(listed + (await sh(3 - owner, 'docker volume ls'))).not.toContain('aside');
+    expect(await volumesAt(bed.host(owner))).toMatchObject([{ name: VOLUME, lastPause: {} }]);
+    expect(await sh(3 - owner, 'docker volume ls')).not.toContain('aside');
   });
 
   it('grow, take all their room on the disk, and never shrink', async () => {
@@ -121,6 +121,7 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
       `cd ${rootOf(1)}; df -BM --output=size volumes | tail -n 1; du -BM volumes.xfs | cut -f 1`,
     );
     for (const size of sizes.split('\n')) expect(Number.parseInt(size, 10)).toBeGreaterThan(1_900);
-    expect(await volumes(1, '1G')).toEqual(refusal('cannot shrink'));
+    expect((await volumes(1, '1G')).code).toBe(1);
+    expect(Number(await sh(1, `stat -c %s ${rootOf(1)}/volumes.xfs`))).toBeGreaterThan(1.9e9);
   });
 });

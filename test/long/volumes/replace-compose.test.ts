@@ -2,17 +2,19 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
 import { compose, composeAvailable, projectOf } from '../../hosts/compose.ts';
 import { containersOf, running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { restore } from '../../hosts/restore.ts';
-import { cli, HEAL_MS, mesh, servicesAt } from '../../hosts/scenario.ts';
+import { cli, HEAL_MS, mesh, servicesAt, tasksAt } from '../../hosts/scenario.ts';
+import { failureOf } from '../data/answers.ts';
 
 const ready = await composeAvailable();
 
-/** The database takes some seconds to stop, and notes each start and end in its journal. */
+/** The database takes a moment to stop, and notes each start and end in its journal. */
 const WRITER =
-  "trap 'sleep 3; echo end >> /data/journal; exit' TERM; echo start >> /data/journal; while :; do sleep 0.1; done";
+  "trap 'sleep 1; echo end >> /data/journal; exit' TERM; echo start >> /data/journal; sleep 1d & wait";
 
 interface Variant {
   volume?: string;
@@ -46,6 +48,7 @@ volumes: { data: {}, other: {} }
 `;
 };
 
+const POLL = { timeout: HEAL_MS, interval: 500 };
 const FAILS: Variant = { front: 'sleep 1; echo no such setting; exit 3' };
 
 describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
@@ -85,45 +88,36 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     return {
       ...{ file, args, write, journalOfTask },
       replace: (index: number, ...flags: string[]) => cli(bed.host(index), ...args, ...flags),
-      untilDbStops: () =>
-        until('front has stopped', HEAL_MS, async () => (await states())[1]?.includes('stopped')),
+      refusal: (index: number, ...flags: string[]) => failureOf(bed.host(index), ...args, ...flags),
       async expectCompose(...journals: string[]) {
-        await expect.poll(states).toEqual([`${name}-db-1 runs always`, `${name}-front-1 runs on-failure:3`]);
-        await expect.poll(() => journalIn(`${name}-db-1`)).toBeOneOf(journals);
+        await expect
+          .poll(states, POLL)
+          .toEqual([`${name}-db-1 runs always`, `${name}-front-1 runs on-failure:3`]);
+        await expect.poll(() => journalIn(`${name}-db-1`), POLL).toBeOneOf(journals);
         await expect.poll(page).toBe('hello\n');
         expect(await servicesAt(bed.host(2))).toEqual([]);
         expect((await containersOf(bed)).filter(({ running, task }) => running && task !== '')).toEqual([]);
       },
       async expectStack(journal = 'start end start') {
-        await expect.poll(journalOfTask).toBe(journal);
+        await expect.poll(journalOfTask, POLL).toBe(journal);
         await expect.poll(page).toBe('hello\n');
         expect(await states()).toEqual([`${name}-db-1 stopped no`, `${name}-front-1 stopped no`]);
       },
     };
   }
 
-  it('says so if there is no such project', async () => {
-    const file = join(bed.host(1).dir, 'none.yml');
-    writeFileSync(file, fileOf('none', port));
-    const { code, err } = await cli(bed.host(1), 'deploy', '-f', file, '--replace-compose');
-    expect([code, err]).toEqual([1, expect.stringContaining('no host runs a Compose project none')]);
-    expect(await servicesAt(bed.host(1))).toEqual([]);
-  });
-
   it('stops nothing in a dry run, for a missing image, or for other data; then replaces from h1', async () => {
     const project = await upOnH2('far');
     expect((await cli(bed.host(1), 'deploy', '-f', project.file, '--dry-run')).out).toContain(
       '--replace-compose',
     );
-    const dry = await project.replace(1, '--dry-run');
-    expect(dry.out).toContain('far on h2 would stop, in this order:\n  far-front-1\n  far-db-1\n');
-    expect(dry.out).not.toContain('waits');
+    const dry = JSON.parse((await project.replace(1, '--dry-run', '--json')).out);
+    expect(dry.replaced).toMatchObject({ host: 'h2', stopped: ['far-front-1', 'far-db-1'] });
+    expect(dry.data.flatMap(({ notes = [] }) => notes).join()).not.toContain('far-db-1');
     project.write({ image: 'shoal/missing:test\n    pull_policy: never' });
-    expect((await project.replace(1)).err).toContain(
-      'did not get image shoal/missing:test, so nothing was stopped',
-    );
+    expect((await project.refusal(1)).message).toContain('shoal/missing:test');
     project.write({ volume: 'other:/data' });
-    expect((await project.replace(1)).err).toContain('in far_data, but far_db would start on far_other');
+    expect((await project.refusal(1)).message).toContain('far_other');
     await project.expectCompose('start');
 
     project.write({});
@@ -131,31 +125,23 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     expect(code, err).toBe(0);
     expect(JSON.parse(out)).toMatchObject({ converged: true, replaced: { host: 'h2' } });
     await project.expectStack();
-    expect((await project.replace(1)).err).toContain('is stopped');
+    expect((await project.refusal(1)).code).toBe('NOT_RUNNING');
     await project.expectStack();
   });
 
-  it('ends the stack if it fails, and only then starts the old containers with their policies', async () => {
-    const project = await upOnH2('fails');
-    project.write(FAILS);
-    const { code, err } = await project.replace(1, '--timeout', '15s');
-    expect([code, err]).toEqual([1, expect.stringMatching(/was not replaced: .*fails_front.*runs again/)]);
-    await project.expectCompose('start end start end start');
-  });
-
-  it('keeps an unnamed volume through a failed replacement, a good one, and the removal of the old containers', async () => {
+  it('ends a stack that fails before the old containers start, and keeps an unnamed volume through that and a good replacement', async () => {
     const project = await upOnH2('unnamed', { volume: '/data' });
     project.write(FAILS);
-    expect((await project.replace(1, '--timeout', '15s')).code).toBe(1);
+    expect((await project.refusal(1, '--timeout', '15s')).message).toContain('unnamed_front');
     await project.expectCompose('start end start end start');
     project.write({});
-    const { code, out, err } = await project.replace(1);
+    const { code, out, err } = await project.replace(1, '--json');
     expect(code, err).toBe(0);
-    expect(out).toContain('unnamed_db.1 has taken over the unnamed volume');
+    expect(JSON.parse(out).replaced.unnamed).toMatchObject([{ task: 'unnamed_db.1', path: '/data' }]);
     await project.expectStack(`${'start end '.repeat(3)}start`);
     await compose(bed, 2, dirname(project.file), 'down');
-    ok(await bed.shoal(1, 'update', '--force', 'unnamed_db'));
-    await expect.poll(project.journalOfTask).toBe(`${'start end '.repeat(4)}start`);
+    await tell(bed.host(1), 'update', '--force', 'unnamed_db');
+    await expect.poll(project.journalOfTask, POLL).toBe(`${'start end '.repeat(4)}start`);
   });
 
   it('takes over a volume that only the image declares, and lets the operator go back to Compose', async () => {
@@ -163,7 +149,10 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     ok(await bed.exec(2, ['sh', '-c', build]));
     const project = await upOnH2('declared', { dbImage: 'declares', volume: 'other:/other' });
     project.write({ dbImage: BUSYBOX_IMAGE });
-    expect((await project.replace(1)).err).toContain('which its image does not declare');
+    expect(await project.refusal(1)).toMatchObject({
+      code: 'BAD_SPEC',
+      message: expect.stringContaining('/data'),
+    });
     project.write({});
     const { code, err } = await project.replace(1);
     expect(code, err).toBe(0);
@@ -175,48 +164,22 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
 
   it('takes over after a plain deploy, whose task waits', async () => {
     const project = await upOnH2('waits');
-    ok(await bed.shoal(2, 'deploy', '-f', project.file, '--detach'));
-    await expect.poll(async () => (await cli(bed.host(2), 'ps')).out).toContain('waits for container');
+    await tell(bed.host(2), 'deploy', '-f', project.file, '--detach');
+    const messages = async () => (await tasksAt(bed.host(2))).map(({ message }) => message).join();
+    await expect.poll(messages, POLL).toContain('waits-db-1');
     const { code, err } = await project.replace(2);
     expect(code, err).toBe(0);
     await project.expectStack();
   });
 
-  it('comes back when the command is killed and the tasks fail', async () => {
-    const project = await upOnH2('killed');
-    project.write(FAILS);
-    const script =
-      'shoal "$@" & until [ "$(docker inspect -f {{.State.Running}} killed-front-1)" = false ]; do sleep 0.1; done; kill -9 $!';
-    ok(await bed.exec(2, ['sh', '-c', script, 'sh', ...project.args, '--timeout', '15s']));
-    expect((await project.replace(2)).err).toMatch(/being replaced already|is stopped/);
-    await project.expectCompose('start end start end start');
-  });
-
-  it('comes back when the agent is killed while the containers stop', async () => {
-    const project = await upOnH2('early');
-    const replacing = project.replace(1);
-    await project.untilDbStops();
-    await bed.stopAgent(2, 'SIGKILL');
-    await bed.startAgent(2);
-    expect((await replacing).code).toBe(1);
-    await project.expectCompose('start end start');
-  });
-
-  it('goes on when the agent is killed after the deploy, and still comes back if the tasks fail', async () => {
-    const project = await upOnH2('late');
-    project.write(FAILS);
-    expect((await project.replace(2, '--detach', '--timeout', '15s')).code).toBe(0);
-    await until('the task runs', HEAL_MS, async () => (await running(bed, 'late_db')).length > 0);
-    await bed.stopAgent(2, 'SIGKILL');
-    await bed.startAgent(2);
-    await project.expectCompose('start end start end start');
-  });
-
-  it('comes back when its host loses power after the deploy, and the tasks fail', async () => {
+  it('goes on when the command is killed, and comes back when its host loses power and the tasks fail', async () => {
     const project = await upOnH2('power');
     project.write(FAILS);
-    expect((await project.replace(1, '--detach', '--timeout', '20s')).code).toBe(0);
-    await expect.poll(project.journalOfTask).toBe('start end start');
+    const script =
+      'shoal "$@" & until [ "$(docker inspect -f {{.State.Running}} power-front-1)" = false ]; do sleep 0.3; done; kill -9 $!';
+    ok(await bed.exec(2, ['sh', '-c', script, 'sh', ...project.args, '--timeout', '20s']));
+    expect((await project.refusal(2)).code).toBeOneOf(['BUSY', 'NOT_RUNNING']);
+    await expect.poll(project.journalOfTask, POLL).toBe('start end start');
     await bed.kill(2);
     await bed.raise(2);
     // The replacement may be given up before the task has started again.

@@ -7,6 +7,7 @@ import { type Container, happeningsOf, running } from '../../hosts/containers.ts
 import { dockerAt } from '../../hosts/docker-cli.ts';
 import { formMesh, tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
+import { eventsAt, failureOf, troublesAt, volumeAt, volumesAt } from '../data/answers.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
 const ready = await prepareRelease();
@@ -40,6 +41,7 @@ const app = (version: number, volumes = '[]'): string => `services:
 
 /** Each step waits this long, which is far above what a busy machine needs. */
 const STEP_MS = 60_000;
+const POLL = { timeout: STEP_MS, interval: 500 };
 
 let bed: Bed;
 
@@ -94,10 +96,13 @@ async function replaced(service: string, action: () => Promise<unknown>) {
 
 async function expectBeganEmpty(db: Container, volume: string, host: number): Promise<void> {
   expect(await value(db)).toBe('');
-  const said = `shop_db.1 begins with an empty /data on h${db.host}: its former files are in volume ${volume} on h${host}`;
-  await until('an event says so', STEP_MS, async () => (await shoal('events')).includes(said));
-  const listed = new RegExp(`${volume} +h${host} .*former /data of shop_db.1`);
-  await until('the volume is listed', STEP_MS, async () => listed.test(await shoal('volume', 'ls')));
+  const emptied = { task: 'shop_db.1', host: `h${db.host}`, from: `h${host}`, detail: '/data' };
+  await expect.poll(() => eventsAt(bed.host(1), 'task.emptied'), POLL).toMatchObject([emptied]);
+  const former = {
+    unnamed: { task: 'shop_db.1', path: '/data', isFormer: true },
+    copies: [{ host: `h${host}` }],
+  };
+  await expect.poll(() => volumeAt(bed.host(1), volume), POLL).toMatchObject(former);
 }
 
 describe.skipIf(!ready.ok)('volumes without a name', () => {
@@ -117,7 +122,7 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
   });
   afterAll(() => bed?.down());
 
-  it('of containers that release 0.2 started outlive a crash and an update, and its hosts take the rows', async () => {
+  it('of containers that the previous release started outlive a crash and an update, and its hosts take the rows', async () => {
     const here = 'deploy: {placement: {constraints: [node.hostname==h1]}}';
     for (const stack of ['shop', 'blog']) await deploy(stack, redis(1, here));
     const [shop, blog] = [await next('shop_db'), await next('blog_db')];
@@ -126,9 +131,7 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     await bed.startAgent(1);
     await scene.untilAllAlive(bed);
     const volume = await volumeOf(shop);
-    await until('h2 has the row', STEP_MS, async () =>
-      (await tell(bed.host(2), 'volume', 'ls')).includes(volume),
-    );
+    await until('h2 has the row', STEP_MS, () => volumeAt(bed.host(2), volume));
     expect([await next('shop_db'), await next('blog_db')]).toEqual([shop, blog]);
     expect(await value(await crashed('shop_db'))).toBe('old');
     const { after, order } = await replaced('blog_db', () => deploy('blog', redis(2, here)));
@@ -150,13 +153,13 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     expect(await value(await next('shop_db', db))).toBe('before the reboot');
     await bed.raise(2);
     await scene.untilAllAlive(bed);
-    expect(await shoal('events')).not.toContain('begins with an empty');
+    expect(await eventsAt(bed.host(1), 'task.emptied')).toEqual([]);
   });
 
   it('begin anew at an update, which starts first, at scratch paths and paths that the image fills', async () => {
     const before = [await volumesOn(1), await volumesOn(2)];
     const files = ['/var/cache/app/own', '/app/node_modules/own'];
-    expect(await deploy('web', app(1))).not.toContain('without a name');
+    expect(await deploy('web', app(1))).not.toMatch(/\/var\/cache\/app|node_modules/);
     await inside(await next('web_app'), 'touch', ...files);
     await inside(await crashed('web_app'), 'ls', ...files);
     await inside((await replaced('web_app', () => shoal('restart', 'web_app'))).after, 'ls', ...files);
@@ -165,13 +168,11 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     expect(await inside(after, 'cat', '/app/node_modules/left/version')).toBe('2');
     expect(await inside(after, 'find', '/var/cache/app', '/app', '-name', 'own')).toBe('');
     await shoal('rm', '--stack', 'web');
-    await expect
-      .poll(async () => [await volumesOn(1), await volumesOn(2)], { timeout: STEP_MS })
-      .toEqual(before);
+    await expect.poll(async () => [await volumesOn(1), await volumesOn(2)], POLL).toEqual(before);
   });
 
   it('that a file lists outlive an update, and the deploy names each path once', async () => {
-    const line = /files_app keeps \/files in a volume without a name.*`app-files:\/files`/g;
+    const line = /app-files:\/files/g;
     expect((await deploy('files', app(1, '[/files]'), '--dry-run')).match(line)).toHaveLength(1);
     expect((await deploy('files', app(1, '[/files]'))).match(line)).toHaveLength(1);
     await inside(await next('files_app'), 'touch', '/files/own');
@@ -201,7 +202,7 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     });
     await deploy('old', redis(1, 'deploy: {placement: {constraints: [node.hostname==h1]}}'), '-d');
     await until('the task waits', STEP_MS, async () =>
-      (await shoal('ps', 'old_db')).includes('waits for container old-db-1'),
+      (await scene.tasksAt(bed.host(1))).some(({ message }) => message?.includes('old-db-1')),
     );
     await docker(1, 'stop', 'old-db-1');
     expect(await value(await next('old_db'))).toBe('compose');
@@ -209,37 +210,14 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     await shoal('rm', 'old_db', 'api', 'files_app', 'blog_db');
   });
 
-  it('stay behind, and listed, at `order: start-first`', async () => {
-    const db = await next('shop_db');
-    const volume = await volumeOf(db);
-    const startFirst = redis(3, 'deploy: {update_config: {order: start-first}}');
-    const update = await replaced('shop_db', async () =>
-      expect(await deploy('shop', startFirst)).toContain(`volume ${volume} on h1`),
-    );
-    expect(update.order).toEqual(['start', 'die']);
-    await expectBeganEmpty(update.after, volume, db.host);
-  });
-
-  it('with an append-only file keep their task through a drain', async () => {
-    const db = await next('shop_db');
-    await set(db, 'drained');
-    const volume = await volumeOf(db);
-    const { err } = await scene.cli(bed.host(1), 'host', 'drain', `h${db.host}`);
-    expect(err).toContain(`{external: true, name: ${volume}}`);
-    await expect.poll(() => running(bed, 'shop_db'), { timeout: STEP_MS }).toEqual([]);
-    await shoal('host', 'activate', `h${db.host}`);
-    expect(await value(await next('shop_db', db))).toBe('drained');
-  });
-
   it('with an append-only file let their task wait for a lost host, until `volume forget`', async () => {
     const db = await next('shop_db');
     const [volume, other] = [await volumeOf(db), bed.host(3 - db.host)];
     await set(db, 'lost');
     await bed.kill(db.host);
-    const advice = `volume forget ${volume}`;
-    await expect.poll(() => tell(other, 'ps', 'shop_db'), { timeout: STEP_MS }).toContain(advice);
+    await expect.poll(() => troublesAt(other, 'waits-for-data'), POLL).toHaveLength(1);
     expect(await running(bed, 'shop_db')).toEqual([]);
-    await tell(other, ...advice.split(' '), '--host', `h${db.host}`);
+    await tell(other, 'volume', 'forget', volume, '--host', `h${db.host}`);
     const after = await next('shop_db', db);
     await bed.raise(db.host);
     await scene.untilAllAlive(bed);
@@ -258,10 +236,10 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     expect(await value(after)).toBe('pruned');
     const volume = await volumeOf(after);
     expect([...(await volumesOn(1)), ...(await volumesOn(2))]).toEqual([volume]);
-    expect((await shoal('volume', 'ls')).split('\n').slice(1)).toEqual([
-      expect.stringMatching(`^${volume} +h${db.host} +shop_db .*/data of shop_db.1`),
+    expect(await volumesAt(bed.host(1))).toMatchObject([
+      { name: volume, host: `h${db.host}`, unnamed: { task: 'shop_db.1', path: '/data', isFormer: false } },
     ]);
-    expect((await scene.cli(bed.host(1), 'volume', 'rm', volume)).err).toContain('shop_db uses');
+    expect((await failureOf(bed.host(1), 'volume', 'rm', volume)).code).toBe('BUSY');
   });
 
   it('become a named volume by the steps of the manual', async () => {
@@ -269,7 +247,7 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
     const [volume, tar] = [await volumeOf(db), join(bed.host(1).dir, 'data.tar')];
     const named = `${redis(3, 'volumes: [db-data:/data]')}volumes:\n  db-data:\n`;
     const { after } = await replaced('shop_db', async () =>
-      expect(await deploy('shop', named)).toContain(`volume ${volume}`),
+      expect(await deploy('shop', named)).toContain(volume),
     );
     const copy = `shoal volume backup ${volume} > ${tar} && shoal volume restore shop_db-data < ${tar}`;
     ok(await bed.exec(1, ['sh', '-c', copy]));
