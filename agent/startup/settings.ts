@@ -79,6 +79,11 @@ export const FLAGS = {
     help: 'how long new tasks are watched by default, instead of 10 s for the first and 5 s for the others',
     value: 'SECONDS',
   },
+  'challenge-delay': {
+    type: 'string',
+    help: 'wait before the CA checks a DNS challenge that the name servers show',
+    value: 'SECONDS',
+  },
   'log-level': { type: 'string', help: 'lowest level to log: debug, info, warn or error', value: 'LEVEL' },
   help: { type: 'boolean', help: 'show this', value: '' },
 } as const;
@@ -94,6 +99,7 @@ export const DEFAULTS = {
   domain: 'shoal.internal',
   network: 'auto',
   rebalance: 'on',
+  'challenge-delay': '15',
   'log-level': 'info',
 };
 
@@ -102,7 +108,7 @@ type Raw = Record<string, string | string[] | undefined>;
 export function helpText(): string {
   const lines = Object.entries(FLAGS).map(([name, { help, value }]) => {
     const fallback = name in DEFAULTS ? ` (${String(DEFAULTS[name as keyof typeof DEFAULTS])})` : '';
-    return `  --${`${name} ${value}`.padEnd(22)} ${help}${fallback}`;
+    return `  --${`${name} ${value}`.padEnd(23)} ${help}${fallback}`;
   });
   return [
     'Usage: shoal agent [flags]',
@@ -217,6 +223,7 @@ function check(raw: Raw): Settings {
     mtu: one('mtu') === '' ? null : checkMtu(one('mtu')),
     rebalances: oneOf('--rebalance', one('rebalance'), ['on', 'off']) === 'on',
     monitorMs: one('monitor') === '' ? null : seconds('--monitor', one('monitor')),
+    challengeDelayMs: seconds('--challenge-delay', one('challenge-delay')),
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };
 }

@@ -1,6 +1,6 @@
 /** `shoal domains zone`: the DNS zones in which shoal keeps the records of domains. */
 import type { Command } from 'commander';
-import type { ZoneInfo } from '../../protocol/contract/zones.ts';
+import type { NewZone, ZoneInfo } from '../../protocol/contract/zones.ts';
 import { cleanName } from '../../protocol/shared/route.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { type Context, show } from '../context.ts';
@@ -29,22 +29,36 @@ async function readKey(context: Context, zone: string, file: string | undefined)
   }
 }
 
+/** The flags that belong to each provider: all of `needs`, and any of `allows`. */
+const PROVIDER_FLAGS: Record<NewZone['provider'], { needs: (keyof Flags)[]; allows: (keyof Flags)[] }> = {
+  cloudflare: { needs: ['cloudflare'], allows: ['apiUrl'] },
+  rfc2136: { needs: ['rfc2136', 'key'], allows: [] },
+};
+
+function providerOf(flags: Flags): NewZone['provider'] {
+  const isGiven = (flag: keyof Flags): boolean => flags[flag] !== undefined;
+  const [named, ...others] = Object.entries(PROVIDER_FLAGS).filter(([, { needs, allows }]) =>
+    [...needs, ...allows].some(isGiven),
+  );
+  if (!named || others.length > 0 || !named[1].needs.every(isGiven))
+    throw new UsageError('name one provider: --cloudflare FILE, or --rfc2136 SERVER with --key FILE');
+  return named[0] as NewZone['provider'];
+}
+
 async function add(context: Context, zone: string, flags: Flags): Promise<void> {
   const { cloudflare, rfc2136, key, apiUrl, ttl } = flags;
-  const isRfc2136 = rfc2136 !== undefined && key !== undefined && (cloudflare ?? apiUrl) === undefined;
-  if (!isRfc2136 && (cloudflare === undefined || (rfc2136 ?? key) !== undefined))
-    throw new UsageError('name one provider: --cloudflare FILE, or --rfc2136 SERVER with --key FILE');
+  const provider = providerOf(flags);
   if (ttl !== undefined && !/^\d+s?$/.test(ttl))
     throw new UsageError(`--ttl ${ttl}: write seconds, such as 60`);
   const body = {
     zone,
-    provider: isRfc2136 ? 'rfc2136' : 'cloudflare',
+    provider,
     key: await readKey(context, zone, key ?? cloudflare),
     server: rfc2136 ?? apiUrl,
     ttl: ttl === undefined ? undefined : Number.parseInt(ttl, 10),
     isCertificatesOnly: flags.certificatesOnly,
     isPrivate: flags.private,
-  } as const;
+  };
   const answer = await context.call('POST /zones', { body, deadlineMs: DEADLINE_MS });
   const what = flags.certificatesOnly ? 'answers DNS challenges' : 'keeps the records of your domains';
   show(context, answer, (data) => `shoal ${what} in the zone ${data.zone}`);

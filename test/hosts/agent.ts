@@ -20,7 +20,13 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
   const cwd = launch.tree ?? REPO;
   // Rebalancing is off unless a flag asks for it: what has moved by some step of a test would depend on the speed of the machine.
   // Tests and benchmarks shorten the watch of new tasks; `npm run hosts` keeps its default.
-  const env = { SHOAL_REBALANCE: 'off', SHOAL_MONITOR: process.env['SHOAL_MONITOR'] ?? '', ...launch.env };
+  // The name server of a test has only one site, so a DNS challenge need not wait for others.
+  const env = {
+    SHOAL_REBALANCE: 'off',
+    SHOAL_MONITOR: process.env['SHOAL_MONITOR'] ?? '',
+    SHOAL_CHALLENGE_DELAY: '0',
+    ...launch.env,
+  };
   const argv = [join(cwd, 'cli/shoal'), 'agent', ...flagsOf(host), ...launch.extraFlags];
   const pid = await startInside(initPid, {
     argv,

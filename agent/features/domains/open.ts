@@ -6,6 +6,7 @@ import { hasProxy } from '../../../protocol/membership/proxies.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { addressTargets } from '../../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../../protocol/queries/entry.ts';
+import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
 import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
@@ -34,7 +35,7 @@ export interface Domains extends HostProxy {
 export function openDomains(
   member: Asking & { loop: Loop; identity: { mesh: MeshId }; images: Images },
   docker: Connection | null,
-  { dataDir, socket }: { dataDir: string; socket: string },
+  { dataDir, socket, challengeDelayMs }: Pick<Settings, 'dataDir' | 'socket' | 'challengeDelayMs'>,
   log: Log,
 ): Domains {
   const { loop, identity, images } = member;
@@ -57,7 +58,10 @@ export function openDomains(
     askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
   const closing = new AbortController();
   keepOrdering({
-    ...{ loop, log, signal: closing.signal },
+    loop,
+    log,
+    challengeDelayMs,
+    signal: closing.signal,
     proxies: async () => (await proxies()).map((asked) => ('answer' in asked ? asked.answer : null)),
   });
   return {

@@ -18,7 +18,12 @@ const refusal = (status: number, code: number, message: string): Reply => [
 
 export async function startCloudflare(zone: string, given: Held[] = []) {
   let ids = 0;
-  const state = { records: given.map((one): Held => ({ ...one, id: `${ids++}` })), isLimited: false };
+  const state = {
+    records: given.map((one): Held => ({ ...one, id: `${ids++}` })),
+    isLimited: false,
+    /** that of the free plan; null: the account has one quota for all zones */
+    quota: 200 as number | null,
+  };
   function batch({ deletes, posts }: { deletes: { id: string }[]; posts: Held[] }): Reply {
     const next = state.records.filter(({ id }) => !deletes.some((one) => one.id === id));
     if (next.length + deletes.length !== state.records.length)
@@ -33,12 +38,19 @@ export async function startCloudflare(zone: string, given: Held[] = []) {
         return refusal(400, 9021, 'TTL must be between 60 and 86400 seconds, or 1 for Automatic.');
       next.push({ ...post, id: `${ids++}` });
     }
+    if (posts.length > 0 && next.length > (state.quota ?? Number.POSITIVE_INFINITY))
+      return refusal(400, 81045, 'Record quota exceeded.');
     state.records = next;
     return [200, { success: true, errors: [], result: {} }];
   }
   function list({ pathname, searchParams }: URL): Reply {
     if (pathname === '/zones')
       return [200, { success: true, result: searchParams.get('name') === zone ? [{ id: 'z1' }] : [] }];
+    if (pathname.endsWith('/dns_records/usage'))
+      return [
+        200,
+        { success: true, result: { record_usage: state.records.length, record_quota: state.quota } },
+      ];
     const [page, size] = [
       Number(searchParams.get('page')),
       Math.min(LARGEST_PAGE, Number(searchParams.get('per_page'))),

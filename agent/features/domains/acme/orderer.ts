@@ -33,7 +33,7 @@ import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
-import { challengeOf, publishText, removeText, wayOf } from '../zones/proof.ts';
+import { challengeOf, propagationMs, publishText, removeText, wayOf } from '../zones/proof.ts';
 import { newKey, thumbprintOf } from './keys.ts';
 import { RateLimit, Refusal } from './problem.ts';
 import { obtainInThread } from './thread.ts';
@@ -53,6 +53,8 @@ export interface Orderer {
   loop: Pick<Loop, 'read' | 'command'>;
   /** asks the proxies of all live hosts; null for a host that does not answer */
   proxies(): Promise<(ProxyStatus | null)[]>;
+  /** the agent's setting `--challenge-delay` */
+  challengeDelayMs: number;
   log: Log;
   signal: AbortSignal;
 }
@@ -215,7 +217,10 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
       throw new Error(
         `a DNS challenge would hide the names that a wildcard record further up answers: ${name} needs a record of its own`,
       );
-    const publish = (value: string) => publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
+    const publish = async (value: string): Promise<void> => {
+      await publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
+      await sleep(propagationMs(orderer.challengeDelayMs, order.refusals), undefined, { signal });
+    };
     const withdraw = (value: string) =>
       removeText(zone!, challengeOf(name, value)).catch((error) =>
         log('warn', `the challenge of ${name} stays in its zone: ${oneLineOf(error)}`),

@@ -1,17 +1,20 @@
 /** Cloudflare's API: one call lists the zone, and one batch changes a name. */
+import type { NewZone } from '../../../../protocol/contract/zones.ts';
 import { answerFrom, type DnsRecord } from '../../../../protocol/domains/zones/records.ts';
 import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
 import { plainAddress } from '../../../../protocol/shared/public-address.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
-import type { Provider } from './provider.ts';
+import { readToken } from './key.ts';
+import type { Provider, ZoneAccess } from './provider.ts';
 
-export const CLOUDFLARE_API = 'https://api.cloudflare.com/client/v4';
+const CLOUDFLARE_API = 'https://api.cloudflare.com/client/v4';
 const ANSWER_MS = 10_000;
 const PAGE = 1_000;
 /** After status 429 Cloudflare blocks all calls for this time, unless it names another. */
 const BLOCKED_SECONDS = 300;
 /** Proxied records have no other TTL. */
 const AUTOMATIC_TTL = 1;
+const MIN_TTL = 30;
 
 interface Reply<T> {
   success?: boolean;
@@ -43,14 +46,40 @@ async function call<T>(url: string, token: string, body?: object): Promise<Reply
 }
 
 /** Returns the address of the zone in the API. */
-export async function zoneAddress(api: string, zone: string, token: string): Promise<string> {
+async function zoneAddress(api: string, zone: string, token: string): Promise<string> {
   const base = `${api.replace(/\/+$/, '')}/zones`;
   const [found] = (await call<{ id: string }[]>(`${base}?name=${zone}`, token)).result;
-  if (!found)
-    throw new Error(
-      `the token has no zone ${zone} at Cloudflare: give it the permission Zone, DNS, Edit for that zone`,
-    );
-  return `${base}/${encodeURIComponent(found.id)}`;
+  if (found) return `${base}/${encodeURIComponent(found.id)}`;
+  const missing = `the token has no zone ${zone} at Cloudflare: give it the permission Zone, DNS, Edit for that zone`;
+  const mayBeSubdomain = zone.split('.').length > 2;
+  throw new Error(
+    mayBeSubdomain
+      ? `${missing}, or add the parent domain, since the free plan has no zones for subdomains`
+      : missing,
+  );
+}
+
+export async function readAccess(zone: string, given: NewZone): Promise<ZoneAccess> {
+  if (given.ttl !== undefined && given.ttl < MIN_TTL)
+    throw new Error('Cloudflare takes a TTL of 60 s or more, and 30 s in its Enterprise plan');
+  const key = readToken(given.key);
+  return { key, server: await zoneAddress(given.server ?? CLOUDFLARE_API, zone, key) };
+}
+
+/** `record_quota` is null if the account has one quota for all its zones. */
+type Usage = { record_usage: number; record_quota: number | null };
+
+/** Throws if the zone has no room for this many more records. If Cloudflare does not tell its quota, the change is tried. */
+async function checkRoom({ name, server, key }: OpenZone, more: number): Promise<void> {
+  const reply = await call<Usage>(`${server}/dns_records/usage`, key).catch((error) => {
+    if (error.retryAfterMs) throw error;
+    return null;
+  });
+  const { record_usage: used = 0, record_quota: quota = null } = reply?.result ?? {};
+  if (quota === null || used + more <= quota) return;
+  throw new Error(
+    `the zone ${name} has ${used} of the ${quota} records that its plan at Cloudflare allows, and needs ${more} more: delete records, or use a wildcard domain`,
+  );
 }
 
 const recordOf = ({ id, name, type, content = '', proxied = false }: Listed): DnsRecord => ({
@@ -58,8 +87,9 @@ const recordOf = ({ id, name, type, content = '', proxied = false }: Listed): Dn
   value: type === 'TXT' ? content.replace(/^"|" "|"$/g, '') : (plainAddress(content) ?? content),
 });
 
-export const open = ({ name: zone, server, key, ttl }: OpenZone): Provider => ({
+export const open = (zone: OpenZone): Provider => ({
   async ask(queries) {
+    const { server, key } = zone;
     const all: DnsRecord[] = [];
     for (let page = 1, pages = 1; page <= pages; page++) {
       const { result, result_info } = await call<Listed[]>(
@@ -69,9 +99,11 @@ export const open = ({ name: zone, server, key, ttl }: OpenZone): Provider => ({
       all.push(...result.map(recordOf));
       pages = result_info?.total_pages ?? 1;
     }
-    return queries.map((query) => answerFrom(zone, all, query));
+    return queries.map((query) => answerFrom(zone.name, all, query));
   },
   async change({ add, remove }) {
+    const { server, key, ttl } = zone;
+    if (add.length > remove.length) await checkRoom(zone, add.length - remove.length);
     const posts = add.map(({ name, type, value, isProxied = false }) => ({
       ...{ name, type, proxied: isProxied, ttl: isProxied ? AUTOMATIC_TTL : ttl },
       content: type === 'TXT' ? `"${value}"` : value,

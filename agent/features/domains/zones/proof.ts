@@ -80,6 +80,15 @@ export async function publishText(
   }
 }
 
+const MAX_DELAY_FACTOR = 8;
+
+/**
+ * Returns how long a challenge must stand before the CA is asked. With anycast this host sees only the nearest site of each
+ * name server, while the CA asks from several places. Each refusal of the order doubles the time.
+ */
+export const propagationMs = (delayMs: number, refusals: number): number =>
+  delayMs * Math.min(2 ** refusals, MAX_DELAY_FACTOR);
+
 export const challengeOf = (name: string, value: string): Text => ({
   name: `_acme-challenge.${baseOf(name)}`,
   value,

@@ -1,4 +1,5 @@
-/** A provider reads and changes the records of one zone. To add one, write its file here, and a line in `openProvider`. */
+/** A provider reads and changes the records of one zone. To add one, write its file here, and a line in `PROVIDERS`. */
+import type { NewZone } from '../../../../protocol/contract/zones.ts';
 import {
   type Change,
   type DnsRecord,
@@ -8,6 +9,7 @@ import {
   queriesFor,
 } from '../../../../protocol/domains/zones/records.ts';
 import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
+import type { ZoneSettings } from '../../../../protocol/objects/types/dns-zone.ts';
 
 /** Errors have one line, and never the key. */
 export interface Provider {
@@ -17,10 +19,23 @@ export interface Provider {
   change(change: Change): Promise<void>;
 }
 
+export type ZoneAccess = Pick<ZoneSettings, 'server' | 'key'>;
+
+/** What the file of each provider exports. */
+interface ProviderModule {
+  /** Checks what `shoal domains zone add` was given, and returns the server and the key as they are stored. */
+  readAccess(zone: string, given: NewZone): Promise<ZoneAccess>;
+  open(zone: OpenZone): Provider;
+}
+
+/** A provider's code is loaded only when a zone uses it. */
+export const PROVIDERS: Record<ZoneSettings['provider'], () => Promise<ProviderModule>> = {
+  cloudflare: () => import('./cloudflare.ts'),
+  rfc2136: () => import('./rfc2136.ts'),
+};
+
 export async function openProvider(zone: OpenZone): Promise<Provider> {
-  const { open } = await (zone.provider === 'cloudflare'
-    ? import('./cloudflare.ts')
-    : import('./rfc2136.ts'));
+  const { open } = await PROVIDERS[zone.provider]();
   return open(zone);
 }
 

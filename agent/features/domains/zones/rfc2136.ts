@@ -2,10 +2,13 @@
 import { randomInt } from 'node:crypto';
 import { connect } from 'node:net';
 import { answer, type Decoded, type DecodedRecord, decode, encode, name as nameCodec } from 'dns-packet';
-import type { DnsRecord } from '../../../../protocol/domains/zones/records.ts';
+import type { NewZone } from '../../../../protocol/contract/zones.ts';
+import type { Change, DnsRecord } from '../../../../protocol/domains/zones/records.ts';
 import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
 import { plainAddress } from '../../../../protocol/shared/public-address.ts';
-import type { Provider } from './provider.ts';
+import { isPortText } from '../../../../protocol/shared/route.ts';
+import { readTsigKey } from './key.ts';
+import type { Provider, ZoneAccess } from './provider.ts';
 import { sign } from './tsig.ts';
 
 const ANSWER_MS = 5_000;
@@ -14,6 +17,19 @@ const REASONS: Record<string, string> = {
   REFUSED: 'it has no such zone, or the key may not change these records',
   NOTAUTH: 'it is not the primary server of the zone',
 };
+
+function nameServerIn(written: string): string {
+  const [, host, port = '53'] =
+    /^(\[[\da-f:]+\]|[\w.-]+)(?::(\d+))?$/i.exec(
+      written.includes(':') && plainAddress(written) ? `[${written}]` : written,
+    ) ?? [];
+  if (!host || !isPortText(port)) throw new Error('write the name server as HOST or HOST:PORT');
+  return `${host}:${port}`;
+}
+
+export async function readAccess(_zone: string, given: NewZone): Promise<ZoneAccess> {
+  return { key: readTsigKey(given.key), server: nameServerIn(given.server ?? '') };
+}
 
 /** Sends the messages one after the other on one connection. */
 async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<Decoded[]> {
@@ -60,6 +76,25 @@ function deletion({ name, type, value }: DnsRecord): Buffer {
   return bytes;
 }
 
+/**
+ * Names the right that a refused update lacks. BIND answers such an update with REFUSED, and Knot with BADKEY, although
+ * it knows the key: every change follows a query that the same key has signed.
+ */
+function explainRefusal(error: Error, { server }: OpenZone, { add, remove }: Change): Error {
+  const code = /\((BADKEY|REFUSED)\)$/.exec(error.message)?.[1];
+  if (code === undefined) return error;
+  const refusal = `the name server ${server} refuses the change (${code})`;
+  const alias = remove.find(({ type }) => type === 'CNAME');
+  if (alias)
+    return new Error(
+      `${refusal}: allow the key to change CNAME records too, or delete the CNAME of ${alias.name} yourself`,
+    );
+  const records = [...add, ...remove];
+  const types = [...new Set(records.map(({ type }) => type))].sort().join(', ');
+  const names = [...new Set(records.map(({ name }) => name))].join(', ');
+  return new Error(`${refusal}: allow the key to change the ${types} records of ${names}`);
+}
+
 export const open = (zone: OpenZone): Provider => ({
   async ask(queries) {
     const messages = queries.map((query) =>
@@ -84,6 +119,8 @@ export const open = (zone: OpenZone): Provider => ({
       ...add.map(({ name, type, value }) => answer.encode({ name, type, ttl: zone.ttl, data: value })),
     ]);
     message.writeUInt16BE(add.length + remove.length, UPDATES_AT);
-    await exchange(zone, [message]);
+    await exchange(zone, [message]).catch((error) => {
+      throw explainRefusal(error, zone, { add, remove });
+    });
   },
 });
