@@ -59,7 +59,9 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
     headers: wordsIn(flags.header),
     removeUsers: flags.rmUser,
   };
-  show(context, await context.call('POST /access', { body }), () => `stored the access rule ${name}`);
+  const answer = await context.call('POST /access', { body });
+  show(context, answer, () => `stored the access rule ${name}`);
+  for (const note of answer.data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
   if (flags.rmUser)
     context.tell('note: open WebSockets and streams of a service stay, until `shoal restart SERVICE`');
   return untilLocked(context, ({ rule }) => rule === name);

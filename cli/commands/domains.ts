@@ -16,7 +16,7 @@ import { readTextFile, TextFileError } from '../text/text-file.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
-type Flags = Partial<Record<keyof DomainSettings, string>>;
+type Flags = Partial<Record<Exclude<keyof DomainSettings, 'keptHeaders'> | 'keepHeaders', string>>;
 
 const list = async (context: Context): Promise<void> =>
   show(context, await context.call('GET /domains', {}), (domains) =>
@@ -49,16 +49,17 @@ const MOVING_TAG = /^caddy(:(?!\d+\.\d+\.\d+)[\w.-]+)?$/;
 /** Let's Encrypt refuses a new account whose contact is at one of these domains. */
 const EXAMPLE_ADDRESS = /@example\.(com|net|org)$/i;
 
+const wordsIn = (list: string): string[] => list.match(/[^\s,]+/g) ?? [];
+
 const set = async (context: Context, flags: Flags): Promise<void> => {
-  const { authority, root, email, image, trustedProxies } = flags;
+  const { authority, root, email, image, trustedProxies, keepHeaders } = flags;
   const body = {
     ...(authority !== undefined && { authority: directoryOf(authority) }),
     ...(root !== undefined && { root: root === '' ? null : readPem(context, root) }),
     ...(email !== undefined && { email: email || null }),
     ...(image !== undefined && { image }),
-    ...(trustedProxies !== undefined && {
-      trustedProxies: trustedProxies.split(/[\s,]+/).filter((one) => one !== ''),
-    }),
+    ...(trustedProxies !== undefined && { trustedProxies: wordsIn(trustedProxies) }),
+    ...(keepHeaders !== undefined && { keptHeaders: wordsIn(keepHeaders) }),
   };
   const answer = await (Object.keys(body).length > 0
     ? context.call('POST /domain-settings', { body })
@@ -130,6 +131,10 @@ export const define: CommandModule['define'] = (command, act) => {
     .option(
       '--trusted-proxies <list>',
       "the CDN or load balancer in front: addresses, CIDR ranges, cloudflare or private, with commas; '' for none",
+    )
+    .option(
+      '--keep-headers <list>',
+      "request headers with _ or . in their names that the proxy must not drop, with commas; '' for none",
     )
     .action((flags: Flags) => act((context) => set(context, flags)));
   command

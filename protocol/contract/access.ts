@@ -3,8 +3,8 @@
 export interface AccessRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
   'GET /access': { out: AccessInfo };
-  /** Makes an access rule, or changes the given parts of it. */
-  'POST /access': { body: RuleChange; out: { name: string } };
+  /** Makes an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule. */
+  'POST /access': { body: RuleChange; out: { name: string; notes?: string[] } };
   /** Removes an access rule that nothing uses. */
   'DELETE /access/:name': { out: { removed: string } };
   /** Serves the console read-only under a domain, behind a rule that signs people in. */

@@ -34,6 +34,8 @@ export interface DomainSettings {
   image: string;
   /** addresses, CIDR ranges, `cloudflare` or `private`: the senders whose `X-Forwarded-For` and `X-Forwarded-Proto` count */
   trustedProxies: string[];
+  /** request headers with `_` or `.` in their names that reach the tasks; Caddy 2.11.5 and newer drop all others */
+  keptHeaders: string[];
 }
 
 export interface CertificateInfo {

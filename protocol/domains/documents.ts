@@ -36,6 +36,7 @@ export function settingsOf(state: State): DomainSettings {
     email: set?.email ?? null,
     image: set?.image ?? DEFAULT_PROXY_IMAGE,
     trustedProxies: set?.trustedProxies ?? [],
+    keptHeaders: set?.keptHeaders ?? [],
   };
 }
 
@@ -45,7 +46,12 @@ export const isImageSet = (state: State): boolean => readDocument(state, 'settin
 /** Makes the command that changes some settings, and leaves the others as they are stored. */
 export const changingSettings = (state: State, changes: Partial<Document<'settings'>>): Command =>
   storing('settings', ONLY, {
-    ...{ authority: undefined, root: null, email: null, image: undefined, trustedProxies: undefined },
+    authority: undefined,
+    root: null,
+    email: null,
+    image: undefined,
+    trustedProxies: undefined,
+    keptHeaders: undefined,
     ...readDocument(state, 'settings'),
     ...changes,
   });

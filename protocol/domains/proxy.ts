@@ -46,6 +46,8 @@ export interface ProxyPlan {
   patienceMs: Millis | null;
   /** CIDR ranges and addresses of the trusted proxies in front */
   trusted: string[];
+  /** request headers with `_` or `.` that Caddy must not drop */
+  keptHeaders: string[];
   /** public part of the ACME account; null: the mesh has none yet */
   thumbprint: string | null;
   /** empty: this host runs no proxy */
@@ -111,12 +113,13 @@ export function proxyPlan(state: State): ProxyPlan | null {
     else if (value?.ask && asked) rules.set(rule, { ...value, asked: tasksOf(asked, value.ask.port) });
   }
   const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
-  const { image, trustedProxies } = settingsOf(state);
+  const { image, trustedProxies, keptHeaders } = settingsOf(state);
   return {
     image,
     isImageSet: isImageSet(state),
     patienceMs: patienceOf(state),
     trusted: rangesOf(trustedProxies),
+    keptHeaders,
     // Accept only base64url: Caddy would expand placeholders in any other text.
     thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
     sites: domains.map((domain) => ({

@@ -18,7 +18,7 @@ export function listRisks(state: State, stack?: string): Risk[] {
     return [...Map.groupBy(found, (subject) => mutes.has(`${kind}:${subject}`))].map(
       ([isDismissed, subjects]) => ({
         ...{ kind, subjects, fix, isDismissed },
-        text: text(fewOf(subjects, 5)),
+        text: text(fewOf(subjects, 5), state),
       }),
     );
   });

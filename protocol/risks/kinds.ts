@@ -2,7 +2,7 @@
 import { contentsOf } from '../data/backups/contents.ts';
 import { backupPlans } from '../data/backups/plans.ts';
 import { isOfSource, sourcesOf, usersOf, writesVolumes } from '../data/volumes/of-slot.ts';
-import { oldProxyText } from '../domains/old-proxy.ts';
+import { oldProxyFault, PROXY_UPDATE } from '../domains/old-proxy.ts';
 import { routedPorts, routesOf } from '../domains/routes.ts';
 import { hostName, listedAddress, presentHosts } from '../membership/view.ts';
 import { isEncrypted } from '../network/encrypted.ts';
@@ -13,14 +13,13 @@ import { desiredSlots, runningClaims } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import type { Service } from '../services/read.ts';
-import { DEFAULT_PROXY_IMAGE } from '../shared/domains.ts';
 import { isPublic } from '../shared/public-address.ts';
 import type { State } from '../state.ts';
 
 interface Kind {
   /** Lists what has this risk, among these services and the mesh. */
   subjects(state: State, services: readonly Service[]): string[];
-  text(subjects: string): string;
+  text(subjects: string, state: State): string;
   fix: string;
 }
 
@@ -101,8 +100,8 @@ export const RISKS: Record<string, Kind> = {
     fix: 'shoal network encrypt on',
   },
   'old-proxy': {
-    subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyText(state) !== null),
-    text: () => 'the image of the proxy has known faults that visitors can reach',
-    fix: `shoal domains set --image ${DEFAULT_PROXY_IMAGE}`,
+    subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyFault(state) !== null),
+    text: (_, state) => oldProxyFault(state) ?? '',
+    fix: PROXY_UPDATE,
   },
 };

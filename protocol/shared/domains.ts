@@ -10,7 +10,7 @@ export const AUTHORITIES = {
 } as const;
 
 /** A mesh gets this Caddy with its first domain, and keeps it through upgrades of shoal (rule E9). */
-export const DEFAULT_CADDY = '2.11.3';
+export const DEFAULT_CADDY = '2.11.9';
 export const DEFAULT_PROXY_IMAGE = `caddy:${DEFAULT_CADDY}`;
 
 /** Returns one line for each fault, prefixed with all names that have this fault. */

@@ -103,6 +103,8 @@ it.each([
   ['domains zone take a.test', 1, 'no zone of the mesh has a.test'],
   ['domains zone rm z.test', 1, 'z.test'],
   ['host label domains shoal.public-address=a.test', 1, 'write an IPv4 address'],
+  ['domains set --keep-headers api-key', 1, 'a header that has _ or . in it'],
+  ['domains set --keep-headers x_*', 1, 'write the whole name'],
   ['domains retry a.test', 1, 'no service has the domain a.test'],
   ['domains retry own.test', 1, 'does not come from the CA'],
 ])('`shoal %s` ends with %i', async (line, code, words) => {
@@ -116,6 +118,24 @@ it('trusted proxies outlast other settings, until an empty list removes them', a
     trustedProxies: ['cloudflare', '10.0.0.0/8', '2001:db8::1'],
   });
   expect((await dataOf(host, 'domains', 'set', '--trusted-proxies', '')).trustedProxies).toEqual([]);
+});
+
+it('kept headers outlast other settings, until an empty list removes them', async () => {
+  await on(host, 'domains', 'set', '--keep-headers', 'api_key, trace.id');
+  expect((await dataOf(host, 'domains', 'set', '--email', '')).keptHeaders).toEqual(['api_key', 'trace.id']);
+  expect((await dataOf(host, 'domains', 'set', '--keep-headers', '')).keptHeaders).toEqual([]);
+});
+
+it('`access set` warns of a Caddy that is not safe for --ask, with a command that ends the warning', async () => {
+  const setRule = (...flags: string[]) => on(host, 'access', 'set', 'staff', ...flags);
+  await on(host, 'domains', 'set', '--image', 'caddy:2.11.4');
+  expect(await setRule('--allow', '192.0.2.0/24')).toMatchObject({ code: 0, err: '' });
+  const { code, err } = await setRule('--ask', 'auth_proxy:4180');
+  expect([code, err]).toEqual([0, expect.stringMatching(/caddy:2\.11\.4 .* --ask \(GHSA-6365-7ppr-5r92\)/)]);
+  const [, remedy = ''] = /`shoal (.+)`/.exec(err) ?? [];
+  await on(host, ...remedy.split(' '));
+  expect(await setRule('--ask', 'auth_proxy:4180')).toMatchObject({ code: 0, err: '' });
+  await on(host, 'access', 'rm', 'staff');
 });
 
 it('a wrong label is refused with its line in the compose file', async () => {

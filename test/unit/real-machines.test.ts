@@ -117,9 +117,9 @@ it("a new mesh keeps clear of Tailscale's range, and an older one lets DNS in ah
 
 it('only an official Caddy below the default is called old', () => {
   const images = [
-    'caddy:2.11.2',
-    'docker.io/library/caddy:2.10-alpine',
     'caddy:2.11.3',
+    'docker.io/library/caddy:2.10-alpine',
+    'caddy:2.11.9',
     'caddy:2.11',
     'caddy:2',
     'me/caddy:2.6.0',

@@ -5,6 +5,7 @@ import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES, pem, url } from './shapes.ts';
 
 export const MOST_TRUSTED = 500;
+export const MAX_KEPT_HEADERS = 50;
 
 const shape = object({
   authority: optional(url),
@@ -12,6 +13,7 @@ const shape = object({
   email: nullable(text()),
   image: optional(text()),
   trustedProxies: optional(list(text(50), MOST_TRUSTED)),
+  keptHeaders: optional(list(text(100), MAX_KEPT_HEADERS)),
 });
 
 export const domainSettings: ObjectType<ReturnType<typeof shape>> = {

@@ -2,15 +2,13 @@
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Hosts, ok } from '../bed.ts';
-import { condaProgram } from '../conda.ts';
 import { must, run } from '../run.ts';
+import { testedCaddy } from './caddy.ts';
 
 export const CADDY_IMAGE = 'shoal/caddy:test';
-/** conda-forge's build that is nearest to the version that meshes get */
-export const testedCaddy = condaProgram('caddy', '2.11.2');
-/** That Caddy, unless SHOAL_TEST_CADDY names another program. */
+/** The tested Caddy, unless SHOAL_TEST_CADDY names another program. */
 export const CADDY = process.env.SHOAL_TEST_CADDY ?? testedCaddy.path;
-/** Debian's Caddy, the oldest that shoal supports. */
+/** The Caddy of Debian 12, the oldest that shoal supports. */
 export const OLD_CADDY = '/usr/bin/caddy';
 /** Runs `app.mjs`. */
 export const APP_IMAGE = 'shoal/app:test';

@@ -7,8 +7,9 @@ import { restore, type Stacks } from '../restore.ts';
 import { api, HEAL_MS, live, mesh } from '../scenario.ts';
 import { available, setUp } from '../setup.ts';
 import { type Authority, PUBLIC_TOOLS, startAuthority } from './authority.ts';
+import { testedCaddy } from './caddy.ts';
 import { type PublicDns, startPublicDns } from './dns.ts';
-import { CADDY_IMAGE, preparePublicImages, testedCaddy } from './images.ts';
+import { CADDY_IMAGE, preparePublicImages } from './images.ts';
 
 const installed = available().ok ? await setUp(console.warn, PUBLIC_TOOLS) : available();
 export const ready = installed.ok ? await testedCaddy.fetch() : installed;

@@ -78,6 +78,7 @@ const staging: Stored = () =>
     email: null,
     image: undefined,
     trustedProxies: undefined,
+    keptHeaders: undefined,
   });
 
 function meshWith(stored: Stored[], hosts = 2, options: Partial<MeshOptions> = {}): Mesh {
@@ -225,6 +226,7 @@ it('an authority that cannot be reached fails with the words of the network', as
     email: null,
     image: '',
     trustedProxies: [],
+    keptHeaders: [],
   };
   const request = {
     name: NAME,

@@ -1,6 +1,7 @@
 /** Green means well: slow deaths, risks, changed labels, default ports, and tasks that do not listen (rules C32, C47, U9). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { changingSettings } from '../../../protocol/domains/documents.ts';
 import { domainsOf } from '../../../protocol/domains/routes.ts';
 import { backendOf } from '../../../protocol/network/backends.ts';
 import { statusOf } from '../../../protocol/overview/status.ts';
@@ -46,6 +47,37 @@ it('a service that crashes every 75 s is a trouble, which can be muted and ends 
   deploy(mesh, hostOf(mesh, 1), service('app:2'));
   runFor(mesh, 30_000);
   expect(status(mesh).isWell).toBe(true);
+});
+
+const oldProxyRisk = (mesh: Mesh) => status(mesh).risks.find(({ kind }) => kind === 'old-proxy');
+const setProxyImage = (mesh: Mesh, image: string) =>
+  commandOk(mesh, hostOf(mesh, 1), changingSettings(first(mesh), { image }));
+
+it('an old proxy is a risk, also if the mesh has never stored its image', () => {
+  const mesh = running(withDomain(service('app:1')));
+  expect(oldProxyRisk(mesh)).toBeUndefined();
+  hostOf(mesh, 1).agent?.loop.post({ kind: 'proxy', fault: null, image: 'caddy:2.11.3' });
+  runFor(mesh, 5_000);
+  expect(oldProxyRisk(mesh)).toMatchObject({
+    text: 'the proxy image caddy:2.11.3 has known faults that visitors can reach',
+    fix: 'shoal domains set --image caddy:2.11.9',
+  });
+  setProxyImage(mesh, 'caddy:2.11.9');
+  expect(oldProxyRisk(mesh)).toBeUndefined();
+});
+
+it('that risk names the fault of --ask while a rule asks and Caddy is below 2.11.5', () => {
+  const mesh = running(withDomain(service('app:1')));
+  const ask = { service: 'auth', port: 4180, path: '' };
+  const value = { allow: [], users: [], ask, headers: [] };
+  commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });
+  setProxyImage(mesh, 'caddy:2.11.4');
+  expect(oldProxyRisk(mesh)?.text).toContain('known faults');
+  const Labels = { [DOMAINS_LABEL]: 'a.test', 'shoal.access': 'staff' };
+  deploy(mesh, hostOf(mesh, 1), { ...service('app:1'), Labels });
+  expect(oldProxyRisk(mesh)?.text).toContain('GHSA-6365-7ppr-5r92');
+  setProxyImage(mesh, 'caddy:2.11.5');
+  expect(oldProxyRisk(mesh)?.text).toContain('known faults');
 });
 
 it('risks do not count, and can be dismissed', () => {

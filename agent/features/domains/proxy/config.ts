@@ -13,8 +13,11 @@ export const UNTRUSTED_HEADER = 'shoal-untrusted-proxy';
 const HEALTH_PATH = '/.well-known/shoal-health';
 
 /** The part `apps` of Caddy's configuration. */
-export function appsOf({ sites, thumbprint, trusted, rules }: ProxyPlan, given: Setting): object {
-  const setting = { ...given, trusted, rules };
+export function appsOf(
+  { sites, thumbprint, trusted, rules, keptHeaders }: ProxyPlan,
+  given: Setting,
+): object {
+  const setting = { ...given, trusted, rules, keptHeaders, isRecent: given.dialect !== '2.6' };
   const sorted = sites.toSorted((a, b) => Number(isWildcard(a.name)) - Number(isWildcard(b.name)));
   const secure = sorted.filter(({ certificate }) => certificate !== null);
   const ordered = sites.filter(({ isOrdered }) => isOrdered).map(({ name }) => name);
@@ -89,13 +92,35 @@ const redirect = (origin: string): object => ({
 
 const NOT_FOUND = { handle: [answer(404, 'No service has this name and path.\n')] };
 
-const serverOf = (port: number, { trusted, isRecent }: Context, routes: object[]): object => ({
+/** Caddy allows 16 KiB since 2.11.5, which large sign-in cookies exceed. Its former 1 MiB let visitors use up its memory. */
+const MAX_HEADER_BYTES = 128 * 1024;
+const NO_TIMEOUT = -1;
+
+/** Undoes defaults of Caddy 2.11.5 that would break applications which worked behind an older Caddy. */
+function relaxedLimits(keptHeaders: string[]): object {
+  return {
+    max_header_bytes: MAX_HEADER_BYTES,
+    // After a minute Caddy would end a paused download, or a gRPC stream whose client has nothing to send.
+    read_idle_timeout: NO_TIMEOUT,
+    write_idle_timeout: NO_TIMEOUT,
+    // Caddy has no way to keep all such headers.
+    expected_underscore_headers: keptHeaders.filter((name) => name.includes('_')),
+    expected_dot_headers: keptHeaders.filter((name) => name.includes('.')),
+  };
+}
+
+const serverOf = (
+  port: number,
+  { trusted, isRecent, dialect, keptHeaders }: Context,
+  routes: object[],
+): object => ({
   listen: [`:${port}`],
   // Strict: the client is the last untrusted address of `X-Forwarded-For`, since clients may forge earlier ones.
   ...(trusted.length > 0 &&
     isRecent && { trusted_proxies: { source: 'static', ranges: trusted }, trusted_proxies_strict: 1 }),
   automatic_https: { disable: true },
   ...(isRecent && { logs: {} }),
+  ...(dialect === '2.11.5' && relaxedLimits(keptHeaders)),
   routes: [...routes, NOT_FOUND],
 });
 

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/domains/proxy.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { sameValue } from '../../../../protocol/wire/same.ts';
-import { oneLineOf, textOf } from '../../../base/system/error-text.ts';
+import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
@@ -14,6 +14,7 @@ import { load, loadedId } from './admin.ts';
 import { appsOf } from './config.ts';
 import { consoleSocket } from './console.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
+import { type Dialect, NEWEST_DIALECT, negotiate } from './dialect.ts';
 import { imageFetcher, lastImage } from './image.ts';
 
 /** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
@@ -37,8 +38,15 @@ export interface ProxyStatus {
 }
 
 const NO_PROXY: ProxyPlan = {
-  ...{ image: '', isImageSet: true, patienceMs: 0, trusted: [], thumbprint: null },
-  ...{ sites: [], rules: new Map(), locks: [] },
+  image: '',
+  isImageSet: true,
+  patienceMs: 0,
+  trusted: [],
+  keptHeaders: [],
+  thumbprint: null,
+  sites: [],
+  rules: new Map(),
+  locks: [],
 };
 
 export interface HostProxy {
@@ -52,6 +60,8 @@ export interface HostProxy {
 interface Caddy {
   place: Place;
   mesh: string;
+  /** the newest dialect that the running Caddy has not refused */
+  dialect: Dialect;
   /** the plan that Caddy has; null: it does not run */
   loaded: ProxyPlan | null;
   /** the marks of the last plan that nothing on this host contradicts; undefined: not known yet */
@@ -75,6 +85,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
   const caddy: Caddy | null = place && {
     place,
     mesh,
+    dialect: NEWEST_DIALECT,
     loaded: null,
     image: undefined,
     wanted: undefined,
@@ -200,6 +211,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (caddy.image === image || !(await caddy.isReady(image))) return;
   if (serves && performance.now() < (caddy.turnAt ?? Number.POSITIVE_INFINITY) + (plan.patienceMs ?? 0))
     return;
+  caddy.dialect = NEWEST_DIALECT;
   await startCaddy(place, image);
   caddy.image = image;
   caddy.silences = 0;
@@ -210,13 +222,11 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
 /** `present`: id of the configuration that Caddy has. */
 async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null): Promise<void> {
   const { place, mesh } = caddy;
-  const apps = appsOf(plan, { mesh, isRecent: true });
-  const id = hash('sha256', JSON.stringify(apps));
-  if (id !== present)
-    await load(place.folder, id, apps).catch((error) => {
-      if (!/stream_close_delay|trusted_proxies|log_append|client_ip/.test(textOf(error))) throw error;
-      return load(place.folder, id, appsOf(plan, { mesh, isRecent: false }));
-    });
+  caddy.dialect = await negotiate(caddy.dialect, async (dialect) => {
+    const apps = appsOf(plan, { mesh, dialect });
+    const id = hash('sha256', JSON.stringify(apps));
+    if (id !== present) await load(place.folder, id, apps);
+  });
   caddy.loaded = plan;
   caddy.locks = plan.locks;
 }

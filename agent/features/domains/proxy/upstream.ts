@@ -4,14 +4,17 @@ import { BACKEND_PORTS } from '../../../../protocol/network/backends.ts';
 import { hash32 } from '../../../../protocol/random.ts';
 import type { ProxyOption } from '../../../../protocol/shared/access.ts';
 import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
+import type { Dialect } from './dialect.ts';
 
 export interface Setting {
   mesh: string;
+  dialect: Dialect;
+}
+
+export interface Context extends Setting, Pick<ProxyPlan, 'trusted' | 'rules' | 'keptHeaders'> {
   /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
   isRecent: boolean;
 }
-
-export type Context = Setting & Pick<ProxyPlan, 'trusted' | 'rules'>;
 
 export const answer = (status_code: number, body: string, headers: object = {}): object => ({
   handler: 'static_response',

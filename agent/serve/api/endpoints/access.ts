@@ -6,6 +6,7 @@ import {
   removingRule,
   settingRule,
 } from '../../../../protocol/domains/access/rules.ts';
+import { unsafeAskText } from '../../../../protocol/domains/old-proxy.ts';
 import { consoleOf } from '../../../../protocol/domains/routes.ts';
 import { CONSOLE, publishedConsole } from '../../../../protocol/objects/types/access.ts';
 import { cleanName, isWildcard, nameFault } from '../../../../protocol/shared/route.ts';
@@ -52,7 +53,9 @@ export const access = {
       request,
       orFail(read(request, (state) => settingRule(state, change, hashed))),
     );
-    return { ...answer, data: { name: change.name } };
+    const rule = read(request, listAccess).rules.find(({ name }) => name === change.name);
+    const warning = rule?.ask ? read(request, unsafeAskText) : null;
+    return { ...answer, data: { name: change.name, notes: warning === null ? [] : [warning] } };
   },
   'DELETE /access/:name': (request) =>
     command(request, orFail(read(request, (state) => removingRule(state, request.params['name'] ?? '')))),

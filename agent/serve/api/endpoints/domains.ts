@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { changingSettings, settingsOf, storing } from '../../../../protocol/domains/documents.ts';
 import { orderedName } from '../../../../protocol/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
-import { MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
+import { MAX_KEPT_HEADERS, MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
 import { certificateInfo } from '../../../../protocol/queries/domains.ts';
 import { PROXY_OPTIONS } from '../../../../protocol/shared/access.ts';
 import { imageFault } from '../../../../protocol/shared/image-name.ts';
@@ -28,6 +28,13 @@ const exposeBody = routesBody.extend({
   options: z.array(z.enum(PROXY_OPTIONS)).max(PROXY_OPTIONS.length).optional(),
 });
 const certificateBody = z.strictObject({ chain: pem, key: pem });
+/** Caddy would refuse the configuration of all domains for a name without `_` or `.`. */
+const keptHeader = z
+  .string()
+  .regex(
+    /^(?=.*[_.])[\w.-]{1,100}$/,
+    'write the whole name of a header that has _ or . in it, such as api_key',
+  );
 const settingsBody = z.strictObject({
   authority: z
     .url({ protocol: /^https$/, error: 'write the https:// address of an ACME directory' })
@@ -37,6 +44,10 @@ const settingsBody = z.strictObject({
   email: z.email('write an address in the form NAME@DOMAIN').max(254).nullable().optional(),
   image: z.string().max(500).optional(),
   trustedProxies: z.array(z.string().max(50)).max(MOST_TRUSTED).optional(),
+  keptHeaders: z
+    .array(keptHeader)
+    .max(MAX_KEPT_HEADERS, `name at most ${MAX_KEPT_HEADERS} headers`)
+    .optional(),
 });
 
 function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): Route[] {
