@@ -57,9 +57,9 @@ export async function bundle(out: string): Promise<string[]> {
 }
 
 async function bundlePage(out: string): Promise<string[]> {
-  const { files, modules } = await buildPage();
+  const { code, modules } = await buildPage();
   mkdirSync(join(out, 'cli/console'), { recursive: true });
-  writeFileSync(join(out, 'cli/console/page.json'), JSON.stringify(files));
+  writeFileSync(join(out, 'cli/console/page.json'), JSON.stringify(code));
   return modules;
 }
 

@@ -7,6 +7,8 @@ import type { RouteWith } from '../../protocol/contract/routes.ts';
 import type { StateLine } from '../../protocol/contract/state.ts';
 
 export const SOCKET_PATH = '/socket';
+/** The path of the printed link, whose fragment is the token. */
+export const OPEN_PATH = '/open';
 /** A tab offers this subprotocol and, as a second one, its token. A browser can set no other header of a WebSocket. */
 export const SUBPROTOCOL = 'shoal-console';
 /** The close code for a wrong token. A page cannot read the status of a refused handshake. */

@@ -77,26 +77,26 @@ export const socketFlags = (hosts: readonly Host[]): string[] =>
 
 export const launchBrowser = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM });
 
-/**
- * Opens a tab in a browser profile of its own. Node fetches its files, since Chromium gives up requests, also to 127.0.0.1,
- * when a test beside it raises or ends a host (`ERR_NETWORK_CHANGED`). The WebSocket is the browser's own.
- */
+/** Opens a tab in a browser profile of its own. */
 export async function newTab(browser: Browser): Promise<Page> {
-  const page = await browser.newPage({
-    viewport: { width: 1440, height: 900 },
-    // Chromium does not count a page from Node as local, and would refuse its WebSocket.
-    permissions: ['local-network-access'],
-  });
+  // The published console of a test has a self-signed certificate.
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, ignoreHTTPSErrors: true });
   page.setDefaultTimeout(WAIT_MS);
-  await page.route('http://127.0.0.1:*/**', (route) =>
-    route
-      .fetch()
-      .then((response) => route.fulfill({ response }))
-      .catch(() => route.abort())
-      // The tab may be closed by now.
-      .catch(() => undefined),
-  );
   return page;
+}
+
+/**
+ * Loads an address anew. Chromium drops a pending request, also to 127.0.0.1, when a test beside it raises or ends a host.
+ * No page can repeat the request for its own document, so this does.
+ */
+export async function visit(page: Page, url: string): Promise<void> {
+  await page.goto('about:blank');
+  try {
+    await page.goto(url);
+  } catch (error) {
+    if (!String(error).includes('ERR_NETWORK_CHANGED')) throw error;
+    await visit(page, url);
+  }
 }
 
 /** Opens a printed link in a new tab. */
@@ -106,7 +106,7 @@ export async function openLink(browser: Browser, url: string, faults: string[] =
   page.on('console', (message) => {
     if (/Content Security Policy|Trusted/.test(message.text())) faults.push(message.text());
   });
-  await page.goto(url, { waitUntil: 'commit' });
+  await visit(page, url);
   await page.waitForURL(({ pathname }) => pathname === '/');
   return page;
 }
@@ -174,8 +174,7 @@ function actionsOn(
   const first = hosts[0]!;
   return {
     async open(address) {
-      await page.goto('about:blank');
-      await page.goto(`${new URL(url).origin}/${address}`);
+      await visit(page, `${new URL(url).origin}/${address}`);
       return page;
     },
     shoal: (...args) => must(first, ...args),

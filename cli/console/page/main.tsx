@@ -1,10 +1,14 @@
 /** Starts the console's page. */
+// This comes first, since other modules read the token and the address as they load.
+import './connection/open.ts';
 import './tokens.css';
 import './base.css';
 import './parts/parts.css';
 import { render } from 'preact';
 import { Frame } from './frame/frame.tsx';
-// The first screen comes with the page. The others load when they are first shown.
+// The first screen's styles come before those of the other screens.
 import './screens/map/index.tsx';
 
-render(<Frame />, document.getElementById('app')!);
+const app = document.getElementById('app')!;
+app.replaceChildren();
+render(<Frame />, app);

@@ -25,12 +25,12 @@ export function hasToken({ headers }: IncomingMessage, token: string): boolean {
 }
 
 /** `socket`: the origin of the WebSocket, whose host must have passed `refusalOf`. */
-export const headersFor = (socket: string): Record<string, string> => ({
+export const headersFor = (socket: string, scriptHash: string): Record<string, string> => ({
   'content-security-policy': [
     "default-src 'none'",
-    "script-src 'self'",
-    // xterm.js writes style elements and attributes. No style can load anything from elsewhere.
-    "style-src 'self' 'unsafe-inline'",
+    `script-src '${scriptHash}'`,
+    // The page's styles are inline, and xterm.js writes style elements and attributes. No style can load anything from elsewhere.
+    "style-src 'unsafe-inline'",
     "img-src 'self' data:",
     `connect-src ${socket}`,
     "base-uri 'none'",

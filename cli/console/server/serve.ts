@@ -5,8 +5,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { WebSocketServer } from 'ws';
 import { CommandError } from '../../failure.ts';
-import { SOCKET_PATH, SUBPROTOCOL, WRONG_TOKEN } from '../messages.ts';
-import { OPEN_PATH, pageFiles, typeOf } from './files.ts';
+import { OPEN_PATH, SOCKET_PATH, SUBPROTOCOL, WRONG_TOKEN } from '../messages.ts';
+import { type PageDocument, pageDocument } from './document.ts';
 import { hasToken, headersFor, refusalOf } from './guard.ts';
 import { serveTab } from './tab.ts';
 import { createUplink, type Settings } from './uplink.ts';
@@ -23,14 +23,15 @@ export interface Served {
 
 /** `token`: null behind the proxy, which has signed the visitor in. */
 export async function consoleServer(settings: Settings, token: string | null) {
-  const [files, isPublished] = [await pageFiles(), token === null];
+  const page = await pageDocument();
+  const isPublished = token === null;
   const uplink = createUplink(settings);
   const sockets = new WebSocketServer({
     noServer: true,
     maxPayload: MOST_MESSAGE_BYTES,
     handleProtocols: () => SUBPROTOCOL,
   });
-  const server = createServer((request, response) => serveFile(files, request, response, isPublished));
+  const server = createServer((request, response) => servePage(page, request, response, isPublished));
   server.on('upgrade', (request, connection, head) => {
     connection.on('error', () => {});
     if (refusalOf(request, true, isPublished) !== null || request.url !== SOCKET_PATH)
@@ -71,8 +72,8 @@ async function listen(server: Server, port: number): Promise<void> {
   }
 }
 
-function serveFile(
-  files: Map<string, string>,
+function servePage(
+  page: PageDocument,
   request: IncomingMessage,
   response: ServerResponse,
   isPublished: boolean,
@@ -82,12 +83,12 @@ function serveFile(
   const refusal = refusalOf(request, false, isPublished);
   if (refusal !== null) return refuse(403, refusal);
   const [path = ''] = (request.url ?? '').split('?');
-  const text = files.get(path);
-  if (text === undefined || request.method !== 'GET') return refuse(404, 'the console has no such page');
-  response
-    .writeHead(200, {
-      ...headersFor(`${isPublished ? 'wss' : 'ws'}://${request.headers.host}`),
-      'content-type': typeOf(path),
-    })
-    .end(text);
+  const isPage = path === '/' || path === OPEN_PATH;
+  if (!isPage || request.method !== 'GET') return refuse(404, 'the console has no such page');
+  const socketOrigin = `${isPublished ? 'wss' : 'ws'}://${request.headers.host}`;
+  const takesGzip = request.headers['accept-encoding']?.includes('gzip');
+  if (takesGzip) response.setHeader('content-encoding', 'gzip');
+  response.setHeader('content-type', 'text/html; charset=utf-8');
+  response.writeHead(200, headersFor(socketOrigin, page.scriptHash));
+  response.end(takesGzip ? page.gzipped : page.html);
 }

@@ -1,16 +1,16 @@
 /** The page goes on when its host dies. These cases end the mesh, so they come last. */
 import { expect, test } from 'vitest';
 import { createClient } from '../../../cli/client/client.ts';
-import { type Bed, newTab, servingHost } from '../harness.ts';
+import { type Bed, newTab, servingHost, visit } from '../harness.ts';
 
 const STACK = 'services: {web: {image: x, command: [sleep, "600"], deploy: {replicas: 0}}}';
 
 export function cases(bed: () => Bed): void {
   test('a tab without the token is told what to do', async () => {
     const page = await newTab(bed().browser);
-    await page.goto(new URL(bed().console.url).origin);
+    await visit(page, new URL(bed().console.url).origin);
     await page.getByText('no valid token').waitFor();
-    expect(await page.locator('body').textContent()).not.toContain('h2');
+    expect(await page.locator('#app').textContent()).not.toContain('h2');
     await page.close();
   });
 

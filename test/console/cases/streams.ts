@@ -1,6 +1,6 @@
 /** The logs, the shell and the timeline. test/long/console/ has floods, ended tasks, lost hosts and real terminals. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Bed, seriousFindings } from '../harness.ts';
+import { type Bed, seriousFindings, visit } from '../harness.ts';
 import { enter, logTexts, terminalText } from '../reading.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
@@ -41,7 +41,7 @@ function logs(bed: () => Bed): void {
     await expect.poll(() => page.locator('.stderr mark').allTextContents()).toEqual(['broken', 'broken']);
     expect(await seriousFindings(page)).toEqual([]);
     await page.getByLabel('Add logs').selectOption('talk_web.2');
-    await page.reload();
+    await visit(page, page.url());
     await expect
       .poll(() => page.locator('.log-source').allTextContents())
       .toEqual([expect.stringMatching(/^talk_web\.2 h\d$/)]);

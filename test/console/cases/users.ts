@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { socketOfKey } from '../../cli/user-socket.ts';
 import { madeUpKey } from '../../unit/made-up-key.ts';
-import { type Bed, openLink, seriousFindings, startConsole } from '../harness.ts';
+import { type Bed, openLink, seriousFindings, startConsole, visit } from '../harness.ts';
 
 const VALUE = 'plain-but-private';
 const STACK = `services:\n  web: {image: x, command: sleep 999, stop_grace_period: 1s, environment: {COLOUR: ${VALUE}}}\n`;
@@ -28,8 +28,7 @@ export function cases(bed: () => Bed): void {
     );
     /** Returns the buttons of a screen that would change something. */
     async function offered(address: string, sign: string): Promise<string[]> {
-      await page.goto('about:blank');
-      await page.goto(`${new URL(served.url).origin}/${address}`);
+      await visit(page, `${new URL(served.url).origin}/${address}`);
       await page.getByText(`${name} (${role})`).waitFor();
       await page.getByRole('main').getByText(sign).first().waitFor();
       const shells = await page.getByRole('link', { name: /^Shell in/ }).allTextContents();

@@ -1,5 +1,8 @@
-/** The script of the printed link: it takes the token out of the address, so that no bookmark or screenshot contains it. */
+/** Takes the token out of the printed link's address, so that no bookmark or screenshot contains it. */
+import { OPEN_PATH } from '../../messages.ts';
 import { keepToken } from './token.ts';
 
-if (location.hash.length > 1) keepToken(location.hash.slice(1));
-location.replace('/');
+if (location.pathname === OPEN_PATH) {
+  if (location.hash.length > 1) keepToken(location.hash.slice(1));
+  history.replaceState(null, '', '/');
+}

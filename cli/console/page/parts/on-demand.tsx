@@ -1,4 +1,4 @@
-/** Shows a component whose code is loaded when it is first needed. */
+/** Shows a component whose module runs when it is first needed. */
 import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Failed, Loading } from './empty.tsx';
