@@ -16,6 +16,12 @@ const optionRows = ({ options }: Command): string[][] =>
 
 const isSpelling = (command: Command): boolean => command.description().startsWith(SAME_AS);
 
+/** Leaves out the characters that zsh would act on in a pasted comment. `../comments.test.ts` explains why. */
+function commentOf(purpose: string): string {
+  const words = purpose.replaceAll("'", '’').replaceAll(';', ',').replace(/[`()]/g, '');
+  return `# ${words}`;
+}
+
 /** Describes a command, and then its subcommands one level deeper. */
 function section(command: Command, words: string, examples: CommandModule['examples']): Blocks {
   const rows = [
@@ -23,8 +29,7 @@ function section(command: Command, words: string, examples: CommandModule['examp
     ...optionRows(command),
   ];
   const usage = command.usage().replace(command.options.length === 0 ? '[options]' : '', '');
-  const width = Math.max(...examples.map(([line]) => line.length));
-  const lines = examples.map(([line, purpose]) => `${line.padEnd(width)}  # ${purpose}`);
+  const lines = examples.flatMap(([line, purpose]) => [commentOf(purpose), line]);
   return [
     `${'#'.repeat(words.split(' ').length + 1)} ${words}`,
     sentence(command.description()),
