@@ -16,12 +16,13 @@ const head = (line: string, ...fields: string[]): string =>
   [`${line.replace(' /', ` ${API_PREFIX}/`)} HTTP/1.1`, 'host: agent', ...fields, '', ''].join('\r\n');
 const upgrade = ['connection: upgrade', `upgrade: ${EXEC_PROTOCOL}`];
 
+// The socket takes 512 connections and 256 streams.
 it.each([
-  ['send nothing', 10_000, ''],
-  ['never end their headers', 2_000, 'GET /shoal/v1/ping HTTP/1.1\r\nhost: agent\r\nx-slow: '],
-  ['never end their bodies', 2_000, `${head('POST /deploy', 'content-length: 4000000')}{"services":[`],
-  ['never name the command', 2_000, `${head('POST /exec', 'content-length: 4000000', ...upgrade)}{"target":`],
-  ['send something other than HTTP', 2_000, '\u0000\u0001\u0016\u0003 garbage\r\n\r\n'],
+  ['send nothing', 2_000, ''],
+  ['never end their headers', 1_000, 'GET /shoal/v1/ping HTTP/1.1\r\nhost: agent\r\nx-slow: '],
+  ['never end their bodies', 1_000, `${head('POST /deploy', 'content-length: 4000000')}{"services":[`],
+  ['never name the command', 1_000, `${head('POST /exec', 'content-length: 4000000', ...upgrade)}{"target":`],
+  ['send something other than HTTP', 1_000, '\u0000\u0001\u0016\u0003 garbage\r\n\r\n'],
 ])('connections that %s keep no command waiting', async (_, count, words) => {
   const watched = await under(bed, async (served) => {
     const all = await crowd({ path: bed.victim.host.socket }, count, (socket) => socket.write(words));
@@ -35,7 +36,7 @@ it('readers of events that never read are refused above a limit', async () => {
   const watched = await under(bed, async (served) => {
     const all = await crowd(
       { path: bed.victim.host.socket },
-      2_000,
+      1_000,
       (socket) => socket.write(head('GET /events?follow=true&sinceMs=0')),
       false,
     );

@@ -46,7 +46,7 @@ const withTimeout = () => ({ signal: AbortSignal.timeout(SOON_MS) });
 const HELLO = Buffer.from('\u0013/multistream/1.0.0\n\u0007/noise\n', 'latin1');
 
 it.each([
-  ['send nothing', 10_000, () => Buffer.alloc(0)],
+  ['send nothing', 5_000, () => Buffer.alloc(0)],
   ['begin a handshake and stop', 1_000, () => HELLO],
   ['send a broken handshake', 1_000, () => Buffer.concat([HELLO, garbage(300)])],
   ['send a line that does not end', 300, () => Buffer.alloc(256 * 1024, 0xff)],
@@ -58,7 +58,7 @@ it.each([
     await untilItHolds(1_000, bed, before);
     all.end();
   });
-  // libp2p leaves some kB of garbage for each of the 10,000 connections that it refuses.
+  // libp2p leaves some kB of garbage for each of the 5,000 connections that it refuses.
   await expectUnharmed(bed, watched, 2 * GROWTH_MB);
 });
 
