@@ -36,9 +36,7 @@ export type Request =
 
 /** A message about a request that runs. The bytes of a shell are base64, in both directions. */
 export type Steering =
-  | { type: 'write'; bytes: string }
-  | { type: 'resize'; columns: number; rows: number }
-  | { type: 'close' };
+  { type: 'write'; bytes: string } | { type: 'resize'; columns: number; rows: number } | { type: 'close' };
 
 export type ToServer = { id: number } & (Request | Steering);
 

@@ -16,8 +16,7 @@ import { sameValue } from '../wire/same.ts';
  * `isPresent`: it has the image, from wherever.
  */
 export type TagFinding =
-  | { digest: string; platforms?: string[] }
-  | { why: string; isLocal: boolean; isPresent?: boolean };
+  { digest: string; platforms?: string[] } | { why: string; isLocal: boolean; isPresent?: boolean };
 /** findings by image name, as written in the command */
 export type TagFindings = Record<string, TagFinding>;
 

@@ -6,8 +6,7 @@ import type { Millis } from '../time.ts';
 
 /** The end of an action. `error` is stored unsealed and shown, so it must hold no secret. */
 export type Outcome<Result = unknown> =
-  | { ok: true; result?: Result }
-  | { ok: false; error: string; retryAfterMs?: Millis | undefined };
+  { ok: true; result?: Result } | { ok: false; error: string; retryAfterMs?: Millis | undefined };
 
 interface Turn<About, Memory, Notes> {
   subject: About;

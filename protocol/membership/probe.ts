@@ -5,8 +5,7 @@ import type { Millis } from '../time.ts';
 
 /** The subject of a probe: a host, the endpoint of a claim there, or a rival that runs the same slot. */
 export type ProbeTarget =
-  | { about: 'host'; host: HostId }
-  | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
+  { about: 'host'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
 
 export function connect(state: State, to: Address, timeoutMs: Millis, target: ProbeTarget): void {
   const probe = state.membership.nextProbe++;

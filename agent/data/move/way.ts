@@ -11,10 +11,7 @@ import type { Listing } from './call-partial.ts';
 export type Mover = Core & Listing & Preparing & { engine: Engine & Arrivals; locks: Pick<Locks, 'moved'> };
 
 export type MoveNews =
-  | { message: string }
-  | { note: string }
-  | { progress: string[] }
-  | { copied: MoveProgress };
+  { message: string } | { note: string } | { progress: string[] } | { copied: MoveProgress };
 
 /** One move, on the host that has the data. */
 export interface Moving {

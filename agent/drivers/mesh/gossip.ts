@@ -240,8 +240,8 @@ function guarded(gossip: Gossip, registrar: Registrar): Registrar {
     getTopologies: () => [],
     getProtocols: () => registrar.getProtocols(),
     getHandler: (protocol) => registrar.getHandler(protocol),
-    use: (protocol, middleware) => registrar.use(protocol, middleware),
-    unuse: (protocol) => registrar.unuse(protocol),
+    use: registrar.use.bind(registrar),
+    unuse: registrar.unuse.bind(registrar),
     getMiddleware: (protocol) => registrar.getMiddleware(protocol),
   };
 }

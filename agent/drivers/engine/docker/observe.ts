@@ -56,9 +56,7 @@ interface Listed {
 
 /** The holder of a container name: nobody, a container that is not ours, or one of ours. */
 export type Holder =
-  | { kind: 'absent' }
-  | { kind: 'foreign' }
-  | { kind: 'ours'; container: ObservedContainer };
+  { kind: 'absent' } | { kind: 'foreign' } | { kind: 'ours'; container: ObservedContainer };
 
 export interface Observer {
   find(name: string): Promise<Holder>;
