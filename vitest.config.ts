@@ -51,8 +51,8 @@ const MOCKING = ['test/laws/determinism.test.ts'];
 const PROCEDURES = ['test/unit/procedures/*.test.ts'];
 /** Tests that wait for processes, engines and hosts: one file more than cores keeps the cores busy. */
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
-/** Each long test may raise several hosts, so two files at a time are enough for any machine. */
-const long = { setupFiles: ['test/seed.ts', 'test/cost.ts'], maxWorkers: 2, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
+/** Long tests wait much of their time, so three files keep two cores busy. Each raises several hosts, so no machine runs more. */
+const long = { setupFiles: ['test/seed.ts', 'test/cost.ts'], maxWorkers: 3, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
 /** Emulated machines need all cores, and so do dozens of agents that join at once. */
 const alone = { ...long, maxWorkers: 1, sequence: { groupOrder: 3 } };
 const ALONE = [`test/long/${VM}/**/*.test.ts`, 'test/long/network/crowd.test.ts'];

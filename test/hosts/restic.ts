@@ -2,9 +2,10 @@
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RESTIC_IMAGE, TESTED_RESTIC } from '../../protocol/shared/backups.ts';
-import { type Bed, ok } from './bed.ts';
+import type { Bed } from './bed.ts';
 import { condaProgram } from './conda.ts';
-import { must, run } from './run.ts';
+import { loadFolder } from './load-folder.ts';
+import { run } from './run.ts';
 import { setUp } from './setup.ts';
 
 export const testedRestic = condaProgram('restic', TESTED_RESTIC);
@@ -23,9 +24,6 @@ export async function prepareResticImage(bed: Bed): Promise<void> {
   for (const name of ['sh', 'base64']) symlinkSync('busybox', join(root, 'bin', name));
   for (const name of ['etc', 'tmp', 'root']) mkdirSync(join(root, name));
   writeFileSync(join(root, 'etc/passwd'), 'root:x:0:0:root:/root:/bin/sh\n');
-  const archive = join(dir, 'files.tar');
-  await must(['tar', '-cf', archive, '-C', root, '.']);
-  const words = ['import', '-c', 'ENTRYPOINT ["/usr/bin/restic"]', archive, RESTIC_IMAGE];
-  await Promise.all(bed.hosts().map(async ({ index }) => ok(await bed.docker(index, ...words))));
+  await loadFolder(bed, RESTIC_IMAGE, root, { Entrypoint: ['/usr/bin/restic'] });
   rmSync(dir, { recursive: true });
 }

@@ -1,8 +1,9 @@
 // Makes images of programs of this machine, with their libraries, and with busybox for health checks.
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Hosts, ok } from '../bed.ts';
-import { must, run } from '../run.ts';
+import type { Hosts } from '../bed.ts';
+import { loadFolder } from '../load-folder.ts';
+import { run } from '../run.ts';
 import { testedCaddy } from './caddy.ts';
 
 export const CADDY_IMAGE = 'shoal/caddy:test';
@@ -39,11 +40,6 @@ export async function importProgram(bed: Hosts, image: string, files: Record<str
     ...Object.fromEntries(libraries.map((path) => [path, path])),
   };
   for (const [place, source] of Object.entries(all)) cpSync(realpathSync(source), join(dir, 'files', place));
-  const archive = join(dir, 'files.tar');
-  await must(['tar', '-cf', archive, '-C', join(dir, 'files'), '.']);
-  const change = `CMD ${JSON.stringify(Object.keys(files))}`;
-  await Promise.all(
-    bed.hosts().map(async ({ index }) => ok(await bed.docker(index, 'import', '-c', change, archive, image))),
-  );
+  await loadFolder(bed, image, join(dir, 'files'), { Cmd: Object.keys(files) });
   rmSync(dir, { recursive: true });
 }
