@@ -5,7 +5,7 @@ import { until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready, untilReady, useWorld } from '../../hosts/public/world.ts';
-import { api, cli, HEAL_MS } from '../../hosts/scenario.ts';
+import { api, HEAL_MS } from '../../hosts/scenario.ts';
 
 const NAME = 'shop.test';
 const SHOP = 'services: { web: { image: shoal/web:test, deploy: { mode: global } } }';
@@ -24,17 +24,19 @@ describe.skipIf(!ready.ok)('after a removal', () => {
         .filter(({ kind }) => kind === 'account' || kind === 'certificate')
         .map(({ content }) => Object(decode(Buffer.from(content?.content ?? '', 'base64'))).key);
     };
+    const warnings = async (): Promise<string[]> =>
+      JSON.parse(await tell(first, 'secret', 'ls', '--json')).freshness.warnings;
     await tell(first, 'expose', 'shop_web', NAME, '--timeout', '3m');
     await untilReady(bed, NAME);
     const [old, oldKeys] = [await served(), await keys()];
 
     authority.disturb = (_, response) => Boolean(response.writeHead(503).end());
     await tell(first, 'host', 'remove', '--force', 'h3');
-    expect((await cli(first, 'doctor', '--network')).out).toContain(`the key of the certificate of ${NAME}`);
+    expect(await warnings()).toContainEqual(expect.stringContaining(NAME));
     expect(await served()).toBe(old);
     authority.disturb = () => false;
     await until('a new certificate serves', HEAL_MS, async () => (await served().catch(() => old)) !== old);
-    expect((await cli(first, 'secret', 'ls')).err).not.toContain('could read');
+    expect(await warnings()).not.toContainEqual(expect.stringContaining(NAME));
     expect(new Set([...oldKeys, ...(await keys())]).size).toBe(4);
   });
 });

@@ -7,6 +7,7 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
+import type { EventInfo } from '../../../protocol/contract/api.ts';
 import type { HostInfo } from '../../../protocol/contract/hosts.ts';
 import type { InviteInfo } from '../../../protocol/contract/invites.ts';
 import { formatInvite, parseInvite } from '../../../protocol/trust/invite.ts';
@@ -49,12 +50,9 @@ function opened(text: string) {
 const through = (text: string, { port }: Host): string =>
   formatInvite({ ...opened(text).invite, addresses: [`127.0.0.1:${port}`] }, sha256);
 
-async function refused(host: Host, text: string, reason: string): Promise<void> {
-  const { code, err } = await on(host, 'join', text);
-  expect([code === 0, err]).toEqual([
-    false,
-    expect.stringMatching(new RegExp(`^shoal: not joined: [^\n]*${reason}[^\n]*\n$`)),
-  ]);
+/** `unit/mesh/invites.test.ts` checks the reasons. */
+async function refused(host: Host, text: string): Promise<void> {
+  expect(await on(host, 'join', text)).toMatchObject({ code: 1 });
   expect(readdirSync(join(host.dir, 'data'))).not.toContain('identity.json');
 }
 
@@ -80,7 +78,7 @@ afterAll(endAll);
 it('an invite ends by the clock of the member, also if that is the only one', async () => {
   const text = await invite(one, '--expires', '1s');
   await sleep(1_500);
-  await refused(four, text, 'its invite expired \\d+ seconds? ago, by the clock of one');
+  await refused(four, text);
   await stop(four);
   await start(four);
 });
@@ -88,10 +86,8 @@ it('an invite ends by the clock of the member, also if that is the only one', as
 it('one use admits one host, and no file has the key of the invite', async () => {
   const text = await invite(one, '--uses', '1');
   expect(await on(two, 'join', text)).toMatchObject({ code: 0 });
-  for (const member of [one, two])
-    await refused(three, through(text, member), 'its invite was for 1 host, and is used up');
+  for (const member of [one, two]) await refused(three, through(text, member));
   expect(await invites(two)).toMatchObject([{ by: 'one', role: 'operator', uses: 1, hosts: ['two'] }]);
-  expect((await on(one, 'invite', 'ls')).out).toMatch(/operator +one +in \S+.* 1 of 1 +two/);
   const seed = Buffer.from(opened(text).invite.seed);
   for (const { dir } of [one, two])
     for (const file of readdirSync(join(dir, 'data'), { recursive: true, withFileTypes: true }))
@@ -109,15 +105,18 @@ it('`invite rm` ends an invite by its id or its text, and leaves an event', asyn
     expect.any(String),
   ]);
   await until('one has heard', async () => (await invites(one)).length === 1);
-  for (const text of [byId, byText]) await refused(three, text, 'its invite was revoked');
-  const { out } = await on(one, 'events', '--since', '1h');
-  expect(
-    out.split(`the invite ${id} (any number of worker hosts, 24 hours) was made, by an operator on one`),
-  ).toHaveLength(2);
-  expect(out).toContain(`the invite ${id} was removed, by an operator on two`);
-  expect(await on(one, 'invite', 'rm', 'nonesuch')).toMatchObject({
-    err: 'shoal: no such invite: nonesuch\n',
-  });
+  for (const text of [byId, byText]) await refused(three, text);
+  const { out } = await on(one, 'events', '--since', '1h', '--json');
+  const events = out
+    .trim()
+    .split('\n')
+    .map((line): EventInfo => JSON.parse(line));
+  expect(events.filter(({ detail }) => detail === id)).toMatchObject([
+    { kind: 'invite.made', by: 'one' },
+    { kind: 'invite.removed', by: 'two' },
+  ]);
+  const unknown = await on(one, 'invite', 'rm', 'nonesuch', '--json');
+  expect(JSON.parse(unknown.out).error.code).toBe('NOT_FOUND');
   expect((await on(one, 'invite', 'lss')).out).toBe('');
 });
 
@@ -138,7 +137,7 @@ it('`docker swarm join-token --rotate` ends all invites of the role', async () =
   const rotate = ['swarm', 'join-token', '--rotate', '--quiet', 'worker'];
   const { code, stdout, stderr } = await run(['docker', '-H', `unix://${one.socket}`, ...rotate]);
   expect(code, stderr).toBe(0);
-  await refused(three, old, 'its invite was revoked');
+  await refused(three, old);
   expect((await invites(one)).filter(({ role }) => role === 'worker')).toMatchObject([{ isToken: true }]);
   expect(await on(three, 'join', stdout.trim())).toMatchObject({ code: 0 });
   expect(await on(three, 'leave')).toMatchObject({ code: 0 });
@@ -151,9 +150,7 @@ it.each([
   const text = await invite(one, '--uses', '1');
   const joiners = [three, four];
   const ran = await Promise.all(joiners.map((host, at) => on(host, 'join', through(text, doors()[at]!))));
-  expect(ran.filter(({ code }) => code !== 0)).toMatchObject([
-    { err: expect.stringContaining('is used up') },
-  ]);
+  expect(ran.map(({ code }) => code).toSorted()).toEqual([0, 1]);
   const winner = joiners[ran.findIndex(({ code }) => code === 0)]!;
   await until('one use', async () => (await invites(one)).at(-1)?.hosts.join() === winner.name);
   expect(await on(winner, 'leave')).toMatchObject({ code: 0 });
@@ -171,7 +168,7 @@ it("after their invite's end, members meet a host that was away and one that has
   await stop(two);
   await stop(three);
   for (const host of [one, three]) rmSync(join(host.dir, 'data', 'store'), { recursive: true });
-  // Hosts of older versions have no admissions either.
+  // Hosts that joined under release 0.2 have no admissions either.
   for (const host of [one, two, three]) rmSync(join(host.dir, 'data', 'passes.json'), { force: true });
   await start(two, LATER);
   for (const host of [one, three]) {

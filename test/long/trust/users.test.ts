@@ -1,84 +1,88 @@
-// Users come in by Debian's sshd and the account that the installer makes. Each test goes on where the last has ended.
+// Users come in by Debian's sshd and the account that the installer makes, and a worker by `host add`. Each test goes on
+// where the last has ended.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { EventInfo } from '../../../protocol/contract/api.ts';
+import type { UserInfo } from '../../../protocol/contract/users.ts';
 import { REPO } from '../../hosts/agent.ts';
-import { failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
-import { copyExample, type Example } from '../../hosts/apps/examples.ts';
-import { SHOP_APPS, writeVersion } from '../../hosts/apps/shop.ts';
-import { type Bed, ok, type Result, raiseBed } from '../../hosts/bed.ts';
+import { type Bed, ok, prepareImages, type Result, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
 import { createLaptop, type Laptop } from '../../hosts/laptop.ts';
-import { registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { must, PLAIN_ENV, run } from '../../hosts/run.ts';
+import { available } from '../../hosts/setup.ts';
 import { PACK_MS } from '../upgrade/released.ts';
 import { makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
 
-const ready = await registryAvailable();
 const SHOAL = join(REPO, 'cli/shoal');
-const IMAGE = '127.0.0.1:5000/shop';
-const refused = (why: string) => ({ code: 1, stderr: expect.stringContaining(why) });
+const WORKER = 3;
 
-describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and three hosts', () => {
-  let [bed, admin, ci, shop] = [] as unknown as [Bed, Laptop, Laptop, Example];
-  let release = '1';
+describe.skipIf(!available().ok || withoutSshd !== undefined)('an admin, a CI job and three hosts', () => {
+  let bed: Bed;
+  let admin: Laptop;
+  let ci: Laptop;
+
   const at = (index: number): string => bed.host(index).address;
   async function typed(laptop: Laptop, ...argv: string[]): Promise<Result> {
-    const result = await run(['env', '-C', shop.folder, ...argv], {
-      timeoutMs: PACK_MS,
-      env: { ...laptop.env, RELEASE: release },
-    });
+    const result = await run(['env', '-C', laptop.dir, ...argv], { timeoutMs: PACK_MS, env: laptop.env });
     console.info(`$ ${argv.join(' ')}\n${result.stderr}${result.stdout}`);
     return result;
   }
   const shoal = (laptop: Laptop, line: string) => typed(laptop, SHOAL, ...line.split(' '));
+  const json = async (laptop: Laptop, line: string) =>
+    JSON.parse((await shoal(laptop, `${line} --json`)).stdout);
   const inside = async (index: number, script: string) =>
     ok(await bed.exec(index, ['sh', '-c', script], { env: { ...PLAIN_ENV } }));
-  async function publish(version: string): Promise<void> {
-    release = version;
-    if (version !== '1') writeVersion(shop, version);
-    ok(await bed.docker(2, 'build', '--tag', `${IMAGE}:${version}`, join(shop.folder, 'app')));
-    ok(await bed.docker(2, 'push', `${IMAGE}:${version}`));
+
+  /** Writes the laptop's compose file, with one service `web` that has these further keys. */
+  function writeStack(laptop: Laptop, keys: object, top: object = {}): void {
+    const services = { web: { image: WEB_IMAGE, ...keys } };
+    writeFileSync(join(laptop.dir, 'compose.yml'), JSON.stringify({ services, ...top }));
   }
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: `e2e-users-${process.pid}`, hosts: 3, apps: SHOP_APPS });
+    bed = await raiseBed({ name: `e2e-users-${process.pid}`, hosts: 3 });
+    await prepareImages(bed);
     admin = await makeLaptop(join(bed.host(1).dir, '../laptop'));
     ci = await createLaptop(join(bed.host(1).dir, '../ci'));
     await must(['cp', join(admin.dir, 'known'), ci.dir]);
     await Promise.all(bed.hosts().map((host) => makeServer(bed, host, admin)));
-    await inside(3, 'useradd shoal');
-    await registryOf(bed, 5000).start();
-    shop = copyExample(bed, 'shop');
-    shop.edit('compose.yml', /build: .\/app/g, `image: ${IMAGE}:$RELEASE`);
-    await publish('1');
-    for (const index of [1, 2, 3]) ok(await shoal(admin, `host add ubuntu@${at(index)}`));
+    await inside(2, 'useradd shoal');
+    for (const index of [1, 2]) ok(await shoal(admin, `host add ubuntu@${at(index)}`));
+    writeStack(admin, {});
+    ok(await shoal(admin, 'deploy shop'));
   });
 
   afterAll(() => bed?.down());
 
-  it('leave a foreign account alone, and say so', async () => {
-    // The data stays away from the host that dies below.
-    ok(await shoal(admin, 'host pause h1'));
-    ok(await shoal(admin, 'deploy --timeout 5m'));
-    ok(await shoal(admin, 'host activate h1'));
-    expect(await shoal(admin, `user add ci ${ci.dir}/user.pub --role deploy --stack shop`)).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('admitted on h1, h2:'),
-      stderr: expect.stringContaining(
-        'h3 admits no users: it has an account shoal that the installer has not made',
-      ),
-    });
-    expect(await shoal(ci, `-H ssh://shoal@${at(3)} ps`)).toMatchObject(refused('the log of its sshd'));
-    await inside(3, 'userdel shoal && sh /opt/shoal/current/cli/install/install.sh --installed');
-    await expect.poll(async () => (await shoal(admin, 'user ls')).stdout).toContain('h1, h2, h3');
-    expect(ok(await shoal(admin, 'user ls'))).toContain(
-      (await must(['ssh-keygen', '-lf', `${ci.dir}/user.pub`])).split(' ')[1],
-    );
+  it('confirm the name and the labels of a worker, which then gets secrets by them', async () => {
+    const add = `host add ubuntu@${at(WORKER)} --role worker --label vault=yes`;
+    expect((await json(admin, add)).data.changes).toContain('confirmed');
+    expect((await json(admin, add)).data.changes).toEqual([]);
+    const constraints = ['node.labels.vault==yes', `node.hostname==h${WORKER}`];
+    const secrets = { key: { file: './user.pub' } };
+    writeStack(admin, { secrets: ['key'], deploy: { placement: { constraints } } }, { secrets });
+    ok(await shoal(admin, 'deploy vault'));
+    expect(await running(bed, 'vault_web')).toMatchObject([{ host: WORKER }]);
+  });
+
+  it('leave a foreign account alone, and name its host', async () => {
+    const added = await json(admin, `user add ci ${ci.dir}/user.pub --role deploy --stack shop`);
+    expect(added.data).toMatchObject({ hosts: ['h1'], unconfirmed: [] });
+    expect(added.data.notes).toContainEqual(expect.stringContaining('h2'));
+    expect(await shoal(ci, `-H ssh://shoal@${at(2)} ps`)).toMatchObject({ code: 1 });
+    await inside(2, 'userdel shoal && sh /opt/shoal/current/cli/install/install.sh --installed');
+    const [, fingerprint] = (await must(['ssh-keygen', '-lf', `${ci.dir}/user.pub`])).split(' ');
+    const users = async (): Promise<UserInfo[]> => (await json(admin, 'user ls')).data.users;
+    await expect
+      .poll(users, { interval: 1_000 })
+      .toMatchObject([{ hosts: ['h1', 'h2'], fingerprints: [fingerprint] }]);
+    ok(await shoal(ci, `-H ssh://shoal@${at(2)} ps`));
   });
 
   it('give the key no command, shell, sftp, forwarded port or socket, and no other account the socket', async () => {
@@ -105,52 +109,47 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and 
     expect(await text(connect(local))).toBe('');
     expect(String(await complaint)).toContain('open failed');
     forwarding.kill();
-    expect(await typed(ci, 'docker', '-H', `ssh://shoal@${at(1)}`, 'ps')).toMatchObject(
-      refused('has the role deploy'),
-    );
+    expect(await typed(ci, 'docker', '-H', `ssh://shoal@${at(1)}`, 'ps')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('Error response from daemon'),
+    });
     expect(await inside(1, 'runuser -u ubuntu -- ls /var/lib/shoal-users/run 2>&1 || true')).toContain(
       'Permission denied',
     );
   });
 
-  it('let CI release the shop without a failed order, but not make it privileged', async () => {
-    ok(await shoal(ci, `context add ${[1, 2, 3].map((index) => `ssh://shoal@${at(index)}`).join(' ')}`));
-    // The refusal comes first, so that other hosts have its event long before h1 dies.
-    shop.edit('compose.yml', '    image: nginx\n', '    image: nginx\n    privileged: true\n');
-    expect(await shoal(ci, 'deploy')).toMatchObject(refused('may not give shop_web `privileged`'));
-    shop.edit('compose.yml', '    privileged: true\n', '');
-    await publish('2');
-    const customers = startCustomers(bed.hosts());
-    const orders = await customers
-      .during(async () => void ok(await shoal(ci, 'deploy --timeout 5m')))
-      .finally(() => customers.stop());
-    expect(failuresOf(orders)).toEqual([]);
-    expect(ok(await shoal(ci, 'exec shop_db psql -U shop -Atc \\l'))).toContain('shop');
+  it('let CI release the shop, but not make it privileged', async () => {
+    ok(await shoal(ci, `context add ssh://shoal@${at(1)} ssh://shoal@${at(2)}`));
+    // The refusal comes first, so that h2 has its event long before h1 dies.
+    writeStack(ci, { privileged: true });
+    expect((await json(ci, 'deploy shop')).error.code).toBe('NOT_ALLOWED');
+    writeStack(ci, { environment: { RELEASE: 'second' } });
+    ok(await shoal(ci, 'deploy shop'));
+    expect(ok(await shoal(ci, 'exec shop_web env'))).toContain('RELEASE=second');
+    ok(await shoal(ci, 'scale shop_web=2'));
   });
 
   it('take the next host when one dies, which keeps who did what', async () => {
     await bed.kill(1);
-    expect(await shoal(ci, 'scale shop_app=2 --timeout 5m')).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('note: using'),
-    });
-    const events = ok(await shoal(admin, 'events --user ci'));
-    for (const line of [
-      /shop_app was changed \(image.*through h1/,
-      /run in shop_db.1, by the user ci through h1/,
-      /a request was refused: .*privileged/,
-    ])
-      expect(events).toMatch(line);
+    await expect
+      .poll(async () => (await json(ci, 'host inspect h1')).data.state, { interval: 1_000 })
+      .toBe('failed');
+    ok(await shoal(ci, 'scale shop_web=3 --timeout 5m'));
+    const lines = ok(await shoal(admin, 'events --user ci --json')).split('\n');
+    const events = lines.map((line): EventInfo => JSON.parse(line));
+    for (const kind of ['request.refused', 'service.updated', 'task.exec'])
+      expect(events).toContainEqual(expect.objectContaining({ kind, user: 'ci', by: 'h1' }));
   });
 
   it("end an open shell with the user, and give an admin's key Docker's API", async () => {
-    const shell = spawn(SHOAL, ['exec', '-i', 'shop_cache', 'sh'], { env: ci.env });
+    const shell = spawn(SHOAL, ['exec', '-i', 'shop_web.3', 'sh'], { env: ci.env });
     const closed = once(shell, 'close');
     shell.stdin.write('echo open\n');
     await once(shell.stdout, 'data');
-    expect(await shoal(admin, 'user rm ci')).toMatchObject(refused('h1 may admit ci as before'));
+    const removed = await shoal(admin, 'user rm ci --json');
+    expect([removed.code, JSON.parse(removed.stdout).data.unconfirmed]).toEqual([1, ['h1']]);
     expect((await closed)[0]).not.toBe(0);
-    expect(await shoal(ci, `-H ssh://shoal@${at(3)} ps`)).toMatchObject(refused('accepts none of our keys'));
+    expect(await shoal(ci, `-H ssh://shoal@${at(2)} ps`)).toMatchObject({ code: 1 });
     await shoal(admin, `user add lead ${ci.dir}/user.pub --role admin`);
     expect(ok(await typed(ci, 'docker', '-H', `ssh://shoal@${at(2)}`, 'service', 'ls'))).toContain(
       'shop_web',
@@ -158,7 +157,9 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('an admin, a CI job and 
   });
 
   it('lose the account with shoal', async () => {
-    await inside(3, 'sh /opt/shoal/current/cli/install/install.sh --uninstall');
-    expect(await inside(3, 'grep ^shoal: /etc/passwd /etc/group; ls -A /var/lib/shoal-users')).toBe('');
+    const traces = 'grep ^shoal: /etc/passwd /etc/group; ls -A /var/lib/shoal-users';
+    expect(await inside(WORKER, traces)).toContain('/etc/passwd');
+    await inside(WORKER, 'sh /opt/shoal/current/cli/install/install.sh --uninstall');
+    expect(await inside(WORKER, traces)).toBe('');
   });
 });
