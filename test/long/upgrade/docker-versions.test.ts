@@ -1,12 +1,11 @@
-// Hosts with an old and with a much newer Docker in one mesh. Newer ones protect their containers by their own rules,
-// and forward DNS questions in their own way.
+// Docker 20.10 and a current one in one mesh. Newer ones protect their containers by their own rules, and forward DNS
+// questions in their own way. Each test goes on where the last has ended.
 
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { DNS_ADDRESS } from '../../hosts/power.ts';
 import { fetchFrom, fromOutside, namesFrom, type Placed, placed } from '../../hosts/reach.ts';
-import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
@@ -28,12 +27,12 @@ const JOBS = `
 services:
   quick:
     image: shoal/busybox:test
-    command: ["sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.1; done"]
+    command: ["sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.5; done"]
     restart: on-failure
     deploy: { mode: global }
   slow:
     image: shoal/busybox:test
-    command: ["sh", "-c", "trap 'sleep 3; exit 0' TERM; while :; do sleep 0.1; done"]
+    command: ["sh", "-c", "trap 'sleep 3; exit 0' TERM; while :; do sleep 0.5; done"]
     deploy: { mode: global }
 `;
 
@@ -58,38 +57,22 @@ describe.skipIf(!ready.ok)('an old and a newer Docker in one mesh', () => {
 
   beforeAll(async () => {
     bed = await scene.mesh('e2e-versions', 2, { oldDocker: [1] });
-  });
-
-  beforeEach(async () => {
-    await restore(bed, Object.fromEntries(STACKS.map((stack) => [stack, COMPOSE])));
-    for (const stack of STACKS)
-      await until(`${stack} runs on both`, scene.HEAL_MS, async () => (await find(stack)).length === 2);
+    await Promise.all(STACKS.map((stack) => scene.deploy(bed, OLD, stack, COMPOSE)));
   });
 
   afterAll(() => bed?.down());
 
-  it('has a Docker that blocks other hosts by itself, as all do from version 28 on', async () => {
-    const version = ok(await bed.docker(NEWER, 'version', '--format', '{{.Server.Version}}'));
-    expect(Number.parseInt(version, 10)).toBeGreaterThanOrEqual(28);
+  it('has an old Docker, and one that blocks other hosts by itself, as all do from version 28 on', async () => {
+    const majorOf = async (index: number): Promise<number> =>
+      Number.parseInt(ok(await bed.docker(index, 'version', '--format', '{{.Server.Version}}')), 10);
+    expect(await majorOf(OLD)).toBeLessThan(28);
+    expect(await majorOf(NEWER)).toBeGreaterThanOrEqual(28);
   });
 
   it('leads from containers of each Docker to those of the other, which see their addresses', async () => {
     const shop = await find('shop');
     expect(shop.map(({ container }) => container.host)).toEqual([OLD, NEWER]);
     expect(await clientsSeen(shop)).toEqual(allSeen(shop));
-  });
-
-  it("is closed to other stacks, to the newer Docker's other containers and to outsiders", async () => {
-    const [[, target], [, other]] = [await find('shop'), await find('blog')];
-    const id = ok(await bed.docker(NEWER, 'run', '--detach', 'shoal/busybox:test'));
-    const stranger = { address: '', container: { ...target!.container, id } };
-    for (const from of [other!, stranger]) expect(await fetchFrom(bed, from, target!.address)).toBeNull();
-    expect(await fromOutside(bed, NEWER, target!.address)).toBe('timeout');
-    // The agent may restore the rules before this notices.
-    await until('it is open without our rules', scene.HEAL_MS, async () => {
-      await bed.exec(NEWER, ['nft', 'delete', 'table', 'ip', 'shoal']);
-      return (await fromOutside(bed, NEWER, target!.address)) === 'open';
-    });
   });
 
   it("gives each stack its own names, by Docker's resolver and by the agent's own address", async () => {
@@ -118,29 +101,40 @@ describe.skipIf(!ready.ok)('an old and a newer Docker in one mesh', () => {
     }
   });
 
-  it('works again after the newer Docker was restarted', async () => {
-    await bed.stopEngine(NEWER);
-    await bed.startEngine(NEWER);
-    const took = await scene.timed(() =>
-      until('containers of both reach each other', scene.HEAL_MS, async () => {
-        const shop = await find('shop');
-        return shop.length === 2 && (await clientsSeen(shop)).join() === allSeen(shop).join();
-      }),
-    );
-    scene.measured('newer Docker answers again until its containers are reached', took);
-    const [, target] = await find('shop');
-    expect(await fromOutside(bed, NEWER, target!.address)).toBe('timeout');
+  it('gives a slow reader all the output of a command on the old Docker, and its exit code', async () => {
+    const line = "shoal run --host h1 shop_db -- sh -c 'seq 50000; exit 3' | (sleep 15; wc -l)";
+    const ran = await bed.exec(NEWER, ['bash', '-o', 'pipefail', '-c', line]);
+    expect(ran).toMatchObject({ code: 3, stdout: '50000\n', stderr: '' });
+    const { data } = await scene.api(bed.host(NEWER)).call('GET /operations', {});
+    expect(data).toMatchObject([{ state: 'failed' }]);
   });
 
-  it('starts tasks again that their engine has ended, even if they should restart only on failure', async () => {
+  it('works again after both were restarted, with the tasks that should restart only on failure', async () => {
     await scene.deploy(bed, OLD, 'jobs', JOBS);
-    const all = [OLD, NEWER];
-    await Promise.all(all.map((index) => bed.stopEngine(index)));
-    await Promise.all(all.map((index) => bed.startEngine(index)));
+    await Promise.all([OLD, NEWER].map((index) => bed.stopEngine(index)));
+    await Promise.all([OLD, NEWER].map((index) => bed.startEngine(index)));
     await until(
-      'it runs on both',
+      'quick runs on both',
       scene.HEAL_MS,
       async () => (await running(bed, 'jobs_quick')).length === 2,
     );
+    await until('containers of both reach each other', scene.HEAL_MS, async () => {
+      const [shop, blog] = [await find('shop'), await find('blog')];
+      if (shop.length < 2 || blog.length < 2) return false;
+      return (await clientsSeen(shop)).join() === allSeen(shop).join();
+    });
+  });
+
+  it("is closed to other stacks, to the newer Docker's other containers and to outsiders", async () => {
+    const [[, target], [, other]] = [await find('shop'), await find('blog')];
+    const id = ok(await bed.docker(NEWER, 'run', '--detach', 'shoal/busybox:test'));
+    const stranger = { address: '', container: { ...target!.container, id } };
+    for (const from of [other!, stranger]) expect(await fetchFrom(bed, from, target!.address)).toBeNull();
+    expect(await fromOutside(bed, NEWER, target!.address)).toBe('timeout');
+    // The agent may restore the rules before this notices.
+    await until('it is open without our rules', scene.HEAL_MS, async () => {
+      await bed.exec(NEWER, ['nft', 'delete', 'table', 'ip', 'shoal']);
+      return (await fromOutside(bed, NEWER, target!.address)) === 'open';
+    });
   });
 });

@@ -1,15 +1,14 @@
 // `shoal host add` and `shoal host upgrade` from a laptop, by a real sshd and sudo. Each test goes on where the last has ended.
 import { once } from 'node:events';
-import { createReadStream, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createReadStream, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { NODE } from '../../../cli/install/archive.ts';
 import { makePackage, programOf } from '../../../cli/install/make.ts';
+import type { HostInfo } from '../../../protocol/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
-import { copyExample } from '../../hosts/apps/examples.ts';
-import { SHOP_APPS } from '../../hosts/apps/shop.ts';
-import { type Bed, ok, type Result, raiseBed } from '../../hosts/bed.ts';
+import { type Bed, ok, prepareImages, type Result, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
 import type { Laptop } from '../../hosts/laptop.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
@@ -23,7 +22,11 @@ import { makeLaptop, makeServer, PASSWORD, withoutSshd } from './ssh-hosts.ts';
 
 const NEWER = 'abcdef01';
 const WITH_PASSWORD = { input: `${PASSWORD}\n` };
-const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
+const SHOP = {
+  'compose.yml': 'services: { web: { build: ., deploy: { mode: global } } }',
+  Dockerfile: `FROM ${WEB_IMAGE}\nCOPY page /www/index.html\n`,
+  page: 'open',
+};
 
 /** Hides Docker, and plays the two programs that bring it back. Another apt has the lock at the first call. */
 const WITHOUT_DOCKER = `set -e
@@ -67,10 +70,12 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
   const shoal = (args: string[], options?: RunOptions) => typed([join(REPO, 'cli/shoal'), ...args], options);
   const inside = async (index: number, script: string): Promise<string> =>
     ok(await bed.exec(index, ['sh', '-c', script], { env: { ...PLAIN_ENV, SHOAL_SOCKET: '' } }));
-  const builds = (): Promise<string[]> =>
-    Promise.all([1, 2, 3].map((index) => inside(index, 'shoal version | sed -n 2p')));
-  const areNewer = async (): Promise<boolean[]> => (await builds()).map((line) => line.includes(NEWER));
-  const failure = (text: string | RegExp) => ({ code: 1, stderr: expect.stringMatching(text) });
+  const dataOf = (result: Result) => JSON.parse(ok(result)).data;
+  const isNewer = async (index: number): Promise<boolean> =>
+    JSON.parse(await inside(index, 'shoal version --json')).data.agent.build === NEWER;
+  const areNewer = (): Promise<boolean[]> => Promise.all([1, 2, 3].map(isNewer));
+  /** A failure whose last line has this name, flag or command. */
+  const failure = (name: string) => ({ code: 1, stderr: expect.stringMatching(`${name}.*\n$`) });
   const additions = (): [string[], RunOptions?][] => [
     [['host', 'add', at('ubuntu', 1)]],
     [['host', 'add', at('admin', 2), '--sudo-password-stdin'], WITH_PASSWORD],
@@ -78,7 +83,8 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
   ];
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: `e2e-add-${process.pid}`, hosts: 3, apps: SHOP_APPS });
+    bed = await raiseBed({ name: `e2e-add-${process.pid}`, hosts: 3 });
+    await prepareImages(bed);
     laptop = await makeLaptop(join(bed.host(1).dir, '../laptop'));
     await prepareCaddyImage(bed);
     await Promise.all(bed.hosts().map((host) => makeServer(bed, host, laptop)));
@@ -95,45 +101,45 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
   });
 
   it('name what is missing with its fix, and nothing is installed', async () => {
-    expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject(
-      failure(
-        /has no Docker: add --install-packages, or run there: sudo .*install -y --install-recommends docker\.io && service docker start'\n$/,
-      ),
-    );
-    expect(await shoal(['host', 'add', at('admin', 2)])).toMatchObject(failure('add --sudo-password-stdin'));
+    expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject(failure('--install-packages'));
+    expect(await shoal(['host', 'add', at('admin', 2)])).toMatchObject(failure('--sudo-password-stdin'));
     expect(
       await shoal(['host', 'add', at('admin', 2), '--sudo-password-stdin'], { input: 'no\n' }),
-    ).toMatchObject(failure('sudo does not accept the password'));
+    ).toMatchObject(failure('sudo'));
     for (const index of [2, 3]) expect(await inside(index, 'ls /opt')).toBe('');
   });
 
   it("name Docker's missing chains before anything is installed", async () => {
     await inside(1, 'for table in filter nat; do iptables -t $table -F; iptables -t $table -X; done');
     expect(await shoal(['host', 'add', at('ubuntu', 1), '--encrypt'])).toMatchObject(
-      failure(/chains are gone on .*systemctl restart docker/),
+      failure('systemctl restart docker'),
     );
     expect(await inside(1, 'ls /opt')).toBe('');
     await bed.stopEngine(1);
     await bed.startEngine(1);
   });
 
-  it('become a mesh with the shop on HTTPS by five commands', async () => {
+  it('become a mesh with a site on HTTPS by five commands', async () => {
     for (const [args, options] of additions()) ok(await shoal(args, options));
     // Only the test needs this command, since it can reach neither Let's Encrypt nor Caddy's registry.
     ok(await shoal(['domains', 'set', '--image', CADDY_IMAGE, ...authority.flags]));
-    const file = join(copyExample(bed, 'shop').folder, 'compose.yml');
+    const folder = join(laptop.dir, 'shop');
+    mkdirSync(folder);
+    for (const [name, text] of Object.entries(SHOP)) writeFileSync(join(folder, name), text);
     // The laptop's Docker, which builds the app, is played by a host's.
     const env = { DOCKER_HOST: `unix://${bed.host(1).dockerSocket}` };
-    ok(await shoal(['deploy', '-f', file, '--timeout', '5m'], { env }));
+    ok(await shoal(['deploy', '-f', join(folder, 'compose.yml'), '--timeout', '5m', 'shop'], { env }));
     ok(await shoal(['expose', 'shop_web', 'shop.test', '--timeout', '3m']));
 
     for (const { address } of bed.hosts()) {
-      const order = () =>
-        visit(address, 'https://shop.test/orders', { ca: authority.root, body: 'item=tea', headers: FORM });
-      await expect.poll(async () => (await order()).text).toContain('"order"');
+      const page = async () => (await visit(address, 'https://shop.test/', { ca: authority.root })).text;
+      await expect.poll(page, { interval: 200 }).toBe(SHOP.page);
     }
-    expect(ok(await shoal(['host', 'inspect', 'third']))).toContain('disk: ssd');
-    expect(ok(await shoal(['-H', `ssh://${at('admin', 2)}`, 'hosts']))).toMatch(/third +alive/);
+    const hosts: HostInfo[] = dataOf(await shoal(['-H', `ssh://${at('admin', 2)}`, 'hosts', '--json']));
+    expect(hosts.find(({ name }) => name === 'third')).toMatchObject({
+      state: 'alive',
+      labels: { disk: 'ssd' },
+    });
     const lines = laptop.sshLines() + (await inside(2, 'cat /run/sudo.log'));
     expect(lines).toContain('shoal join -');
     expect(lines).not.toMatch(/shoal1:|only a/);
@@ -143,19 +149,15 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
     const state = () => Promise.all([1, 2, 3].map((index) => inside(index, STATE)));
     const before = await state();
     for (const [args, options] of additions())
-      expect(ok(await shoal(args, options))).toMatch(
-        /nothing was changed\nthe paths to and from 2 other hosts are ok/,
-      );
+      expect(dataOf(await shoal([...args, '--json'], options))).toMatchObject({ changes: [], faults: [] });
     expect(await state()).toEqual(before);
   });
 
   it('take further flags, and keep the former ones if the agent refuses them', async () => {
     const add = (...flags: string[]) => shoal(['host', 'add', at('ubuntu', 3), ...flags]);
     ok(await add('--label', 'zone=a'));
-    expect(await add('--', '--rebalance', 'maybe')).toMatchObject(
-      failure(/former ones again.*--rebalance maybe/),
-    );
-    expect(await add('--name', 'h1')).toMatchObject(failure('the mesh has a host h1 already'));
+    expect(await add('--', '--rebalance', 'maybe')).toMatchObject(failure('--rebalance maybe'));
+    expect(await add('--name', 'h1')).toMatchObject(failure('--name'));
     expect(await inside(3, 'cat /etc/default/shoal')).toContain(
       '"--name third --label disk=ssd --label zone=a"',
     );
@@ -166,10 +168,8 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
       3,
       `kill $(pgrep -f 'agent/mai[n].js'); sleep 3; truncate -s 0 /opt/shoal/current/agent/mai[n].js`,
     );
-    expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('the installed program is damaged'),
-    });
+    ok(await shoal(['host', 'add', at('ubuntu', 3)]));
+    await inside(3, 'test -s /opt/shoal/current/agent/mai[n].js && shoal hosts');
   });
 
   it('are upgraded from a URL up to the first host whose agent does not start', async () => {
@@ -187,9 +187,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
 
     await inside(3, 'touch /run/broken');
     const args = ['host', 'upgrade', '--all', '--package', url, '--sudo-password-stdin'];
-    expect(await shoal(args, WITH_PASSWORD)).toMatchObject(
-      failure(/stopped at third: .* runs again: see \S+; not touched: h1\n/),
-    );
+    expect(await shoal(args, WITH_PASSWORD)).toMatchObject(failure('third'));
     expect(await areNewer()).toEqual([false, true, false]);
     expect(await containersOf(bed)).toEqual(before);
   });
@@ -205,9 +203,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
       '8',
       '--sudo-password-stdin',
     ];
-    expect(await typed(args, WITH_PASSWORD)).toMatchObject(
-      failure(/third has not come back .*not touched: h1\n/),
-    );
+    expect(await typed(args, WITH_PASSWORD)).toMatchObject(failure('third'));
     await inside(3, 'rm /run/flaky');
     ok(await shoal(['host', 'add', at('ubuntu', 3)]));
     expect(await areNewer()).toEqual([false, true, true]);
@@ -218,10 +214,10 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
     symlinkSync(process.execPath, join(laptop.dir, 'bin/node'));
     writeFileSync(join(laptop.dir, 'bin/npm'), '#!/bin/sh\necho offline >&2; exit 1\n', { mode: 0o755 });
     const args = [join(newer, 'cli/shoal'), 'host', 'upgrade', '--all', '--sudo-password-stdin'];
-    const done = await typed(args, WITH_PASSWORD);
-    expect(done).toMatchObject({ code: 0, stderr: expect.stringContaining('copying the program of') });
+    ok(await typed(args, WITH_PASSWORD));
     expect(await areNewer()).toEqual([true, true, true]);
-    expect(ok(await typed(args, WITH_PASSWORD)).match(/already/g)).toHaveLength(3);
+    const again = dataOf(await typed([...args, '--json'], WITH_PASSWORD));
+    expect(again).toMatchObject(Array(3).fill({ changed: false }));
   });
 
   it('tell a host behind NAT the address that ssh has used', async () => {
@@ -237,8 +233,9 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
       `ubuntu@${outer}`,
       '--name',
       'behind',
+      '--json',
     ]);
-    expect(ok(added)).toContain('behind has joined');
+    expect(dataOf(added)).toMatchObject({ host: 'behind', changes: expect.arrayContaining(['joined']) });
     expect(laptop.sshLines()).toContain(`--public-address ${outer}`);
   });
 });

@@ -1,7 +1,7 @@
 // The package from installation to removal: by one line, in a container image, upgraded, uninstalled.
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { buildOf } from '../../../cli/bundle/build.ts';
 import { type Client, createClient } from '../../../cli/client/client.ts';
 import type { Ping } from '../../../protocol/contract/api.ts';
@@ -20,11 +20,10 @@ import { npmEnv, PACK_MS, packageOf, prepareRelease } from './released.ts';
 
 const ready = available();
 const release = await prepareRelease();
-if (!release.ok) console.warn(`left out: the upgrade from 0.2 by the installer, because ${release.why}`);
+if (!release.ok) console.warn(`left out: the upgrade from 0.4 by the installer, because ${release.why}`);
 
 const VERSION: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
 const BUILD = buildOf(REPO);
-const TODAY = `${VERSION} (${BUILD})`;
 /** another build of the same version number */
 const NEWER = 'abcdef01';
 
@@ -67,6 +66,9 @@ describe.skipIf(!ready.ok)('a package', () => {
     const { version, build, id, mesh } = (await api(host).call('GET /ping', {})).data;
     return { version, build, id, mesh };
   };
+  const hostsAtFirst = async () => (await api(first).call('GET /hosts', {})).data;
+  const expectLabel = async (): Promise<void> =>
+    expect((await hostsAtFirst()).find(({ self }) => self)?.labels).toMatchObject({ disk: 'ssd' });
   const programs = async (): Promise<string[]> => ok(await inside(first, 'ls -A /opt/shoal')).split('\n');
   const untilBothRun = (): Promise<unknown> =>
     until('web runs on both hosts', HEAL_MS, async () => {
@@ -75,8 +77,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     });
   const untilBothAlive = (): Promise<unknown> =>
     until('both hosts are alive', HEAL_MS, async () => {
-      const { data } = await api(first).call('GET /hosts', {});
-      return data.filter(({ state }) => state === 'alive').length === 2;
+      return (await hostsAtFirst()).filter(({ state }) => state === 'alive').length === 2;
     });
 
   beforeAll(async () => {
@@ -96,20 +97,24 @@ describe.skipIf(!ready.ok)('a package', () => {
     await must(['tar', '-xzf', pack, '-C', spare, '--strip-components=2', 'package/dist/node_modules']);
   }, PACK_MS);
 
-  beforeEach(async () => {
-    for (const { index } of [first, second]) {
-      await bed.kill(index);
-      await bed.raise(index);
-      ok(await inside(bed.host(index), `docker ps --all --quiet | xargs -r docker rm --force`));
-      ok(await inside(bed.host(index), furnish(bed.host(index))));
-    }
-  });
+  /** Makes a host a new server again. */
+  async function renew(host: Host): Promise<void> {
+    await bed.kill(host.index);
+    await bed.raise(host.index);
+    ok(await inside(host, `docker ps --all --quiet | xargs -r docker rm --force`));
+    ok(await inside(host, furnish(host)));
+  }
+
+  beforeEach(() => renew(first));
 
   afterAll(() => bed?.down());
 
   it('is installed by one line, joined by its image, upgraded and uninstalled', {
     timeout: PACK_MS,
   }, async () => {
+    ok(await inside(second, furnish(second)));
+    // The other tests need only the first host.
+    onTestFinished(() => bed.kill(second.index));
     await installsItselfOnce();
     await unpacksADamagedProgramAgain();
     await becomesAnImage();
@@ -121,17 +126,16 @@ describe.skipIf(!ready.ok)('a package', () => {
   /** Installs on a host without Node, npm or a registry. The second time there is nothing to do. */
   async function installsItselfOnce(): Promise<void> {
     expect((await inside(first, 'node --version || npm --version')).code).not.toBe(0);
-    const done = ok(await install(pack, '--init', '--start', '--', '--label', 'disk=ssd'));
-    expect(done).toContain(`shoal: the agent of ${TODAY} runs`);
+    ok(await install(pack, '--init', '--start', '--', '--label', 'disk=ssd'));
     const agent = await agentAt(first);
     expect(agent).toMatchObject({ version: VERSION, build: BUILD });
     expect(ok(await inside(first, 'cat ~/.bashrc'))).toContain('unix:///run/shoal/shoal.sock');
-    expect(ok(await install(pack, '--init', '--start')).split('\n')).toEqual([
-      `shoal: ${TODAY} is installed already`,
-      'shoal: this host is a member of a mesh already',
-    ]);
+    const agentPid = async () => ok(await inside(first, `pgrep -f 'agent/mai[n].js'`));
+    const before = await agentPid();
+    ok(await install(pack, '--init', '--start'));
+    expect(await agentPid()).toBe(before);
     expect(await agentAt(first)).toEqual(agent);
-    expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
+    await expectLabel();
   }
 
   /** Cuts the file of Node short, as a power cut before the disk has it all would. */
@@ -140,15 +144,11 @@ describe.skipIf(!ready.ok)('a package', () => {
     // Nobody may write a program while it runs, and the agent's last threads and children end after it.
     const cut = 'until truncate -s 80M /opt/shoal/current/node_modules/.bin/node.v24; do sleep 0.2; done';
     const damage = `${LOAD_INSTALLER}; stop_agent; timeout 30 sh -c '${cut}' || exit`;
-    const failure = { code: 1, stderr: expect.stringContaining('is damaged') };
     // The second time the program gets its former folder back.
     for (let times = 0; times < 2; times++) {
       ok(await inside(first, `${damage}; rm -r /opt/shoal/current/node_modules/.cache`, [pack]));
-      expect(await inside(first, 'shoal version')).toMatchObject(failure);
-      expect(await install(pack, '--start')).toMatchObject({
-        code: 0,
-        stdout: expect.stringContaining('unpacked again'),
-      });
+      expect(await inside(first, 'shoal version')).toMatchObject({ code: 1 });
+      ok(await install(pack, '--start'));
       expect(await agentAt(first)).toEqual(agent);
     }
   }
@@ -156,7 +156,7 @@ describe.skipIf(!ready.ok)('a package', () => {
   /** Runs the agent from an image: it joins, runs tasks, adopts them after a restart, and does not touch its own container. */
   async function becomesAnImage(): Promise<void> {
     const env = { DOCKER_HOST: `unix://${second.dockerSocket}` };
-    expect(await must(['sh', join(REPO, 'cli/install/image.sh'), pack], { env })).toMatch(/^shoal:.* MB$/);
+    await must(['sh', join(REPO, 'cli/install/image.sh'), pack], { env });
     ok(await inside(second, `${dockerRun()} shoal:${VERSION}`));
     await until('its agent answers', HEAL_MS, () => agentAt(second).catch(() => null));
     expect((await agentAt(second)).build).toBe(BUILD);
@@ -175,7 +175,8 @@ describe.skipIf(!ready.ok)('a package', () => {
     const since = await happenings(second, sinceMs);
     expect(since.map(({ what, task }) => what + task)).toEqual(['die', 'start']);
     await expectMeshSocket(second);
-    expect(ok(await inside(first, 'shoal ps'))).not.toMatch(/\bshoal\b.*\bshoal:/);
+    const tasks = (await api(first).call('GET /tasks', {})).data;
+    expect(new Set(tasks.map(({ service }) => service))).toEqual(new Set(['shop_web']));
   }
 
   /** Upgrades to a damaged package, and to one of the very same build whose agent does not start. */
@@ -184,12 +185,8 @@ describe.skipIf(!ready.ok)('a package', () => {
     const agent = await agentAt(first);
     const half = join(dir, 'half.tgz');
     writeFileSync(half, readFileSync(pack).subarray(0, 10_000_000));
-    const damaged = await install(half, '--start');
-    expect(damaged.code).toBe(1);
-    expect(damaged.stderr).toContain('it is damaged or the disk is full; nothing was changed');
-    const broken = await install(await variant(pack, spare, BUILD, true), '--start');
-    expect(broken.code).toBe(1);
-    expect(broken.stderr).toContain(`the agent of ${TODAY} does not answer, so ${TODAY} runs again`);
+    for (const faulty of [half, await variant(pack, spare, BUILD, true)])
+      expect(await install(faulty, '--start')).toMatchObject({ code: 1 });
     expect(await agentAt(first)).toEqual(agent);
     expect(await programs()).toEqual([`${VERSION}-${BUILD}`, 'current']);
     expect(await happenings(first, since)).toEqual([]);
@@ -197,16 +194,12 @@ describe.skipIf(!ready.ok)('a package', () => {
 
   async function upgradesByTheSameLine(): Promise<void> {
     const since = Date.now();
-    expect(ok(await install(await variant(pack, spare, NEWER), '--start'))).toContain(
-      `agent of ${VERSION} (${NEWER}) runs`,
-    );
+    ok(await install(await variant(pack, spare, NEWER), '--start'));
     expect((await agentAt(first)).build).toBe(NEWER);
     await untilBothAlive();
-    await expect
-      .poll(async () => ok(await inside(first, 'shoal version')))
-      .toContain(`agents differ in version: ${VERSION} (${NEWER}): h1; ${TODAY}: h2`);
+    await expect.poll(hostsAtFirst).toMatchObject([{ build: NEWER }, { build: BUILD }]);
     expect(await programs()).toEqual([`${VERSION}-${NEWER}`, 'current']);
-    expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
+    await expectLabel();
     expect(await happenings(first, since), 'no container is touched').toEqual([]);
     await expectMeshSocket(first);
   }
@@ -225,7 +218,7 @@ describe.skipIf(!ready.ok)('a package', () => {
       (await placed(bed, there!)).address,
     );
     expect((await inside(first, 'shoal uninstall </dev/null')).code).toBe(2);
-    expect(ok(await inside(first, 'shoal uninstall --yes'))).toContain('nothing of shoal is left');
+    ok(await inside(first, 'shoal uninstall --yes'));
     expect(ok(await inside(first, `find ${OWN.join(' ')} /run/shoal -mindepth 1 2>/dev/null || true`))).toBe(
       '',
     );
@@ -233,43 +226,42 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(ok(await inside(first, 'cat ~/.bashrc'))).toBe('');
     expect(await traces(bed, first.index)).toEqual([]);
     expect((await running(bed, 'shop_web')).map(({ host }) => host)).toEqual([second.index]);
-    const again = ok(await inside(first, LINE.replace('"$@"', '--uninstall'), [pack]));
-    expect(again).toBe("shoal: nothing of shoal is left on this host; Docker's volumes and images stay");
+    ok(await inside(first, LINE.replace('"$@"', '--uninstall'), [pack]));
     const hosts = ok(await inside(second, 'docker exec shoal shoal hosts --json'));
     expect(JSON.parse(hosts).data.find(({ name }: { name: string }) => name === first.name).state).toBe(
       'left',
     );
   }
 
-  it.skipIf(!release.ok)('upgrades 0.2 and goes back to it, and touches no container', async () => {
+  it.skipIf(!release.ok)('upgrades 0.4 and goes back to it, and touches no container', async () => {
     ok(await install(packageOf(), '--init', '--start', '--', '--label', 'disk=ssd'));
     ok(await inside(first, 'shoal deploy -f - shop', [], WEB));
     const [old, before, since] = [await agentAt(first), await containersOf(bed), Date.now()];
-    const expectRunning = async (agent: typeof old, folder: string): Promise<void> => {
+    const expectRunning = async (agent: typeof old): Promise<void> => {
       expect(await agentAt(first)).toEqual(agent);
-      expect(await programs()).toEqual([folder, 'current']);
-      expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
-      await expect.poll(async () => ok(await inside(first, 'shoal ps'))).toMatch(/shop_web.* running/);
+      expect(await programs()).toEqual([`${agent.version}-${agent.build}`, 'current']);
+      await expectLabel();
+      const tasks = async () => (await api(first).call('GET /tasks', {})).data;
+      await expect.poll(tasks).toMatchObject([{ service: 'shop_web', state: 'running' }]);
       await expectMeshSocket(first);
     };
-    expect(old).toMatchObject({ version: '0.1.0', build: undefined });
+    expect(old).toMatchObject({ version: '0.4.0' });
 
     const broken = await variant(pack, spare, NEWER, true);
-    const failure = { code: 1, stderr: expect.stringContaining('does not answer, so 0.1.0 runs again') };
-    expect(await install(broken, '--start', '--', '--flag-of-a-later-version')).toMatchObject(failure);
-    await expectRunning(old, '0.1.0');
+    expect(await install(broken, '--start', '--', '--flag-of-a-later-version')).toMatchObject({ code: 1 });
+    await expectRunning(old);
 
     // Without --start no new agent runs yet, so the old program stays although its agent has ended.
     ok(await inside(first, `${LOAD_INSTALLER}; stop_agent`, [pack]));
-    expect(ok(await install(broken))).toContain('this host has no systemd');
-    expect(await install(broken, '--start')).toMatchObject(failure);
-    await expectRunning(old, '0.1.0');
+    ok(await install(broken));
+    expect(await install(broken, '--start')).toMatchObject({ code: 1 });
+    await expectRunning(old);
 
     for (const wayBack of ['sh /opt/shoal/current/cli/install/install.sh "$@"', LINE]) {
-      expect(ok(await install(pack, '--start'))).toContain(`the agent of ${TODAY} runs`);
-      await expectRunning({ ...old, version: VERSION, build: BUILD }, `${VERSION}-${BUILD}`);
+      ok(await install(pack, '--start'));
+      await expectRunning({ ...old, version: VERSION, build: BUILD });
       ok(await inside(first, wayBack, [packageOf(), '--start']));
-      await expectRunning(old, '0.1.0');
+      await expectRunning(old);
     }
     expect(await containersOf(bed)).toEqual(before);
     expect(await happenings(first, since)).toEqual([]);
@@ -283,7 +275,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(await calls()).toEqual(['daemon-reload', '--quiet enable shoal.service', 'restart shoal.service']);
     expect(ok(await inside(first, `cat ${UNIT}`))).toContain('KillMode=process');
     ok(await inside(first, `${LOAD_INSTALLER}; has_systemd() { false; }; stop_agent`, [pack]));
-    expect((await inside(first, 'shoal ps')).stderr).toContain('see `systemctl status shoal`');
+    expect((await inside(first, 'shoal ps')).stderr).toContain('systemctl status shoal');
     ok(await inside(first, 'shoal uninstall --yes'));
     expect((await calls()).slice(3)).toEqual([
       'stop shoal.service',
@@ -316,9 +308,8 @@ describe.skipIf(!ready.ok)('a package', () => {
       await must(['git', 'clone', '--quiet', REPO, clone]);
       await must(['mkdir', project]);
       ok(await npm(project, 'install', '--prefix', project, `git+file://${clone}`));
-      expect(ok(await inside(first, '"$1/node_modules/.bin/shoal" --version', [project]))).toBe(
-        `shoal ${VERSION} (${buildOf(clone)})`,
-      );
+      const version = ok(await inside(first, '"$1/node_modules/.bin/shoal" version --json', [project]));
+      expect(JSON.parse(version).data).toMatchObject({ version: VERSION, build: buildOf(clone) });
       expect(ok(await inside(first, '"$1/node_modules/.bin/shoal" agent --help', [project]))).toContain(
         '--data-dir',
       );

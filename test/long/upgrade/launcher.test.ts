@@ -97,7 +97,7 @@ describe('the launcher', () => {
   it('explains why a package has no program', async () => {
     const installed = join(root, 'project', 'node_modules', 'shoal', 'cli', 'shoal');
     cpSync(shoal, installed);
-    const stderr = expect.stringContaining('install it without --ignore-scripts');
+    const stderr = expect.stringContaining('--ignore-scripts');
     await expect(exec(installed, ['ps'])).rejects.toMatchObject({ code: 1, stderr });
   });
 
@@ -157,7 +157,7 @@ describe('shoal agent', () => {
 it('a command whose output does not fit on the disk fails with one line', async () => {
   linkModules();
   const failed = exec('/bin/sh', ['-c', '"$0" --help > /dev/full', shoal]);
-  const stderr = 'shoal: the output is cut off: ENOSPC: no space left on device, write\n';
+  const stderr = expect.stringMatching(/^shoal: .*ENOSPC.*\n$/);
   await expect(failed).rejects.toMatchObject({ code: 1, stderr });
 });
 
@@ -173,7 +173,7 @@ describe('a command whose reader stops early', () => {
       agent.socket,
     ]);
     await agent.close();
-    expect(stdout).toMatch(/^NAME/);
+    expect(stdout).toMatch(/^.+\n$/);
     expect(stderr).toBe('');
   });
 });

@@ -1,30 +1,26 @@
-// Secrets, networks, domains and objects of a new type in a mesh of today's agent and one of release 0.2 (rule O1).
+// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of release 0.4
+// (rules O1, T10). The agents run on loopback, and their tasks are processes. Each test goes on where the last has ended.
+import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
+import { createClient } from '../../../cli/client/client.ts';
+import type { EventInfo } from '../../../protocol/contract/api.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
+import { shoal as runCommand } from '../../cli/run.ts';
 import { REPO } from '../../hosts/agent.ts';
-import { type Bed, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
-import { running } from '../../hosts/containers.ts';
-import { dockerAt } from '../../hosts/docker-cli.ts';
-import { OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';
-import { visit } from '../../hosts/public/visitor.ts';
-import { ready as hasCaddy } from '../../hosts/public/world.ts';
-import { must } from '../../hosts/run.ts';
-import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
+import { must, ok } from '../../hosts/run.ts';
+import { prepareRelease, shoalOf } from './released.ts';
 
-const ready = hasCaddy.ok ? await prepareRelease() : hasCaddy;
-if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.2, because ${ready.why}`);
-
-const [TODAY, RELEASED, THIRD] = [1, 2, 3];
+const ready = await prepareRelease();
+if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.4, because ${ready.why}`);
 
 const STACK = `
 services:
   web:
-    image: shoal/web:test
-    stop_grace_period: 1s
+    image: none
+    command: [sleep, "1000"]
     secrets: [key]
     deploy: { mode: global }
 secrets: { key: { external: true } }
@@ -45,8 +41,8 @@ export const webhook: ObjectType<{ url: string }> = {
 };
 `;
 
-/** Makes a copy of the sources that has one more type, added as protocol/README.md says. */
-async function treeWithWebhooks(tree: string): Promise<string> {
+/** Makes a copy of the sources that has one more type, added as protocol/README.md says. Returns its launcher. */
+function shoalWithWebhooks(tree: string): string {
   for (const name of ['agent', 'cli', 'protocol', 'package.json', 'package-lock.json'])
     cpSync(join(REPO, name), join(tree, name), { recursive: true });
   symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
@@ -54,175 +50,196 @@ async function treeWithWebhooks(tree: string): Promise<string> {
   const index = join(tree, 'protocol/objects/index.ts');
   const listed = readFileSync(index, 'utf8').replace('  network,\n', '$&  webhook,\n');
   writeFileSync(index, `import { webhook } from './types/webhook.ts';\n${listed}`);
-  await must([join(tree, 'cli/shoal'), '--help'], { timeoutMs: scene.HEAL_MS });
-  return tree;
+  return join(tree, 'cli/shoal');
 }
 
-describe.skipIf(!ready.ok)('a mesh with a host of release 0.2', () => {
-  let bed: Bed;
-  let tree: string;
+const decoded = (content: string | null | undefined) =>
+  content && Object(decode(Buffer.from(content, 'base64')));
 
-  const shoal = async (index: number, args: string[], input = '') =>
-    ok(await bed.exec(index, [index === RELEASED ? shoalOf() : 'shoal', ...args], { input }));
-  const api = (index: number) => scene.api(bed.host(index));
-  const backupOf = async (index: number) =>
-    (await api(index).call('GET /backup', { query: { keys: true } })).data;
-  const docker = async (index: number, ...args: string[]) => ok(await dockerAt(bed.host(index), args));
-  const onBoth = (look: (index: number) => Promise<unknown>, wanted: unknown) =>
-    expect.poll(() => Promise.all([TODAY, RELEASED].map(look)), { interval: 300 }).toEqual([wanted, wanted]);
+describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
+  const hosts = {} as Record<'today' | 'released' | 'third', Host>;
+  let agentOfToday: ChildProcess;
+
+  async function shoal(host: Host, ...args: string[]): Promise<string> {
+    const { code, out, err } = await on(host, ...args);
+    return ok({ code, stdout: out, stderr: err });
+  }
+  const json = async (host: Host, ...args: string[]) => JSON.parse(await shoal(host, ...args, '--json')).data;
+  /** Runs the command line of 0.4. */
+  const older = ({ socket }: Host, ...args: string[]) => must([shoalOf(), '--socket', socket, ...args]);
+  const docker = ({ socket }: Host, ...args: string[]) => must(['docker', '-H', `unix://${socket}`, ...args]);
+  const backupOf = async ({ socket }: Host) =>
+    (await createClient(socket).call('GET /backup', { query: { keys: true } })).data;
+  const poll = <T>(look: () => Promise<T>) => expect.poll(look, { interval: 200 });
+  const onBoth = (look: (host: Host) => Promise<unknown>, wanted: unknown) =>
+    poll(() => Promise.all([hosts.today, hosts.released].map(look))).toEqual([wanted, wanted]);
+
+  function file(name: string, text: string): string {
+    const path = join(hosts.today.dir, name);
+    writeFileSync(path, text);
+    return path;
+  }
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: `objects-${process.pid}`, hosts: 3 });
-    await prepareImages(bed);
-    for (const image of ['caddy:2.11', DEFAULT_PROXY_IMAGE]) await prepareCaddyImage(bed, image, OLD_CADDY);
-    tree = await treeWithWebhooks(join(bed.host(TODAY).dir, '..', 'webhooks'));
-    await Promise.all([bed.startAgent(TODAY, { tree }), startReleasedAgent(bed, RELEASED)]);
-    await shoal(RELEASED, ['init']);
-    await shoal(TODAY, ['join', await shoal(RELEASED, ['invite'])]);
+    for (const name of ['today', 'released', 'third'] as const) hosts[name] = await createHost(name);
+    const launcher = shoalWithWebhooks(join(hosts.today.dir, 'webhooks'));
+    hosts.today.launcher = launcher;
+    hosts.third.launcher = launcher;
+    hosts.released.launcher = shoalOf();
+    [agentOfToday] = await Promise.all([startAgent(hosts.today), startAgent(hosts.released)]);
+    await older(hosts.released, 'init');
+    await shoal(hosts.today, 'join', await older(hosts.released, 'invite', '--uses', '1'));
   });
 
-  afterAll(() => bed?.down());
+  afterAll(endAll);
+
+  it("counts the use of its invite by today's host, and admits a host of 0.4 by today's invite", async () => {
+    const late = { ...(await createHost('late')), launcher: shoalOf() };
+    const agent = await startAgent(late);
+    await older(late, 'join', await shoal(hosts.today, 'invite', '--uses', '1'));
+    await onBoth(
+      (host) => json(host, 'invite', 'ls'),
+      [
+        expect.objectContaining({ by: 'released', uses: 1, hosts: ['today'] }),
+        expect.objectContaining({ by: 'today', uses: 1, hosts: ['late'] }),
+      ],
+    );
+    await older(late, 'leave');
+    await endAgent(agent, 'SIGTERM');
+  });
 
   describe.each([
-    { side: "today's host", one: TODAY, other: RELEASED },
-    { side: 'the host of 0.2', one: RELEASED, other: TODAY },
-  ])('of what $side sets, the other changes and removes', ({ one, other }) => {
-    it('a secret, which reaches the tasks of both', async () => {
-      const inTask = async (index: number) => {
-        const [task] = (await running(bed, 'shop_web')).filter(({ host }) => host === index);
-        return task && ok(await bed.docker(index, 'exec', task.id, 'cat', '/run/secrets/key'));
+    ['today', 'released'],
+    ['released', 'today'],
+  ] as const)('of what the host %s sets, the host %s changes and removes', (first, second) => {
+    it('a secret, which both can read', async () => {
+      const [one, other] = [hosts[first], hosts[second]];
+      const valueOn = async (host: Host) => {
+        const { files = [] } = await backupOf(host);
+        return atob(files.find(({ kind }) => kind === 'secret')?.content?.content ?? '');
       };
-      await shoal(one, ['secret', 'set', 'key', '-'], 'first');
-      await shoal(one, ['deploy', '--timeout', '120s', '-f', '-', 'shop'], STACK);
-      await onBoth(inTask, 'first');
-      await shoal(other, ['secret', 'set', 'key', '-'], 'second');
-      await onBoth(inTask, 'second');
-      await shoal(other, ['rm', 'shop_web']);
-      await shoal(other, ['secret', 'rm', 'key']);
-      await onBoth((index) => docker(index, 'secret', 'ls', '-q'), '');
+      await shoal(one, 'secret', 'set', 'key', file('key', 'first'));
+      await shoal(one, 'deploy', '-f', file('shop.yml', STACK), 'shop');
+      await onBoth(valueOn, 'first');
+      await shoal(other, 'secret', 'set', 'key', file('key', 'second'));
+      await onBoth(valueOn, 'second');
+      await shoal(other, 'rm', 'shop_web');
+      await shoal(other, 'secret', 'rm', 'key');
+      await onBoth((host) => json(host, 'secret', 'ls'), []);
     });
 
     it('a network, and a setting of the mesh', async () => {
-      const side = (index: number) =>
-        docker(index, 'network', 'inspect', '-f', '{{.Labels.by}}', 'front').catch(() => null);
-      for (const maker of [one, other]) {
-        await docker(maker, 'network', 'create', '-d', 'overlay', '--label', `by=h${maker}`, 'front');
-        await onBoth(side, `h${maker}`);
-        await docker(other, 'network', 'rm', 'front');
-        await onBoth(side, null);
-      }
-      const limit = (index: number) =>
-        docker(index, 'info', '-f', '{{.Swarm.Cluster.Spec.Orchestration.TaskHistoryRetentionLimit}}');
-      for (const [index, value] of [
+      const [one, other] = [hosts[first], hosts[second]];
+      const maker = (host: Host) =>
+        docker(host, 'network', 'inspect', '-f', '{{.Labels.by}}', 'front').catch(() => null);
+      await docker(one, 'network', 'create', '-d', 'overlay', '--label', `by=${first}`, 'front');
+      await onBoth(maker, first);
+      await docker(other, 'network', 'rm', 'front');
+      await onBoth(maker, null);
+      const limit = (host: Host) =>
+        docker(host, 'info', '-f', '{{.Swarm.Cluster.Spec.Orchestration.TaskHistoryRetentionLimit}}');
+      for (const [host, value] of [
         [one, '7'],
-        [other, '8'],
         [other, '5'],
       ] as const) {
-        await docker(index, 'swarm', 'update', '--task-history-limit', value);
+        await docker(host, 'swarm', 'update', '--task-history-limit', value);
         await onBoth(limit, value);
       }
     });
 
-    it('a domain, its settings and its certificate', async () => {
-      const isServed = (name: string) => async (index: number) =>
-        (await visit(bed.host(index).address, `http://${name}/`).catch(() => null))?.status === 200;
-      await shoal(
-        one,
-        ['deploy', '-f', '-', 'site'],
-        'services: {web: {image: "shoal/web:test", stop_grace_period: 1s}}',
-      );
-      await shoal(one, ['expose', '--detach', 'site_web', 'http://a.test']);
-      await onBoth(isServed('a.test'), true);
-      await shoal(other, ['expose', '--detach', 'site_web', 'http://b.test']);
-      await shoal(other, ['unexpose', 'a.test']);
-      await onBoth(isServed('b.test'), true);
-      await onBoth(isServed('a.test'), false);
-      await shoal(other, ['rm', 'site_web']);
+    it('the settings of domains, and a certificate', async () => {
+      const [one, other] = [hosts[first], hosts[second]];
+      const emailOn = async ({ socket }: Host) =>
+        (await createClient(socket).call('GET /domain-settings', {})).data.email;
+      await shoal(one, 'domains', 'set', '--email', 'one@a.test');
+      await onBoth(emailOn, 'one@a.test');
+      await shoal(other, 'domains', 'set', '--email', '');
+      await onBoth(emailOn, null);
 
-      for (const [index, email] of [
-        [one, 'one@a.test'],
-        [other, 'other@a.test'],
-        [other, ''],
-      ] as const) {
-        await shoal(index, ['domains', 'set', '--email', email]);
-        await onBoth(
-          async (at) => (await api(at).call('GET /domain-settings', {})).data.email,
-          email || null,
-        );
-      }
-
-      const keyOn = async (index: number) => {
-        const content = (await backupOf(index)).files?.find(({ kind }) => kind === 'certificate')?.content
-          ?.content;
-        return content && Object(decode(Buffer.from(content, 'base64'))).key.trim();
+      const keyOn = async (host: Host) => {
+        const { files = [] } = await backupOf(host);
+        return decoded(files.find(({ kind }) => kind === 'certificate')?.content?.content)?.key.trim();
       };
-      for (const index of [one, other]) {
-        const [key, chain] = [join(tree, 'key.pem'), join(tree, 'chain.pem')];
-        const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=c.test';
-        await must([
-          'openssl',
-          ...request.split(' '),
-          '-addext',
-          'subjectAltName=DNS:c.test',
-          '-keyout',
-          key,
-          '-out',
-          chain,
-        ]);
-        await shoal(index, ['domains', 'cert', 'c.test', chain, key]);
+      const [key, chain] = [join(one.dir, 'key.pem'), join(one.dir, 'chain.pem')];
+      const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=c.test';
+      const names = ['-addext', 'subjectAltName=DNS:c.test'];
+      for (const host of [one, other]) {
+        await must(['openssl', ...request.split(' '), ...names, '-keyout', key, '-out', chain]);
+        await shoal(host, 'domains', 'cert', 'c.test', chain, key);
         await onBoth(keyOn, readFileSync(key, 'utf8').trim());
       }
-      await shoal(other, ['domains', 'cert', 'c.test', '--rm']);
+      await shoal(other, 'domains', 'cert', 'c.test', '--rm');
       await onBoth(keyOn, undefined);
     });
-  });
 
-  it('refuses a DNS zone by the level', async () => {
-    const words = ['shoal', 'domains', 'zone', 'add', 'z.test', '--rfc2136', '127.0.0.1:1', '--key', '-'];
-    expect(await bed.exec(TODAY, words, { input: 'shoal:c2VjcmV0' })).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('shoal host upgrade h2'),
+    it("a label, and both have the event with the command's user", async () => {
+      const [one, other] = [hosts[first], hosts[second]];
+      const lastEvent = async (host: Host) => {
+        const lines = (await shoal(host, 'events', '--json')).split('\n');
+        return lines
+          .map((line): EventInfo => JSON.parse(line))
+          .findLast(({ kind }) => kind === 'host.labelled');
+      };
+      for (const { name, socket } of [one, other]) {
+        await runCommand(['host', 'label', first, `by=${name}`], { socket, env: { USER: 'alice' } });
+        await onBoth(lastEvent, expect.objectContaining({ host: first, by: name, caller: 'alice' }));
+      }
     });
   });
 
-  it('has an object of a new type passed on and ended by the host of 0.2, and restores it from a backup', async () => {
-    const put = (index: number, url: string) =>
-      api(index).call('POST /objects', {
+  it("takes the command line of 0.4 on today's agent, and restores the backup of an agent of 0.4", async () => {
+    const { today, released } = hosts;
+    const backup = join(released.dir, 'backup.json');
+    await older(today, 'secret', 'set', 'key', file('key', 'third'));
+    await older(today, 'deploy', '-f', file('shop.yml', STACK), 'shop');
+    expect(await older(today, 'run', 'shop_web', '--', 'echo', 'hello')).toBe('hello');
+    await older(released, 'backup', backup);
+    await older(today, 'rm', 'shop_web');
+    expect(await json(today, 'restore', backup)).toContainEqual(
+      expect.objectContaining({ name: 'shop_web', action: 'create', error: null }),
+    );
+    await older(today, 'rm', 'shop_web');
+  });
+
+  it('has an object of a new type passed on and ended by the host of 0.4, and restores it from a backup', async () => {
+    const { today, released, third } = hosts;
+    const put = (url: string) =>
+      createClient(today.socket).call('POST /objects', {
         body: { type: 'webhook', name: 'chat', content: Buffer.from(encode({ url })).toString('base64') },
       });
-    const urlOn = async (index: number) => {
-      const content = (await backupOf(index)).objects?.[0]?.content;
-      return content && Object(decode(Buffer.from(content, 'base64'))).url;
-    };
+    const urlOnThird = async () => decoded((await backupOf(third)).objects?.[0]?.content)?.url;
     const rowsWith = async (word: string) =>
-      (await backupOf(RELEASED)).rows.filter((row) => Buffer.from(row, 'base64').includes(word));
+      (await backupOf(released)).rows.filter((row) => Buffer.from(row, 'base64').includes(word));
+    const restored = async (host: Host, ...args: string[]) => {
+      const items: { name: string; action: string }[] = await json(host, 'restore', ...args);
+      return items.find(({ name }) => name === 'webhook chat')?.action;
+    };
 
-    await put(TODAY, 'opensesame');
-    const backup = await shoal(TODAY, ['backup', '--keys', '-']);
-    const withoutKeys = await shoal(TODAY, ['backup', '-']);
-    expect(JSON.parse(withoutKeys).backup.objects).toMatchObject([{ name: 'chat', content: null }]);
-    await bed.startAgent(THIRD, { tree });
-    await shoal(THIRD, ['join', await shoal(RELEASED, ['invite'])]);
-    await expect.poll(() => urlOn(THIRD), { interval: 300 }).toBe('opensesame');
+    await put('opensesame');
+    const [backup, withoutKeys] = [join(today.dir, 'with-keys.json'), join(today.dir, 'without-keys.json')];
+    await shoal(today, 'backup', '--keys', backup);
+    await shoal(today, 'backup', withoutKeys);
+    const { objects } = JSON.parse(readFileSync(withoutKeys, 'utf8')).backup;
+    expect(objects).toMatchObject([{ name: 'chat', content: null }]);
+    const agentOfThird = await startAgent(third);
+    await shoal(third, 'join', await inviteOf(released));
+    await poll(urlOnThird).toBe('opensesame');
     expect(await rowsWith('opensesame')).toEqual([]);
     const [before] = await rowsWith('webhook');
 
-    await bed.stopAgent(THIRD);
-    await put(TODAY, 'changed');
-    await expect
-      .poll(() => rowsWith('webhook'), { interval: 300 })
-      .toEqual([expect.not.stringContaining(before!)]);
-    await bed.stopAgent(TODAY);
-    await bed.startAgent(THIRD, { tree });
-    await expect.poll(() => urlOn(THIRD), { interval: 300 }).toBe('changed');
-    expect(await scene.servicesAt(bed.host(RELEASED))).toEqual([]);
+    await endAgent(agentOfThird, 'SIGTERM');
+    await put('changed');
+    await poll(() => rowsWith('webhook')).toEqual([expect.not.stringContaining(before!)]);
+    await endAgent(agentOfToday, 'SIGTERM');
+    await startAgent(third);
+    await poll(urlOnThird).toBe('changed');
+    expect(await json(released, 'services')).toEqual([]);
 
-    expect(await shoal(THIRD, ['restore', '-'], backup)).toMatch(
-      /webhook chat +kept: changed since the backup/,
-    );
-    expect(await shoal(THIRD, ['restore', '--overwrite', '-'], backup)).toMatch(/webhook chat +restored/);
-    expect(await urlOn(THIRD)).toBe('opensesame');
-    expect(await shoal(THIRD, ['restore', '-'], withoutKeys)).toMatch(/webhook chat +unchanged/);
-    expect(await shoal(RELEASED, ['restore', '-'], backup)).not.toContain('webhook');
+    expect(await restored(third, backup)).toBe('newer');
+    expect(await urlOnThird()).toBe('changed');
+    expect(await restored(third, '--overwrite', backup)).toBe('update');
+    expect(await urlOnThird()).toBe('opensesame');
+    expect(await restored(third, withoutKeys)).toBe('same');
+    expect(await restored(released, backup)).toBeUndefined();
   });
 });

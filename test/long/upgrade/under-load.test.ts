@@ -1,26 +1,29 @@
-// The shop of a mesh of release 0.3.0 takes orders while one host after the other gets today's agent.
+// The shop of a mesh of release 0.4 takes orders while one host after the other gets today's agent. Each test goes on
+// where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LEVEL } from '../../../protocol/membership/level.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
-import { copyExample } from '../../hosts/apps/examples.ts';
+import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, SHOP_APPS, untilAllReached } from '../../hosts/apps/shop.ts';
 import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
-import { type Bed, ok, raiseBed, until } from '../../hosts/bed.ts';
+import { type Bed, ok, prepareImages, raiseBed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
 import { formMesh, tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
-import { api, freeName, HEAL_MS, live, untilAllAlive } from '../../hosts/scenario.ts';
-import { prepareRelease, shoalOf, treeOf } from './released.ts';
+import { api, freeName, HEAL_MS, hostsAt, live, untilAllAlive } from '../../hosts/scenario.ts';
+import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
 
-const ready = await prepareRelease('0.3.0');
+const ready = await prepareRelease();
+if (!ready.ok) console.warn(`left out: the upgrade from release 0.4, because ${ready.why}`);
 
 /** Each backup reads the shop's images too, and a try that meets the restart of an agent is made again. */
 const BACKUP_MS = 4 * HEAL_MS;
 
 const protection = (to: string): string => `
 volumes:
-  db: {x-shoal: {copies: 1, every: 5s}}
+  db: {x-shoal: {copies: 1, every: 10s}}
 secrets:
   backup_password: {file: ./db_password.txt}
   backup_keys: {file: ./backup-keys}
@@ -28,42 +31,76 @@ x-shoal:
   backup: {to: "${to}", schedule: "* * * * *", password: backup_password, credentials: backup_keys}
 `;
 
-describe.skipIf(!ready.ok)('the shop on three hosts of 0.3.0', () => {
-  let [bed, store, customers] = [] as unknown as [Bed, BackupServer, Customers];
-  const asked = () => api(live(bed).at(-1)!);
-  const backups = async () => (await asked().call('GET /backups/:name', { params: { name: 'shop' } })).data;
-  const volume = async () =>
-    (await asked().call('GET /volumes/:volume', { params: { volume: 'shop_db' } })).data;
-  const tasks = async () =>
-    (await containersOf(bed))
-      .flatMap(({ id, name, running }) => (running && name.includes('shop_') ? id : []))
-      .sort();
+const PROBE = `services: { web: { image: ${WEB_IMAGE}, deploy: { mode: global } } }`;
 
-  /** Waits for a sync and a backup from now on. A standby that begins anew, or on another host, fails. */
-  async function untilProtected(keeper?: string): Promise<string> {
+describe.skipIf(!ready.ok)('the shop on two hosts of 0.4', () => {
+  let bed: Bed;
+  let store: BackupServer;
+  let shop: Example;
+  let customers: Customers;
+  /** the index of the host with the database, and of the one with its standby */
+  let owner: number;
+  let keeper: number;
+  let before: Awaited<ReturnType<typeof lasting>>;
+
+  const asked = () => api(bed.host(keeper));
+  const backups = async () =>
+    (await asked().call('GET /backups/:name', { params: { name: 'shop' } })).data.backups;
+  const volume = async () =>
+    (await api(live(bed)[0]!).call('GET /volumes/:volume', { params: { volume: 'shop_db' } })).data;
+
+  /** Returns what an upgrade must keep: the shop's containers, and the files of the standby, which a first copy makes anew. */
+  async function lasting() {
+    const containers = await containersOf(bed);
+    const tasks = containers.filter(({ task }) => /^shop_(web|app|db|cache)\./.test(task));
+    const format = ['--format', '{{.Mountpoint}}'];
+    const folder = ok(await bed.docker(keeper, 'volume', 'inspect', ...format, 'shoal-mirrors'));
+    const file = ok(await bed.exec(keeper, ['find', folder, '-name', 'pg_hba.conf', '-printf', '%i %C@']));
+    return { ids: tasks.map(({ id }) => id).toSorted(), file };
+  }
+
+  /** Waits for a sync from now on. */
+  function untilSynced(): Promise<boolean> {
     const since = Date.now();
-    await until('a new backup', BACKUP_MS, async () =>
-      (await backups()).backups.some(({ at }) => Date.parse(at) > since),
-    );
     return until('a new sync', HEAL_MS, async () => {
-      const copies = (await volume()).standby?.copies ?? [];
-      if (keeper) expect(copies).toMatchObject([{ host: keeper, stage: expect.not.stringMatching('first') }]);
-      return Date.parse(copies[0]?.takenAt ?? '') > since ? copies[0]?.host : undefined;
+      const [copy] = (await volume()).standby?.copies ?? [];
+      return Date.parse(copy?.takenAt ?? '') > since;
     });
   }
 
+  /** Gives a host another agent. No order may fail, and the file must be unchanged for that agent and its command line. */
+  async function replaceAgent(index: number, by: 'today' | 'release'): Promise<void> {
+    const orders = await customers.during(async () => {
+      await bed.stopAgent(index);
+      await (by === 'today' ? bed.startAgent(index) : startReleasedAgent(bed, index));
+      await untilAllAlive(bed);
+      await untilSynced();
+    });
+    expect(failuresOf(orders)).toEqual([]);
+    const argv = [by === 'today' ? 'shoal' : shoalOf(), 'deploy', '--json'];
+    const { data } = JSON.parse(ok(await bed.exec(index, argv, { cwd: shop.folder })));
+    expect(data).toMatchObject(Array(5).fill({ result: 'unchanged' }));
+    expect(await lasting()).toEqual(before);
+  }
+
   beforeAll(async () => {
-    bed = await raiseBed({ name: freeName('e2e-load'), hosts: 3, apps: SHOP_APPS });
+    bed = await raiseBed({ name: freeName('e2e-load'), hosts: 2, apps: SHOP_APPS });
     store = await startS3(bed);
-    await prepareResticImage(bed);
-    await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index, { tree: treeOf('0.3.0') })));
+    await Promise.all([prepareImages(bed), prepareResticImage(bed)]);
+    await Promise.all(bed.hosts().map(({ index }) => startReleasedAgent(bed, index)));
     await formMesh(bed);
-    const shop = copyExample(bed, 'shop');
+    shop = copyExample(bed, 'shop');
     writeFileSync(join(shop.folder, 'backup-keys'), store.credentials);
     writeFileSync(join(shop.folder, 'compose.override.yml'), protection(store.to));
-    ok(await shop.run(shoalOf('0.3.0'), 'deploy', '--timeout', '5m'));
-    customers = startCustomers(bed.hosts(), { everyMs: 100 });
+    ok(await shop.run(shoalOf(), 'deploy', '--timeout', '5m'));
+    customers = startCustomers(bed.hosts(), { everyMs: 200 });
     await untilAllReached(bed, customers, 3);
+    await untilSynced();
+    owner = Number((await volume()).host?.slice(1));
+    keeper = 3 - owner;
+    await until('0.4 has made a backup', BACKUP_MS, async () => (await backups()).length > 0);
+    before = await lasting();
+    expect([before.ids.length, before.file]).toEqual([7, expect.stringMatching(/^\d+ /)]);
   });
 
   afterAll(async () => {
@@ -72,48 +109,52 @@ describe.skipIf(!ready.ok)('the shop on three hosts of 0.3.0', () => {
     await bed?.down();
   });
 
-  it('keeps its containers, fails no order, and goes on with its standby and its backups', async () => {
-    const keeper = await untilProtected();
-    const { index } = bed.host(Number(keeper.slice(1)));
-    /** A standby that is copied anew has new files. */
-    const standbyFile = async () => {
-      const folder = ok(
-        await bed.docker(index, 'volume', 'inspect', '--format', '{{.Mountpoint}}', 'shoal-mirrors'),
-      );
-      return ok(await bed.exec(index, ['find', folder, '-name', 'pg_hba.conf', '-printf', '%i %C@']));
-    };
-    const before = { tasks: await tasks(), file: await standbyFile(), backups: (await backups()).backups };
-    expect([before.tasks.length, before.file]).toEqual([7, expect.stringMatching(/^\d+ /)]);
-    const orders = await customers.during(async () => {
-      for (const host of bed.hosts()) {
-        await bed.stopAgent(host.index);
-        await bed.startAgent(host.index, {});
-        await untilAllAlive(bed);
-        await untilProtected(keeper);
-      }
-    });
-    expect(await tell(bed.host(1), 'version')).toMatch(/agent 0\.4.*all 3 hosts run the same version/s);
-    expect([failuresOf(orders), await tasks(), await standbyFile()]).toEqual([[], before.tasks, before.file]);
-    expect((await backups()).backups).toEqual(
-      expect.arrayContaining(before.backups.map(({ id }) => expect.objectContaining({ id }))),
+  it("keeps its containers and its standby, and fails no order, when the database's host is upgraded", () =>
+    replaceAgent(owner, 'today'));
+
+  it("obeys the changes of either release, and runs commands in the other's tasks", async () => {
+    ok(await bed.exec(owner, ['shoal', 'deploy', '-f', '-', 'probe'], { input: PROBE }));
+    for (const [index, program] of [
+      [keeper, shoalOf()],
+      [owner, 'shoal'],
+    ] as const) {
+      const shoal = async (...args: string[]) => ok(await bed.exec(index, [program, ...args]));
+      await shoal('update', '--timeout', '170s', 'probe_web', '--env', `BY=h${index}`);
+      expect(await shoal('exec', `probe_web.h${3 - index}`, 'sh', '-c', 'echo $BY')).toBe(`h${index}`);
+    }
+    await tell(bed.host(owner), 'rm', 'probe_web');
+  });
+
+  it('does the same when that host goes back to 0.4, and the other is upgraded', async () => {
+    await replaceAgent(owner, 'release');
+    await replaceAgent(keeper, 'today');
+  });
+
+  it('does the same when both are upgraded, and goes on with its backups', async () => {
+    const earlier = await backups();
+    const since = Date.now();
+    await replaceAgent(owner, 'today');
+    expect((await asked().call('GET /ping', {})).data.meshLevel).toBe(LEVEL);
+    await until('a new backup', BACKUP_MS, async () =>
+      (await backups()).some(({ at }) => Date.parse(at) > since),
     );
-    expect(await tell(bed.host(1), 'alerts')).not.toMatch(/critical|warning/i);
-    console.info(`${orders.length} orders during the upgrade`);
+    const ids = (await backups()).map(({ id }) => id);
+    expect(ids).toEqual(expect.arrayContaining(earlier.map(({ id }) => id)));
+    expect((await asked().call('GET /alerts', {})).data).toEqual([]);
   });
 
   it('serves its earlier orders from that standby after the loss of its database', async () => {
     const earlier = customers.orders.filter(({ receipt }) => receipt);
-    const keeper = await untilProtected();
-    const { host } = await volume();
-    await bed.kill(Number(host!.slice(1)));
-    customers.entries = live(bed);
-    const [survivor] = live(bed);
+    await untilSynced();
+    await bed.kill(owner);
+    const survivor = bed.host(keeper);
+    customers.entries = [survivor];
     await until('the host has failed', HEAL_MS, async () =>
-      (await tell(survivor!, 'hosts')).includes('failed'),
+      (await hostsAt(survivor)).some(({ state }) => state === 'failed'),
     );
-    await tell(survivor!, 'volume', 'use', 'shop_db', keeper);
-    await tell(survivor!, 'stack', 'restore', 'shop', '--keep-data', '--timeout', '5m');
+    await tell(survivor, 'volume', 'use', 'shop_db', survivor.name);
+    await tell(survivor, 'stack', 'restore', 'shop', '--keep-data', '--timeout', '5m');
     await customers.untilServed();
-    expect(await lostOrders(survivor!, earlier)).toEqual([]);
+    expect(await lostOrders(survivor, earlier)).toEqual([]);
   });
 });
