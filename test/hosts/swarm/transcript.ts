@@ -4,7 +4,8 @@
 //   h1~ COMMAND     the same, repeated until the output is right
 //   ! FAULT         something that happens to the hosts
 //
-// In the output, ID stands for an id, `...` for any text within a line, and one blank for several.
+// In the output, ID stands for an id, `...` for any text within a line, and one blank for several. Of shoal's own
+// sentences a transcript has only the names in them.
 
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -31,7 +32,7 @@ export async function play(bed: Bed, name: string, bin: string): Promise<void> {
       );
     if (mode === '$') expect(await output(), first).toEqual(lines);
     else if (mode === '~')
-      await expect.poll(output, { message: first, timeout: HEAL_MS, interval: 200 }).toEqual(lines);
+      await expect.poll(output, { message: first, timeout: HEAL_MS, interval: 500 }).toEqual(lines);
     else await FAULTS[first.slice(2)]!(bed);
   }
 }

@@ -1,12 +1,17 @@
-// Docker's clients on real hosts: dockerode, both deploy commands, the read-only socket and attachable networks (rules A2 to A4).
+// Docker's clients on real hosts: dockerode, both deploy commands, the read-only socket, attachable networks, and the
+// rights and names of callers (rules A2 to A5). Host 1 has Docker 20.10.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { EventInfo } from '../../../protocol/contract/api.ts';
+import { CALLER_HEADER, RIGHT_HEADER } from '../../../protocol/contract/rights.ts';
+import { shoal } from '../../cli/run.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, type Result, until, WEB_IMAGE } from '../../hosts/bed.ts';
-import { COMPOSE, composeAvailable } from '../../hosts/compose.ts';
+import { compose as bareCompose, COMPOSE, composeAvailable } from '../../hosts/compose.ts';
 import { running } from '../../hosts/containers.ts';
-import { dockerAt } from '../../hosts/docker-cli.ts';
+import { dockerAt, reaching } from '../../hosts/docker-cli.ts';
+import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
@@ -21,7 +26,7 @@ services:
     environment: { PASSWORD: hush-hush }
     secrets: [token]
     configs: [{ source: page, target: /page }]
-    healthcheck: { test: ["CMD", "true"], interval: 1s }
+    healthcheck: { test: ["CMD", "true"], interval: 5s }
     networks: [back]
     deploy: { ${on('h1')} }
   web:
@@ -41,10 +46,6 @@ services:
     image: ${BUSYBOX_IMAGE}
     x-shoal: { socket: read-only }
     deploy: { ${on('h1')} }
-  trusting:
-    image: ${BUSYBOX_IMAGE}
-    volumes: ["/var/run/docker.sock:/var/run/docker.sock:ro"]
-    deploy: { replicas: 0 }
 `;
 
 const PROJECT = `
@@ -53,6 +54,8 @@ services:
   other: { image: ${WEB_IMAGE}, stop_grace_period: 0s }
 networks: { s_front: { external: true } }
 `;
+
+const REPLACED = `services: { db: { image: ${WEB_IMAGE}, deploy: { ${on('h2')} } } }`;
 
 /** The shell is the first process, which would ignore the signal of `timeout`. */
 const fetching = (name: string): string[] => [
@@ -78,7 +81,25 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
     ).NetworkSettings.Networks[network]?.IPAddress;
   const reaches = async (index: number, container: string, name: string): Promise<boolean> =>
     (await tried(index, 'exec', container, ...fetching(name))).code === 0;
-  const WAIT = { timeout: scene.HEAL_MS };
+  const WAIT = { timeout: scene.HEAL_MS, interval: 300 };
+
+  async function expectUnchanged(stack: string, text: string): Promise<void> {
+    const { data } = JSON.parse(await scene.deploy(bed, 1, stack, text, '--json'));
+    expect(data).toMatchObject([{ result: 'unchanged' }, { result: 'unchanged' }]);
+  }
+
+  /** Runs the docker command on h2, with headers in its configuration. */
+  function dockerWith(HttpHeaders: object, ...args: string[]): Promise<Result> {
+    const DOCKER_CONFIG = join(bed.host(2).dir, 'headers');
+    mkdirSync(DOCKER_CONFIG, { recursive: true });
+    writeFileSync(join(DOCKER_CONFIG, 'config.json'), JSON.stringify({ HttpHeaders }));
+    return reaching(() => dockerAt(bed.host(2), args, { env: { DOCKER_CONFIG } }));
+  }
+
+  async function lastEvent(kind: string): Promise<EventInfo | undefined> {
+    const lines = (await tell(bed.host(1), 'events', '--json')).split('\n');
+    return lines.map((line): EventInfo => JSON.parse(line)).findLast((event) => event.kind === kind);
+  }
 
   beforeAll(async () => {
     bed = await scene.mesh('e2e-clients', 2, { oldDocker: [1] });
@@ -160,13 +181,13 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
     const before = await versions();
     for (const _ of [1, 2]) {
       await byDocker();
-      expect((await scene.deploy(bed, 1, 's', STACK)).match(/unchanged/g)).toHaveLength(2);
+      await expectUnchanged('s', STACK);
     }
     expect(await versions()).toEqual(before);
     const stopped = STACK.replaceAll('deploy: {', 'deploy: { replicas: 0,').replace(/80(\d\d)/g, '90$1');
     writeFileSync(join(bed.host(1).dir, 't.yml'), stopped);
     await docker(1, 'stack', 'deploy', '--resolve-image=never', '-c', join(bed.host(1).dir, 't.yml'), 't');
-    expect((await scene.deploy(bed, 1, 't', stopped)).match(/unchanged/g)).toHaveLength(2);
+    await expectUnchanged('t', stopped);
   });
 
   it("a task's container, the list, the filter and the network agree", async () => {
@@ -184,12 +205,7 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
   });
 
   it('a read-only socket reads no files and no values of variables, and changes nothing', async () => {
-    const path = join(bed.host(1).dir, 'tools.yml');
-    writeFileSync(path, TOOLS);
-    const { stdout, stderr } = await bed.shoal(1, 'deploy', '-f', path, 'tools');
-    expect(stdout + stderr).toMatch(
-      /:ro on docker.sock protects nothing, and tools_trusting.*socket: read-only/,
-    );
+    await scene.deploy(bed, 1, 'tools', TOOLS);
     const pid = ok(
       await bed.docker(1, 'inspect', '--format={{.State.Pid}}', (await taskOf('tools_reader')).id),
     );
@@ -218,7 +234,7 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
       expect(await ask(route)).toMatch(/ 200$/);
     const hidden = ['archive?path=/', 'export', 'attach/ws', 'top?ps_args=e'].map((end) => `${db}/${end}`);
     for (const route of [...hidden, '/configs', '/shoal/v1/services'])
-      expect(await ask(route)).toMatch(/read-only.* 403$/s);
+      expect(await ask(route)).toMatch(/ 403$/);
     expect(await ask(`${db}/kill`, 'POST')).toMatch(/ 403$/);
     expect(await ask('/services/s_db', 'DELETE')).toMatch(/ 403$/);
   });
@@ -231,7 +247,7 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
       for (const name of ['web', 'tasks.s_web']) ok(await run('s_front', name));
       const apart = await run('s_front', await addressOf('s_db', 's_back'));
       expect([apart.stdout, apart.stderr.includes('Error response')]).toEqual(['', false]);
-      expect((await run('s_back')).stderr).toContain('not manually attachable');
+      expect(await run('s_back')).toMatchObject({ code: 125, stderr: expect.stringContaining('s_back') });
     },
   );
 
@@ -264,5 +280,39 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
     await compose('up', '-d');
     expect(await compose('ps', '-q', 'tool')).toBe(id);
     await compose('down');
+  });
+
+  it('a docker command with the right read looks at another host, and changes nothing there', async () => {
+    const read = (...args: string[]) => dockerWith({ [RIGHT_HEADER]: 'read' }, ...args);
+    const { id } = await taskOf('s_db');
+    for (const args of [['ps'], ['logs', id], ['stats', '--no-stream', id], ['service', 'ps', 's_db']])
+      ok(await read(...args));
+    expect(ok(await read('inspect', id))).toContain('"PASSWORD="');
+    for (const args of [
+      ['exec', id, 'env'],
+      ['cp', `${id}:/etc`, '-'],
+      ['kill', id],
+      ['service', 'rm', 's_db'],
+    ])
+      expect(await read(...args), args[0]).toMatchObject({ code: 1, stdout: '' });
+    expect(await running(bed, 's_db')).toMatchObject([{ id }]);
+  });
+
+  it('a docker command names itself', async () => {
+    ok(await dockerWith({ [CALLER_HEADER]: 'ci' }, 'node', 'update', '--label-add', 'a=1', 'h1'));
+    expect(await lastEvent('host.labelled')).toMatchObject({ by: 'h2', caller: 'ci' });
+  });
+
+  it('an operation that another host carries out keeps its caller', async ({ skip }) => {
+    const found = await composeAvailable();
+    if (!found.ok) skip(found.why);
+    const folder = join(bed.host(2).dir, 'shop');
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'compose.yaml'), REPLACED);
+    await bareCompose(bed, 2, folder, 'up', '--detach');
+    const args = ['deploy', '-f', join(folder, 'compose.yaml'), '--replace-compose'];
+    const ran = await shoal(args, { socket: bed.host(1).shoalSocket, env: { USER: 'alice' } });
+    expect(ran, ran.err).toMatchObject({ code: 0 });
+    expect(await lastEvent('service.deployed')).toMatchObject({ by: 'h2', caller: 'alice' });
   });
 });

@@ -18,6 +18,8 @@ import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
 const sum = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex');
+/** Most looks start a docker command. */
+const poll = <T>(look: () => T) => expect.poll(look, { timeout: scene.HEAL_MS, interval: 500 });
 
 describe.skipIf(!available().ok)('the docker command on one of three hosts', () => {
   let bed: Bed;
@@ -83,7 +85,7 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
       // Newer commands need a plugin for BuildKit.
       const hasBuildKit = (await say('--version')).includes('version 20.');
       for (const DOCKER_BUILDKIT of hasBuildKit ? ['0', '1'] : ['0']) {
-        const noise = randomBytes(6_000_000);
+        const noise = randomBytes(2_000_000);
         writeFileSync(join(folder, 'noise'), noise);
         ok(await docker(['build', '--tag', 'built', folder], { cli, env: { DOCKER_BUILDKIT } }));
         const args = [
@@ -112,12 +114,12 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
       expect(await say('inspect', '--format', '{{.Id}}', id.slice(0, 12), id.slice(0, 6), 'far')).toBe(
         `${id}\n${id}\n${id}`,
       );
-      await expect.poll(() => say('logs', 'far')).toBe('h2');
-      await expect.poll(() => say('top', 'far')).toContain('sleep');
-      await expect
-        .poll(() => say('stats', '--no-stream', '--format', '{{.Name}} {{.PIDs}}', 'far'))
-        .toMatch(/far \d/);
-      const input = randomBytes(5_000_000);
+      await poll(() => say('logs', 'far')).toBe('h2');
+      await poll(() => say('top', 'far')).toContain('sleep');
+      await poll(() => say('stats', '--no-stream', '--format', '{{.Name}} {{.PIDs}}', 'far')).toMatch(
+        /far \d/,
+      );
+      const input = randomBytes(2_000_000);
       expect(
         await docker(['exec', '-i', 'far', 'sh', '-c', 'tee /data/in | md5sum; echo but >&2; exit 3'], {
           cli,
@@ -137,7 +139,7 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
       const sized = 'for _ in $(seq 200); do stty size | grep "29 97" && exit 6; sleep 0.1; done';
       const shell = `stty cols 97 rows 29; ${cli} exec -it far sh -c '${sized}'`;
       const terminal = () => run(['script', '-qec', shell, '/dev/null'], { env: dockerEnv(bed.host(1)) });
-      await expect.poll(terminal, { timeout: scene.HEAL_MS }).toMatchObject({ code: 6 });
+      await poll(terminal).toMatchObject({ code: 6 });
     });
 
     it('controls a container of another host', async () => {
@@ -147,7 +149,7 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
       const steps = { 'stop -t 0': 'exited', start: 'running', kill: 'exited', 'restart -t 0': 'running' };
       for (const [command, state] of Object.entries(steps)) {
         await say(...command.split(' '), 'far');
-        await expect.poll(() => engine('{{.State.Status}}')).toBe(state);
+        await poll(() => engine('{{.State.Status}}')).toBe(state);
       }
       const waiting = say('wait', 'far');
       await docker(['attach', 'far'], { cli, input: 'this\n' });
@@ -163,18 +165,14 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
     await Promise.all([start(1, 'web'), start(2, 'web'), start(2, 'twin'), start(3, 'twin', 'true')]);
     await start(3, 'only');
     for (const cli of DOCKER_CLIS)
-      await expect.poll(() => namesAt(1, [], { cli })).toBe('h1/web h2/twin h2/web only');
-    await expect.poll(() => namesAt(2, ['--all', '--filter=name=twin'])).toBe('h2/twin h3/twin');
-    await expect.poll(() => namesAt(1, ['--all', '--filter=node=h3'])).toBe('h3/twin only');
-    await expect
-      .poll(() => namesAt(1, ['--all', '--filter=node=h3', '--filter=before=only']))
-      .toBe('h3/twin');
-    await expect.poll(() => namesAt(3, ['--last=1'])).toBe('only');
+      await poll(() => namesAt(1, [], { cli })).toBe('h1/web h2/twin h2/web only');
+    await poll(() => namesAt(2, ['--all', '--filter=name=twin'])).toBe('h2/twin h3/twin');
+    await poll(() => namesAt(1, ['--all', '--filter=node=h3'])).toBe('h3/twin only');
+    await poll(() => namesAt(1, ['--all', '--filter=node=h3', '--filter=before=only'])).toBe('h3/twin');
+    await poll(() => namesAt(3, ['--last=1'])).toBe('only');
     expect(ok(await docker(['exec', 'web', 'hostname']))).toBe('h1');
     expect(ok(await docker(['exec', 'h2/web', 'hostname']))).toBe('h2');
-    await expect
-      .poll(() => errorOf('logs', 'twin'))
-      .toContain('several hosts have a container twin: write h2/twin or h3/twin');
+    await poll(() => errorOf('logs', 'twin')).toMatch(/h2\/twin.*h3\/twin/);
     expect(await errorOf('logs', 'none')).toContain('No such container: none');
     expect(await errorOf('ps', '--filter=colour=red')).toMatch(/invalid filter 'colour'/i);
   });
@@ -188,8 +186,8 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
   it('reaches other hosts while its own engine is down, but does not guess what a name means', async () => {
     await start(2, 'far');
     await bed.stopEngine(1);
-    await expect.poll(() => namesAt(1)).toBe('far');
-    await expect.poll(() => errorOf('kill', 'far')).toContain('may have a container far too: write h2/far');
+    await poll(() => namesAt(1)).toBe('far');
+    await poll(() => errorOf('kill', 'far')).toContain('h2/far');
     expect(ok(await docker(['exec', 'h2/far', 'hostname']))).toBe('h2');
   });
 
@@ -200,13 +198,11 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
       process.kill(enginePid, 'SIGSTOP');
       onTestFinished(() => void process.kill(enginePid, 'SIGCONT'));
     }
-    await expect.poll(() => namesAt(1)).toBe('far');
-    await expect
-      .poll(async () => (await open('/containers/json')).resume().headers.warning)
-      .toMatch(
-        /host h1 cannot be asked: no answer within 1.8 s.*host h3 cannot be asked: no answer within 1.8 s/,
-      );
-    await expect.poll(() => errorOf('kill', 'far')).toContain('may have a container far too: write h2/far');
+    await poll(() => namesAt(1)).toBe('far');
+    await poll(async () => (await open('/containers/json')).resume().headers.warning).toMatch(
+      /\bh1\b.*\bh3\b/,
+    );
+    await poll(() => errorOf('kill', 'far')).toContain('h2/far');
   });
 
   it('sees one host alone by a header or a path', async () => {
@@ -216,10 +212,10 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
     writeFileSync(join(env.DOCKER_CONFIG, 'config.json'), '{"HttpHeaders":{"X-Shoal-Node":"h2"}}');
     ok(await docker(['create', '--name=sent', BUSYBOX_IMAGE], { env }));
     expect(await containersOf(bed)).toContainEqual(expect.objectContaining({ host: 2, name: 'sent' }));
-    await expect.poll(() => namesAt(1, ['--all'], { env })).toBe('sent');
-    await expect
-      .poll(async () => JSON.parse(await text(await open('/node/h2/v1.41/containers/json?all=1'))))
-      .toMatchObject([{ Names: ['/sent'] }]);
+    await poll(() => namesAt(1, ['--all'], { env })).toBe('sent');
+    await poll(async () =>
+      JSON.parse(await text(await open('/node/h2/v1.41/containers/json?all=1'))),
+    ).toMatchObject([{ Names: ['/sent'] }]);
     expect((await open('/node/h9/containers/json')).resume().statusCode).toBe(404);
   });
 
@@ -229,7 +225,7 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
     const format = '{{.Actor.Attributes.name}}@{{index .Actor.Attributes "node.name"}}';
     const args = ['events', since, '--until=0s', '--filter=event=start', '--format', format];
     for (const cli of DOCKER_CLIS)
-      await expect.poll(async () => ok(await docker(args, { cli }))).toBe('at3@h3\nat1@h1\nat2@h2');
+      await poll(async () => ok(await docker(args, { cli }))).toBe('at3@h3\nat1@h1\nat2@h2');
   });
 
   it.skipIf(withoutSshd || !userInfo().shell?.endsWith('/bash'))(
@@ -264,15 +260,15 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
   it('works on both sides of a partition, and brings the missed events afterwards', async () => {
     const events = await follow(`/events?filters=${encodeURIComponent('{"event":["start","warning"]}')}`);
     await Promise.all([start(1, 'one'), start(2, 'two'), start(3, 'three')]);
-    await expect.poll(() => events.text).toContain('"three"');
+    await poll(() => events.text).toContain('"three"');
     await bed.partition([[1], [2, 3]]);
     expect(await namesAt(1)).toBe('one');
-    await expect.poll(() => namesAt(2)).toBe('three two');
+    await poll(() => namesAt(2)).toBe('three two');
     expect(ok(await reaching(() => dockerAt(bed.host(2), ['exec', 'three', 'hostname'])))).toBe('h3');
     await start(3, 'missed');
-    await expect.poll(() => events.text).toContain('host h3 cannot be asked');
+    await poll(() => events.text).toMatch(/"Action":"warning".*\bh3\b/);
     await bed.healAll();
-    await expect.poll(() => events.text, { timeout: scene.HEAL_MS }).toContain('"missed"');
+    await poll(() => events.text).toContain('"missed"');
     expect(events.text.match(/"(three|missed)"/g)).toEqual(['"three"', '"missed"']);
   });
 
@@ -290,11 +286,9 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
     bed.freeze(3);
     const list = await open('/containers/json');
     expect(JSON.parse(await text(list))).toMatchObject([{ Names: ['/one'] }]);
-    for (const name of ['h2', 'h3']) expect(list.headers.warning).toContain(`host ${name} cannot be asked`);
-    expect(await errorOf('logs', 'h2/two')).toContain('host h2 cannot be asked');
+    for (const name of ['h2', 'h3']) expect(list.headers.warning).toContain(name);
+    expect(await errorOf('logs', 'h2/two')).toMatch(/\bh2\b(?!\/)/);
     expect(ok(await docker(['exec', 'one', 'hostname']))).toBe('h1');
-    await expect
-      .poll(() => logs.map(({ destroyed, complete }) => destroyed && !complete))
-      .toEqual([true, true]);
+    await poll(() => logs.map(({ destroyed, complete }) => destroyed && !complete)).toEqual([true, true]);
   });
 });

@@ -1,13 +1,12 @@
 // Containers that mount /var/run/docker.sock get the mesh's socket (rule A1).
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { dockerIn, PLATFORM } from '../../hosts/docker-cli.ts';
-import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { fetchTraefik, TRAEFIK } from '../../hosts/traefik.ts';
@@ -60,10 +59,9 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     dockerIn(bed, container, SOCKET, ...args);
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-docker-socket', 3);
+    bed = await scene.mesh('e2e-docker-socket', 2);
+    await scene.deploy(bed, 1, 'tools', TOOLS);
   });
-
-  beforeEach(() => restore(bed, { tools: TOOLS }));
 
   afterAll(() => bed?.down());
 
@@ -81,7 +79,7 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
       '--filter=event=create',
     ];
     await expect
-      .poll(() => inside(mesh, ...events))
+      .poll(() => inside(mesh, ...events), { interval: 300 })
       .toMatch(/^\S+ service create \w+ \(.*name=tools_bare.*\)$/);
     await expect(inside(mesh, 'logs', bare.id)).rejects.toThrow('No such container');
     const rights = ['stat', '-c', '%a %g', SOCKET];
@@ -94,6 +92,7 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     const [platform] = await Promise.all([inside(container, ...PLATFORM), bed.startAgent(1)]);
     expect(platform).toBe('shoal');
     expect(await running(bed, 'tools_mesh')).toEqual([container]);
+    await scene.untilAllAlive(bed);
   });
 
   it('is replaced when the relay of its socket is killed', async () => {
@@ -116,7 +115,7 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     expect(await inside(await containerOf('old_tool', before), ...PLATFORM)).toBe('shoal');
   });
 
-  it('can be Traefik, which loses no request to an update, a restart of the agent or dead hosts', async ({
+  it('can be Traefik, which loses no request to an update, a restart of the agent or a dead host', async ({
     skip,
   }) => {
     const traefik = await fetchTraefik();
@@ -146,13 +145,9 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
       });
       await Promise.all([over, serving]);
     }
-    await untilServing(
-      'the deploy',
-      ['v1-h1', 'v1-h2', 'v1-h3'],
-      scene.deploy(bed, 1, 'site', traefikStack(1)),
-    );
+    await untilServing('the deploy', ['v1-h1', 'v1-h2'], scene.deploy(bed, 1, 'site', traefikStack(1)));
     answers.length = 0;
-    const updated = ['v2-h1', 'v2-h2', 'v2-h3'];
+    const updated = ['v2-h1', 'v2-h2'];
     await untilServing('the update', updated, scene.deploy(bed, 2, 'site', traefikStack(2)));
     await untilServing(
       'the restart',
@@ -162,8 +157,6 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
         .then(() => bed.startAgent(1))
         .then(() => scene.untilAllAlive(bed)),
     );
-    await bed.kill(3);
-    await untilServing('the loss of h3', ['v2-h1', 'v2-h2']);
     await bed.kill(2);
     await untilServing('the loss of h2', ['v2-h1']);
     expect(answers.filter((answer) => !/^v\d-h\d$/.test(answer))).toEqual([]);

@@ -1,25 +1,24 @@
-// Images that are built where `deploy` is called, and tasks that live together, on three hosts.
+// Images that `deploy` builds, images for another processor (rule N23), and tasks that live together. Host 1 has the classic
+// image store, and host 2 that of containerd.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Ran, shoal } from '../../cli/run.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { BUILDX, configWithBuildx } from '../../hosts/buildx.ts';
 import { running } from '../../hosts/containers.ts';
+import { dockerAt } from '../../hosts/docker-cli.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
-import { HEAL_MS, mesh } from '../../hosts/scenario.ts';
-import { available } from '../../hosts/setup.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { registryAvailable, registryOf } from '../../hosts/registry.ts';
+import { cli, deploy as deployText, HEAL_MS, mesh } from '../../hosts/scenario.ts';
 
-const ready = available();
-if (!ready.ok) console.warn(`left out: builds on real hosts, because ${ready.why}`);
-
-const BUILT = `services:
-  page:
-    build:
-      context: page
-      args: {TEXT: built}
-    deploy: {mode: global}
-    extra_hosts: ["host.docker.internal:host-gateway"]
-    dns_opt: ["timeout:2"]
-`;
+const needs = [await registryAvailable(), await BUILDX.fetch()];
+for (const need of needs) if (!need.ok) console.warn(`left out: builds on real hosts, because ${need.why}`);
+const FOREIGN = process.arch === 'arm64' ? 'linux/amd64' : 'linux/arm64';
+const QUICK = 'stop_grace_period: 0s, deploy: {mode: global, update_config: {parallelism: 0, monitor: 1s}}';
+const OPTIONS = 'extra_hosts: ["host.docker.internal:host-gateway"], dns_opt: ["timeout:2"]';
 
 /** A file of 2016, with images that these hosts have. */
 const OLD = `version: '2'
@@ -34,9 +33,6 @@ services:
     image: ${BUSYBOX_IMAGE}
     volumes_from:
       - app
-    environment:
-      - FOO
-      - BAR
   app:
     image: ${BUSYBOX_IMAGE}
   db:
@@ -48,56 +44,163 @@ volumes:
 `;
 
 let bed: Bed;
-beforeAll(async () => {
-  if (ready.ok) bed = await mesh('e2e-build', 3);
-});
-afterAll(() => bed?.down());
+let cwd: string;
+let config: string;
 
-async function deploy(stack: string, text: string, env: Record<string, string> = {}): Promise<void> {
-  const file = join(bed.host(1).dir, `${stack}.yml`);
-  writeFileSync(file, text);
-  ok(await bed.exec(1, ['shoal', 'deploy', '-f', file, stack], { env }));
+const envOf = (builder: number) => ({
+  PATH: process.env.PATH ?? '',
+  HOME: cwd,
+  DOCKER_HOST: `unix://${bed.host(builder).dockerSocket}`,
+  ...(builder === 2 ? { DOCKER_CONFIG: config } : { DOCKER_BUILDKIT: '0' }),
+});
+
+/** Builds with the engine of `builder`, like a laptop, and deploys through the other host. */
+function deploy(builder: number, stack: string, service: string, ...flags: string[]) {
+  writeFileSync(join(cwd, 'compose.yaml'), `services:\n  page: {${service}}\n`);
+  return shoal(['deploy', ...flags, stack], {
+    socket: bed.host(3 - builder).shoalSocket,
+    cwd,
+    env: envOf(builder),
+  });
 }
 
-it.skipIf(!ready.ok)('an image that was built on one host runs on all of them', async () => {
-  const folder = join(bed.host(1).dir, 'page');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'text'), 'built here\n');
-  writeFileSync(
-    join(folder, 'Dockerfile'),
-    `FROM ${WEB_IMAGE}\nARG TEXT\nLABEL text=$TEXT\nCOPY text /www/index.html\n`,
-  );
-  await deploy('site', BUILT);
-  const tasks = await running(bed, 'site_page');
-  expect(tasks.map(({ host }) => host).sort()).toEqual([1, 2, 3]);
-  for (const { host, id, labels } of tasks) {
-    expect(labels['text']).toBe('built');
-    expect((await bed.docker(host, 'exec', id, 'cat', '/www/index.html')).stdout).toBe('built here\n');
-    const { stdout } = await bed.docker(host, 'exec', id, 'cat', '/etc/hosts', '/etc/resolv.conf');
-    expect(stdout).toMatch(/^[\d.]+\s+host\.docker\.internal$/m);
-    expect(stdout).toContain('timeout:2');
-  }
-});
-
-it.skipIf(!ready.ok)('an old file with volumes_from runs its three services on one host', async () => {
-  await deploy('old', OLD, { FOO: 'one', BAR: 'two' });
-  await until('all four tasks run', HEAL_MS, async () => {
-    const found = await Promise.all(['web', 'fpm', 'app', 'db'].map((name) => running(bed, `old_${name}`)));
-    return found.every(({ length }) => length === 1);
+/** Returns the result of the deploy. */
+async function serve(builder: number, text: string): Promise<string> {
+  writeFileSync(join(cwd, 'text'), text);
+  const service = `build: {context: ., args: {LABEL: built}}, ${OPTIONS}, ${QUICK}`;
+  const { code, out, err } = await deploy(builder, 'site', service, '--build', '--json');
+  expect(code, out + err).toBe(0);
+  await until(`both hosts serve "${text}"`, HEAL_MS, async () => {
+    const tasks = await running(bed, 'site_page');
+    const pages = await Promise.all(
+      tasks.map(({ host, id }) => bed.docker(host, 'exec', id, 'cat', '/www/index.html')),
+    );
+    return pages.length === 2 && pages.every(({ stdout }) => stdout === text);
   });
-  const places = await Promise.all(['web', 'fpm', 'app'].map((name) => running(bed, `old_${name}`)));
-  expect(new Set(places.flat().map(({ host }) => host)).size).toBe(1);
-  const [fpm] = await running(bed, 'old_fpm');
-  const { stdout } = await bed.docker(fpm!.host, 'exec', fpm!.id, 'env');
-  expect(stdout).toMatch(/FOO=one\n(.*\n)*BAR=two|BAR=two\n(.*\n)*FOO=one/);
-});
+  return JSON.parse(out).data[0].result;
+}
 
-it.skipIf(!ready.ok)(
-  'a task with the network of another one has its names, and follows it to a new container',
-  async () => {
+/** `unit/mesh/platforms.test.ts` checks the words. */
+function expectRefusal({ code, err }: Ran): void {
+  expect([code, err.trim().split('\n').at(-1)]).toEqual([1, expect.stringContaining(FOREIGN)]);
+}
+
+const containers = async () => (await running(bed, 'site_page')).map(({ id }) => id).sort();
+const imagesOn = async (host: number, name: string) =>
+  ok(await bed.docker(host, 'images', '--format', '{{.Tag}}', name))
+    .split('\n')
+    .filter(Boolean);
+
+async function importForeign(host: number, image: string): Promise<void> {
+  const script = `tar -C ${cwd} -c text | docker import --platform ${FOREIGN} - ${image}`;
+  ok(await bed.exec(host, ['sh', '-c', script]));
+}
+
+describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', () => {
+  beforeAll(async () => {
+    bed = await mesh('e2e-build', 2, { classicStore: [1] });
+    expect((await bed.docker(2, 'info')).stdout).toContain('io.containerd.snapshotter');
+    cwd = join(bed.host(1).dir, 'site');
+    mkdirSync(cwd);
+    config = configWithBuildx(join(bed.host(1).dir, 'with-buildx'));
+    writeFileSync(
+      join(cwd, 'Dockerfile'),
+      `FROM ${WEB_IMAGE}\nARG LABEL\nLABEL text=$LABEL\nCOPY text /www/index.html\n`,
+    );
+    writeFileSync(join(cwd, 'text'), 'text');
+  });
+  afterAll(() => bed?.down());
+
+  it('run an image that one has built, with the arguments and options of its service', async () => {
+    expect(await serve(2, 'one')).toBe('created');
+    for (const { host, id, labels } of await running(bed, 'site_page')) {
+      expect(labels['text']).toBe('built');
+      const { stdout } = await bed.docker(host, 'exec', id, 'cat', '/etc/hosts', '/etc/resolv.conf');
+      expect(stdout).toMatch(/^[\d.]+\s+host\.docker\.internal$/m);
+      expect(stdout).toContain('timeout:2');
+    }
+  });
+
+  it('make no new release of unchanged files', async () => {
+    const before = await containers();
+    expect(await serve(2, 'one')).toBe('unchanged');
+    expect(await containers()).toEqual(before);
+  });
+
+  it('run what the other one has built, and prune it', async () => {
+    await serve(1, 'two');
+    expect(await cli(bed.host(1), 'rm', '--stack', 'site')).toMatchObject({ code: 0 });
+    // A machine that builds for another host keeps its images, like a laptop: here `latest` and one exact tag.
+    await until('only the images of the builders are left', HEAL_MS, async () => {
+      await cli(bed.host(1), 'image', 'prune');
+      return (await imagesOn(1, 'site-page')).length === 2 && (await imagesOn(2, 'site-page')).length === 2;
+    });
+  });
+
+  it('prune an image that the containerd store has built for its own agent', async () => {
+    writeFileSync(join(cwd, 'text'), 'own');
+    const { code, out, err } = await shoal(['deploy', 'own'], {
+      socket: bed.host(2).shoalSocket,
+      cwd,
+      env: envOf(2),
+    });
+    expect(code, out + err).toBe(0);
+    expect(await cli(bed.host(1), 'rm', '--stack', 'own')).toMatchObject({ code: 0 });
+    await until('no such image is left', HEAL_MS, async () => {
+      await cli(bed.host(1), 'image', 'prune');
+      return [...(await imagesOn(1, 'own-page')), ...(await imagesOn(2, 'own-page'))].length === 0;
+    });
+  });
+
+  it('refuse a build for another processor before it is sent', async () => {
+    const build = `build: {dockerfile_inline: "FROM scratch\\nCOPY text /", platforms: [${FOREIGN}]}`;
+    expectRefusal(await deploy(2, 'built', build));
+    expect(await imagesOn(1, 'built-page')).toEqual([]);
+  });
+
+  it('build an image anew that is here for another processor', async () => {
+    await importForeign(2, 'stale-page');
+    const { code, out, err } = await deploy(2, 'stale', `build: ., ${QUICK}`);
+    expect(code, out + err).toBe(0);
+  });
+
+  it.each([1, 2])('refuse an image for another processor that was loaded on host %i', async (host) => {
+    await importForeign(host, `loaded:${host}`);
+    expectRefusal(await deploy(1, 'loaded', `image: "loaded:${host}"`, '--detach'));
+  });
+
+  it('refuse a platform that no host emulates', async () => {
+    expectRefusal(await deploy(1, 'asked', `image: "loaded:1", platform: ${FOREIGN}`, '--detach'));
+  });
+
+  it("refuse a registry's image for another processor, also from docker stack deploy", async () => {
+    const registry = registryOf(bed, 5000);
+    await registry.start();
+    const image = `${registry.address}/foreign:1`;
+    await importForeign(1, image);
+    ok(await bed.docker(1, 'push', image));
+    const digest = ok(await bed.docker(1, 'inspect', '-f', '{{index .RepoDigests 0}}', image));
+    ok(await bed.docker(1, 'rmi', image));
+    expectRefusal(await deploy(1, 'pulled', `image: "${image}"`, '--detach'));
+    const stack = await dockerAt(bed.host(1), ['stack', 'deploy', '-c', join(cwd, 'compose.yaml'), 'swarm']);
+    expect(stack).toMatchObject({ code: 1, stderr: expect.stringContaining(FOREIGN) });
+    expectRefusal(await deploy(1, 'pinned', `image: "${digest}"`, '--detach'));
+  });
+
+  it('run the three services of an old file with volumes_from on one host', async () => {
+    await deployText(bed, 1, 'old', OLD);
+    await until('all four tasks run', HEAL_MS, async () => {
+      const found = await Promise.all(['web', 'fpm', 'app', 'db'].map((name) => running(bed, `old_${name}`)));
+      return found.every(({ length }) => length === 1);
+    });
+    const places = await Promise.all(['web', 'fpm', 'app'].map((name) => running(bed, `old_${name}`)));
+    expect(new Set(places.flat().map(({ host }) => host)).size).toBe(1);
+  });
+
+  it('give a task with the network of another one its names, and a new container with that one', async () => {
     const client = `client: {image: "${BUSYBOX_IMAGE}", network_mode: "service:vpn"}`;
     const others = `vpn: {image: "${WEB_IMAGE}"}\n  asker: {image: "${BUSYBOX_IMAGE}"}`;
-    await deploy('net', `services:\n  ${client}\n  ${others}\n`);
+    await deployText(bed, 1, 'net', `services:\n  ${client}\n  ${others}\n`);
     const idOf = async (service: string) => (await running(bed, `net_${service}`))[0];
     const page = async (service: string, url: string): Promise<string> => {
       const task = await idOf(service);
@@ -110,11 +213,11 @@ it.skipIf(!ready.ok)(
       });
     await untilServes();
     const before = await idOf('client');
-    ok(await bed.shoal(2, 'restart', 'net_vpn.1'));
+    await tell(bed.host(2), 'restart', 'net_vpn.1');
     await until('the client has a new container', HEAL_MS, async () => {
       const tasks = await running(bed, 'net_client');
       return tasks.length === 1 && tasks[0]?.id !== before?.id;
     });
     await untilServes();
-  },
-);
+  });
+});

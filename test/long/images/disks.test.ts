@@ -1,4 +1,4 @@
-// Logs and images do not fill the disks. Host 1 has the machine's Docker, and host 2 a newer one with the containerd image store.
+// Logs and images do not fill the disks. Host 1 has the classic image store, and host 2 that of containerd.
 
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -7,17 +7,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ImageList } from '../../../protocol/contract/images.ts';
 import type { Brought } from '../../../protocol/images/removal.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
-import { running } from '../../hosts/containers.ts';
+import { containersOf, running } from '../../hosts/containers.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
+import { tell } from '../../hosts/mesh.ts';
 import { registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { cli, deploy, HEAL_MS, idsOf, mesh, untilAllAlive } from '../../hosts/scenario.ts';
-import { available } from '../../hosts/setup.ts';
-import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: logs and images on real hosts, because ${ready.why}`);
-const hasNewer = ready.ok && available().ok;
-const released = await prepareRelease();
 
 const HOSTS = [1, 2];
 const LIMIT = { Type: 'json-file', Config: { 'max-file': '3', 'max-size': '10m' } };
@@ -26,11 +23,10 @@ const on = (host: number): string => `deploy: {placement: {constraints: ["node.h
 let bed: Bed;
 
 async function restartEngine(host: number, settings: object): Promise<void> {
-  const all = { ...settings, ...(hasNewer && { features: { 'containerd-snapshotter': true } }) };
   await bed.stopEngine(host);
   const script =
     'mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker && echo "$0" > /etc/docker/daemon.json';
-  ok(await bed.exec(host, ['sh', '-c', script, JSON.stringify(all)]));
+  ok(await bed.exec(host, ['sh', '-c', script, JSON.stringify(settings)]));
   await bed.startEngine(host);
 }
 
@@ -63,13 +59,10 @@ const listed = async (): Promise<ImageList> =>
   JSON.parse((await cli(bed.host(2), 'image', 'ls', '--json')).out).data;
 
 async function remove(stack: string): Promise<void> {
-  ok(await bed.shoal(1, 'rm', '--stack', stack));
-  await until(`the containers of ${stack} are gone`, HEAL_MS, async () => {
-    const left = await Promise.all(
-      HOSTS.map((host) => bed.docker(host, 'ps', '-aq', '-f', `name=${stack}_`)),
-    );
-    return left.every(({ stdout }) => stdout === '');
-  });
+  await tell(bed.host(1), 'rm', '--stack', stack);
+  await until(`the containers of ${stack} are gone`, HEAL_MS, async () =>
+    (await containersOf(bed)).every(({ task }) => !task.startsWith(`${stack}_`)),
+  );
 }
 
 async function prune(): Promise<void> {
@@ -79,11 +72,7 @@ async function prune(): Promise<void> {
 
 describe.skipIf(!ready.ok)('the disks of hosts', () => {
   beforeAll(async () => {
-    bed = await mesh('disks', 2, { oldDocker: [1], classicStore: [2] });
-    const archive = join(bed.host(2).dir, 'images.tar');
-    ok(await bed.docker(2, 'save', '-o', archive, BUSYBOX_IMAGE, WEB_IMAGE));
-    await restartEngine(2, {});
-    ok(await bed.docker(2, 'load', '-i', archive));
+    bed = await mesh('disks', 2, { classicStore: [1] });
   });
   afterAll(() => bed?.down());
 
@@ -108,13 +97,13 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
       await bed.startAgent(task!.host);
       await untilAllAlive(bed);
       expect(idsOf(await running(bed, service))).toEqual(idsOf([task!]));
-      ok(await bed.shoal(1, 'restart', service));
+      await tell(bed.host(1), 'restart', service);
       expect(idsOf(await running(bed, service))).not.toEqual(idsOf([task!]));
-      expect(ok(await bed.shoal(1, 'exec', `${service}.1`, 'cat', '/data/file'))).toContain('kept');
+      expect(await tell(bed.host(1), 'exec', `${service}.1`, 'cat', '/data/file')).toContain('kept');
     }
     await restartEngine(2, { 'log-opts': { 'max-size': '77m' } });
     await expect
-      .poll(() => logConfigOf('logs_other'), { timeout: HEAL_MS })
+      .poll(() => logConfigOf('logs_other'), { timeout: HEAL_MS, interval: 500 })
       .toEqual({ Type: 'json-file', Config: { 'max-size': '77m' } });
     await remove('logs');
   });
@@ -149,10 +138,10 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
   it('keep the builds of a history, and lose all of them with the service', async () => {
     const before = await Promise.all(HOSTS.map(idsOn));
     const releases: string[] = [];
-    for (let count = 0; count < 3; count += 1) releases.push(await release('old', 'deploy: {mode: global}'));
+    for (let count = 0; count < 2; count += 1) releases.push(await release('old', 'deploy: {mode: global}'));
     await prune();
-    expect((await cli(bed.host(1), 'image', 'ls')).out).toMatch(
-      /old-app:\w{12} +h2 .* built +current version +old_app/,
+    expect((await listed()).images).toContainEqual(
+      expect.objectContaining({ host: 'h2', origin: 'built', use: 'current', services: ['old_app'] }),
     );
     for (const host of HOSTS) for (const image of releases) expect(await has(host, image), image).toBe(true);
     await remove('old');
@@ -161,9 +150,8 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
     );
 
     await bed.stopAgent(2);
-    const partly = await cli(bed.host(1), 'image', 'prune');
-    expect(partly.code).toBe(1);
-    expect(partly.err).toContain('no answer from h2');
+    const partly = await cli(bed.host(1), 'image', 'prune', '--json');
+    expect([partly.code, JSON.parse(partly.out).data.silent]).toMatchObject([1, [{ host: 'h2' }]]);
     // The notes of host 2 say that the grace is over, so it needs no command.
     const file = join(bed.host(2).dataDir, 'images.json');
     const notes: Brought[] = JSON.parse(readFileSync(file, 'utf8'));
@@ -173,7 +161,7 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
     );
     await bed.startAgent(2);
     await untilAllAlive(bed);
-    await expect.poll(() => idsOn(2), { timeout: HEAL_MS }).toEqual(before[1]);
+    await expect.poll(() => idsOn(2), { timeout: HEAL_MS, interval: 500 }).toEqual(before[1]);
     await prune();
     expect(await idsOn(1)).toEqual(before[0]);
   });
@@ -192,17 +180,9 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
     await bed.kill(1);
     await bed.raise(1);
     await until('the task runs again', HEAL_MS, async () => (await running(bed, 'kept_app')).length === 1);
-    await until('host 2 has its copy again', 60_000 + HEAL_MS, () => has(2, image));
-    const { out } = await cli(bed.host(1), 'history', 'kept_app');
-    expect(out.match(/\S+(?= \(no host has it\))/g)).toEqual([former]);
-  });
-
-  it.skipIf(!released.ok)('are listed without a host of 0.2, which is named', async () => {
-    await bed.stopAgent(2);
-    await startReleasedAgent(bed, 2);
-    await untilAllAlive(bed);
-    const { data } = JSON.parse((await cli(bed.host(1), 'image', 'ls', '--json')).out);
-    expect(data.silent).toEqual([{ host: 'h2', reason: expect.stringContaining('update it') }]);
-    expect(data.images).toContainEqual(expect.objectContaining({ host: 'h1', services: ['kept_app'] }));
+    await expect.poll(() => has(2, image), { timeout: 60_000 + HEAL_MS, interval: 2_000 }).toBe(true);
+    const versions = JSON.parse(await tell(bed.host(1), 'history', 'kept_app', '--json')).data;
+    expect(versions).toMatchObject([{ image }, { image: former, isImageGone: true }]);
+    expect(versions[0].isImageGone).toBeFalsy();
   });
 });

@@ -1,29 +1,27 @@
-// Only the layers that a host lacks travel. Host 1 has the machine's Docker, host 2 a newer one, and host 3 the containerd image store.
+// Only the layers that a host lacks travel. Host 1 has Docker 20.10, host 2 a current one with the classic image store,
+// and host 3 the containerd image store.
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { shoal } from '../../cli/run.ts';
 import { carryImage } from '../../engine/carry-image.ts';
-import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
-import { must, run } from '../../hosts/run.ts';
-import { HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { HEAL_MS, mesh } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
 const ready = available();
 if (!ready.ok) console.warn(`left out: layers on real hosts, because ${ready.why}`);
-const OLD = '3940b113';
-const hasHistory = (await run(['git', '-C', REPO, 'cat-file', '-e', OLD])).code === 0;
 
-const BASE = Number(process.env.SHOAL_TEST_BASE_MB ?? 20) * 1e6;
-const LITTLE = 1e6;
+const BASE = Number(process.env.SHOAL_TEST_BASE_MB ?? 5) * 1e6;
+/** More than a small layer and all other traffic of a deploy. */
+const LITTLE = 1.2e6;
 const HOSTS = [1, 2, 3];
 
 let bed: Bed;
@@ -91,6 +89,7 @@ async function deploy(
   return { sent, hosts };
 }
 
+// Each test goes on where the last has ended.
 describe.skipIf(!ready.ok)('an image with one changed line', () => {
   beforeAll(async () => {
     bed = await mesh('layers', 3, { oldDocker: [1], classicStore: [2] });
@@ -133,7 +132,6 @@ describe.skipIf(!ready.ok)('an image with one changed line', () => {
   ])('goes from host %i to host %i without its base', async (from, to) => {
     const image = `pair:${from}-${to}`;
     writeFileSync(join(cwd, 'text'), image);
-    for (const host of [from, to]) await carry(1, host, 'base:1', []);
     await build(from, image);
     expect(await carry(from, to, image)).toBeLessThan(LITTLE);
     const { stdout } = await bed.docker(to, 'run', '--rm', '--entrypoint', 'cat', image, '/www/index.html');
@@ -145,7 +143,6 @@ describe.skipIf(!ready.ok)('an image with one changed line', () => {
   it.each([1, 3])('is not kept by host %i if a layer is missing', async (to) => {
     const image = `lacking:${to}`;
     writeFileSync(join(cwd, 'text'), randomBytes(200_000));
-    await carry(1, 2, 'base:1', []);
     await build(2, image);
     const source = engineOf(2);
     await expect(carry(2, to, image, await source.layerChains())).rejects.toThrow();
@@ -153,20 +150,6 @@ describe.skipIf(!ready.ok)('an image with one changed line', () => {
     expect((await bed.docker(to, 'image', 'inspect', image)).code).not.toBe(0);
     await carry(2, to, image, []);
     ok(await bed.docker(to, 'run', '--rm', '--entrypoint', 'true', image));
-  });
-
-  it.skipIf(!hasHistory)('travels as a whole to and from a host of 0.2', async () => {
-    const tree = join(cwd, '..', 'old');
-    mkdirSync(tree);
-    await must(['sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', REPO, OLD, tree]);
-    symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
-    await bed.stopAgent(1);
-    await bed.startAgent(1, { tree });
-    await untilAllAlive(bed);
-    expect((await deploy(2, 2, 'fetched by 0.2')).hosts[0]).toBeGreaterThan(BASE);
-    expect((await deploy(2, 1, 'sent to 0.2')).sent).toBeGreaterThan(BASE);
-    const { hosts } = await deploy(1, 1, 'fetched from 0.2');
-    expect(hosts[1]! + hosts[2]!).toBeGreaterThan(BASE);
   });
 
   it('leaves no temporary files', async () => {
