@@ -75,7 +75,7 @@ export async function calm(calming: Calm, roundAt: number): Promise<Breach[]> {
     history.look = look;
     const breaches = breachesOf(history);
     const isLong = look.at - changedAt > LONGEST_MS;
-    const isQuiet = lastingOf(look).length === look.troubles.length || look.isMixed || isLong;
+    const isQuiet = lastingOf(look).length === look.troubles.length || isLong;
     if (breaches.length === 0 && isQuiet) Object.assign(world.facts, look.facts);
     if (breaches.length === 0 ? isQuiet : isLong) return breaches;
     if (breaches.some(({ isFinal }) => isFinal)) return breaches.filter(({ isFinal }) => isFinal);

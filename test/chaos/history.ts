@@ -97,8 +97,6 @@ export interface Look {
   facts: Record<string, string>;
   /** those of all hosts */
   troubles: Lasting[];
-  /** an agent of release 0.3.0 is left, which has its own words for troubles */
-  isMixed: boolean;
   /** those that run or are paused. `task` is the container's name if it has no task. */
   containers: { host: string; task: string; state: string }[];
   volumes: { host: string; name: string }[];

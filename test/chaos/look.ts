@@ -1,8 +1,9 @@
 // Looks at the mesh from outside: by requests, `--json`, and the engines of the hosts.
 import { readFileSync } from 'node:fs';
-import { type Host, ok } from '../hosts/bed.ts';
+import Docker from 'dockerode';
+import type { Host } from '../hosts/bed.ts';
 import { visit } from '../hosts/public/visitor.ts';
-import { cli } from '../hosts/scenario.ts';
+import { cli, HEAL_MS } from '../hosts/scenario.ts';
 import { ADMIN, type Lasting, type Look, PORTS, STACKS, type Told } from './history.ts';
 import { toldOf } from './watch.ts';
 import type { World } from './world.ts';
@@ -16,21 +17,21 @@ async function dataOf(host: Host, ...words: string[]) {
   return out.startsWith('{') ? JSON.parse(out).data : undefined;
 }
 
-async function engineOf({ bed }: World, { index, name: host }: Host) {
-  const lines = async (...words: string[]) =>
-    ok(await bed.docker(index, ...words))
-      .split('\n')
-      .filter(Boolean);
-  const format = '{{.State}} {{.Names}} {{.Label "shoal.service"}} {{.Label "shoal.task"}}';
-  const containers = (await lines('ps', '--format', format)).map((line) => {
-    const [state = '', name = '', service = '', slot = ''] = line.split(' ');
-    return { host, state, task: slot ? `${service}.${slot.split('.').at(-1)}` : name };
+async function engineOf({ bed }: World, { index, name: host, dockerSocket }: Host) {
+  const docker = new Docker({ socketPath: dockerSocket, timeout: HEAL_MS });
+  const listed = await docker.listContainers();
+  const containers = listed.map(({ State: state, Names, Labels }) => {
+    const slot = Labels['shoal.task']?.split('.').at(-1);
+    const name = Names[0]?.slice(1) ?? '';
+    return { host, state, task: slot ? `${Labels['shoal.service']}.${slot}` : name };
   });
+  const proxies = listed.filter(({ Labels }) => 'shoal.proxy' in Labels);
+  const { Volumes } = await docker.listVolumes();
   const status = readFileSync(`/proc/${bed.agentPid(index)}/status`, 'utf8');
   return {
     containers,
-    proxy: (await lines('ps', '--filter', 'label=shoal.proxy', '--format', '{{.Image}}')).join(),
-    volumes: (await lines('volume', 'ls', '--quiet')).map((name) => ({ host, name })),
+    proxy: proxies.map(({ Image }) => Image.replace(/@.*/, '')).join(),
+    volumes: (Volumes ?? []).map(({ Name: name }) => ({ host, name })),
     agent: { host, megabytes: Math.round(Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) / 1024) },
   };
 }
@@ -126,7 +127,6 @@ export async function lookAt(world: World, host: Host, calmAt: number): Promise<
     facts: { ...facts, ...(await meshFacts(hosts, meant)) },
     servesSince: isRead ? servedSince(world, meant, calmAt, at) : null,
     troubles: await troublesOf(world, at),
-    isMixed: world.older.size > 0,
     volumes: engines.flatMap(({ volumes }) => volumes),
     agents: engines.map(({ agent }) => agent),
   };

@@ -1,7 +1,6 @@
 // `npm run chaos -- --seed 7 --minutes 10`: a real application on real hosts, under random commands and faults.
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { REPO } from '../hosts/agent.ts';
 import { messageOf } from '../hosts/run.ts';
 import { runChaos } from './run.ts';
 
@@ -11,20 +10,18 @@ function wholeNumber(text: string): number {
 }
 
 const { seed, minutes, steps } = new Command('npm run chaos --')
-  .description('Every fifth seed begins with the agents of release 0.3.0.')
+  .description('Every fifth seed begins with the agents of release 0.4.')
   .option('--seed <number>', 'decides the steps and their order', wholeNumber, 1)
   .option('--minutes <number>', 'begin no round after this time', wholeNumber, 10)
   .option('--steps <list>', 'play these rounds instead, such as power-loss:owner+deploy:staging,prune:h2')
   .parse()
   .opts<{ seed: number; minutes: number; steps?: string }>();
 
-const folder = join(REPO, '.test-runs', `chaos-${seed}`);
 try {
-  const { breaches, rounds } = await runChaos({
+  const { breaches, rounds, folder } = await runChaos({
     seed,
     minutes,
     steps,
-    folder,
     isOlder: seed % 5 === 0,
     say: console.log,
   });

@@ -58,7 +58,7 @@ export function operatorOf(world: World, pick: Choose): Operator {
     return command;
   }
   function deploy(stack: string, release: string, wish: Wish = {}): Promise<Command> {
-    const { facts, store, registry, older } = world;
+    const { facts, store, registry } = world;
     const replicas = facts[`replicas:${stack}`] ?? (stack === 'production' ? '4' : '2');
     const token = facts[`token:${stack}`] ?? 'first';
     const env = {
@@ -66,7 +66,6 @@ export function operatorOf(world: World, pick: Choose): Operator {
       ...{ BACKUPS: store.to, BACKUP_PASSWORD: 'only-for-tests', BACKUP_KEYS: store.credentials },
       REGISTRY: registry.address,
       FAILURE_ACTION: stack === 'staging' ? 'rollback' : 'pause',
-      FAILOVER: older.size > 0 ? 'manual' : 'fenced',
     };
     const claims = {
       [`release:${stack}`]: release,

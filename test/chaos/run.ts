@@ -1,8 +1,10 @@
 // A run: rounds of steps, the end of their faults, and a calm in which the promises are judged.
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { REPO } from '../hosts/agent.ts';
 import { messageOf } from '../hosts/run.ts';
+import { api } from '../hosts/scenario.ts';
 import { type Calm, calm } from './calm.ts';
 import { type Command, type History, type Played, STACKS, volumesOf } from './history.ts';
 import { type Operator, operatorOf } from './operator.ts';
@@ -20,10 +22,8 @@ export interface Run {
   minutes: number;
   /** a list of rounds, which is played instead of chosen ones */
   steps?: string | undefined;
-  /** the agents begin as those of release 0.3.0 */
+  /** the agents begin as those of release 0.4 */
   isOlder: boolean;
-  /** where a failed run keeps its timeline, its history and the logs of the agents */
-  folder: string;
   say(line: string): void;
 }
 
@@ -31,6 +31,8 @@ export interface Outcome {
   breaches: Breach[];
   /** the rounds that were played, as `--steps` takes them */
   rounds: string[];
+  /** has the timeline, the history and the logs of the agents */
+  folder: string;
 }
 
 /** Plays steps that overlap. The faults last long enough for a takeover, or end before anybody has noticed them. */
@@ -64,12 +66,12 @@ function succeeded({ code, line, output }: Command): void {
  * Deploys both stacks, each with a first backup. All of production is on h1 at first, so that it could go on taking orders
  * there when h1 is cut off.
  */
-async function openShops(operator: Operator): Promise<void> {
+async function openShops({ bed }: World, operator: Operator): Promise<void> {
   const opened = STACKS.map(async (stack) => {
     succeeded(await operator.deploy(stack, 'first'));
     for (const volume of stack === 'production' ? volumesOf(stack) : []) {
-      const move = await operator.shoal(`volume move ${volume} --to h1`);
-      if (!move.output.includes('is on h1 already')) succeeded(move);
+      const { data } = await api(bed.host(1)).call('GET /volumes/:volume', { params: { volume } });
+      if (data.host !== 'h1') succeeded(await operator.shoal(`volume move ${volume} --to h1`));
     }
     succeeded(await operator.shoal(`backups run ${stack}`));
   });
@@ -104,17 +106,23 @@ function keep(history: History, { bed, folder }: World, breaches: Breach[]): voi
   for (const { name, logFile } of bed.hosts()) cpSync(logFile, join(folder, `${name}.log`));
 }
 
+/** Makes a folder that no other run has, even one with the same seed. */
+function makeFolder(seed: number): string {
+  const parent = join(REPO, '.test-runs');
+  mkdirSync(parent, { recursive: true });
+  return mkdtempSync(join(parent, `chaos-${seed}-`));
+}
+
 export async function runChaos(run: Run): Promise<Outcome> {
-  const { seed, folder, isOlder } = run;
+  const { seed, isOlder } = run;
   const steps = await loadSteps();
   if (run.steps !== undefined) readRounds(run.steps, steps);
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
+  const folder = makeFolder(seed);
   return withWorld(folder, isOlder, async (world) => {
     const pick = chooserOf(seed, 'calm');
     const [operator, rounds] = [operatorOf(world, pick), [] as string[]];
-    await openShops(operator);
-    if (!isOlder) succeeded(await lockAdmin(operator));
+    await openShops(world, operator);
+    succeeded(await lockAdmin(operator));
     run.say('both shops are open');
     const watch = startWatch(world);
     const breaches = await playRounds(
@@ -126,6 +134,6 @@ export async function runChaos(run: Run): Promise<Outcome> {
     watch.read();
     watch.stop();
     keep(world.history, world, breaches);
-    return { breaches, rounds };
+    return { breaches, rounds, folder };
   });
 }

@@ -16,7 +16,7 @@ import { setUp } from '../hosts/setup.ts';
 import { BEDS_DIR } from '../hosts/state.ts';
 import { prepareRelease, treeOf } from '../long/upgrade/released.ts';
 import { type Receiver, startReceiver } from '../receivers.ts';
-import { emptyHistory, type History, STACKS } from './history.ts';
+import { emptyHistory, type History } from './history.ts';
 
 const APPS = ['nginx', 'python', 'postgres'] as const;
 /** The hosts whose volumes lie on a disk of their own, which can fill up. */
@@ -29,9 +29,9 @@ export interface World {
   store: Awaited<ReturnType<typeof startS3>>;
   receiver: Receiver;
   history: History;
-  /** where a failed run keeps its files */
+  /** where the run keeps its files */
   folder: string;
-  /** names of the hosts whose agents are still those of release 0.3.0 */
+  /** names of the hosts whose agents are still those of release 0.4 */
   older: Set<string>;
   /** the facts of the last look */
   facts: Record<string, string>;
@@ -39,7 +39,7 @@ export interface World {
 
 export const hostNamed = ({ bed }: World, name: string): Host => bed.host(Number(name.slice(1)));
 
-export const launchOf = (isOlder: boolean) => (isOlder ? { tree: treeOf('0.3.0') } : {});
+export const launchOf = (isOlder: boolean) => (isOlder ? { tree: treeOf() } : {});
 
 /** Puts all images into the registry, as users have them. So a host that has pruned one can pull it. */
 async function publishImages(bed: Bed, { address, store }: Registry): Promise<void> {
@@ -65,7 +65,7 @@ async function publishImages(bed: Bed, { address, store }: Registry): Promise<vo
   ]);
 }
 
-/** Raises the world for as long as `use` runs. `isOlder`: all agents begin as those of release 0.3.0. */
+/** Raises the world for as long as `use` runs. `isOlder`: all agents begin as those of release 0.4. */
 export async function withWorld<T>(
   folder: string,
   isOlder: boolean,
@@ -73,7 +73,7 @@ export async function withWorld<T>(
 ): Promise<T> {
   for (const ready of [
     await setUp(console.warn, { 'docker-registry': 'docker-registry', ...BIND_TOOLS }),
-    ...(isOlder ? [await prepareRelease('0.3.0')] : []),
+    ...(isOlder ? [await prepareRelease()] : []),
   ])
     if (!ready.ok) throw new Error(ready.why);
   await using stack = new AsyncDisposableStack();
@@ -81,9 +81,7 @@ export async function withWorld<T>(
   stack.defer(() => bed.down());
   const receiver = await startReceiver(outsideOf(bed));
   stack.defer(() => receiver.close());
-  // Users of release 0.3.0 have made their records by hand.
-  const byHand = STACKS.flatMap((name) => bed.hosts().map(({ address }) => `${name} A ${address}`));
-  const bind = await startBind(bed.host(1).dir, outsideOf(bed), 53, 'test', isOlder ? byHand : []);
+  const bind = await startBind(bed.host(1).dir, outsideOf(bed), 53, 'test');
   stack.defer(() => bind.close());
   const registry = registryOf(bed, 5000);
   const older = new Set(isOlder ? bed.hosts().map(({ name }) => name) : []);
@@ -106,6 +104,6 @@ export async function withWorld<T>(
   await untilAllAlive(bed);
   await tell(bed.host(1), 'domains', 'set', '--image', `${registry.address}/caddy`);
   await tell(bed.host(1), 'notify', 'add', '--kind', 'webhook', `${receiver.url}/alerts`);
-  if (!isOlder) await addZone(bed, bind, 'test', '--private');
+  await addZone(bed, bind, 'test', '--private');
   return await use(world);
 }

@@ -57,6 +57,6 @@ export const lastingOf = ({ troubles, servesSince, at }: Look): Lasting[] =>
   troubles.filter(({ since }) => at - Math.max(since, servesSince ?? at) > TROUBLES_END_MS);
 
 export const troublesEnd = ({ look }: History): string[] =>
-  (look && !look.isMixed ? lastingOf(look) : [])
+  (look ? lastingOf(look) : [])
     .filter(({ text }) => !ENDING.test(text.replace(READING, '')))
     .map(({ text }) => `all works, and this names neither a command that ends it nor a time: ${text}`);

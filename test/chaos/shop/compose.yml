@@ -1,7 +1,7 @@
 # The shop of the chaos test. nginx and the app have the same port, and all stacks the same password, so that a
 # connection to the wrong container gets an answer, which names its service.
 x-copies: &copies
-  x-shoal: {copies: 1, every: 5s, failover: "${FAILOVER}", after: 10s}
+  x-shoal: {copies: 1, every: 5s, failover: fenced, after: 10s}
 
 services:
   web:

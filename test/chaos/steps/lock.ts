@@ -12,7 +12,7 @@ export async function lockAdmin({ shoal }: Operator) {
 export default {
   by: 'operator',
   on: 'mesh',
-  may: (turn) => turn.older.size === 0 && runs(turn, 'staging'),
+  may: (turn) => runs(turn, 'staging'),
   async play(turn) {
     await turn.shoal('expose staging_app --access public', { claims: { lock: 'no' } });
     await pause(turn.pick([0, 3_000, 10_000]));

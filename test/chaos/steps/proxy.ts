@@ -4,7 +4,6 @@ import type { Step } from '../step.ts';
 export default {
   by: 'operator',
   on: 'mesh',
-  may: ({ older }) => older.size === 0,
   play({ shoal, facts, registry }) {
     const proxy = `${registry.address}/caddy${facts.proxy?.endsWith(':next') ? '' : ':next'}`;
     return shoal(`domains set --image ${proxy}`, { claims: { proxy } });

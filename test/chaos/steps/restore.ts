@@ -1,13 +1,11 @@
 // An operator makes two backups, and takes both volumes back to the moment at which the second began.
 // That loses the orders since the first.
 import { volumesOf } from '../history.ts';
-import { runs, type Step } from '../step.ts';
+import type { Step } from '../step.ts';
 
 export default {
   by: 'operator',
   on: 'stack',
-  // Release 0.3.0 takes a backup that ends after the time.
-  may: (turn) => turn.older.size === 0 && runs(turn, turn.stack),
   async play({ shoal, stack, history }) {
     const line = `backups run ${stack}`;
     await shoal(line);

@@ -5,7 +5,6 @@ import type { Step } from '../step.ts';
 export default {
   by: 'operator',
   on: 'mesh',
-  may: ({ older }) => older.size === 0,
   async play({ shoal, facts, bed, bind }) {
     if (facts.zone === 'yes') return shoal('domains zone rm test', { claims: { zone: 'no' } });
     for (const { name, address } of bed.hosts())

@@ -1,8 +1,7 @@
 // One fixed list of steps of the chaos test. `npm run chaos` plays chosen ones.
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { runChaos } from '../../chaos/run.ts';
-import { REPO } from '../../hosts/agent.ts';
 import { available } from '../../hosts/setup.ts';
 
 const STEPS = [
@@ -12,16 +11,15 @@ const STEPS = [
 ].join(',');
 
 it.skipIf(!available().ok)('the eight promises hold through a bad day', async () => {
-  const folder = join(REPO, '.test-runs', 'chaos-steps');
-  const outcome = await runChaos({
+  const { breaches, rounds, folder } = await runChaos({
     // It cuts the owner off alone, and lets both faults last until the takeover.
     seed: 39,
     minutes: 0,
     steps: STEPS,
     isOlder: false,
-    folder,
     say: console.log,
   });
-  expect(outcome, `see ${folder}/timeline.html`).toEqual({ breaches: [], rounds: expect.any(Array) });
-  expect(outcome.rounds).toHaveLength(3);
+  expect(breaches, `see ${folder}/timeline.html`).toEqual([]);
+  expect(rounds).toHaveLength(3);
+  rmSync(folder, { recursive: true });
 });

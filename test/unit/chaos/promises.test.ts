@@ -37,7 +37,6 @@ const look = (more: Partial<Look>): Look => ({
     items: {},
     facts: {},
     troubles: [],
-    isMixed: false,
     containers: [],
     volumes: [],
     agents: [],
