@@ -1,15 +1,16 @@
 #!/bin/sh
-# build.sh FOLDER [MIRROR]: makes the kernel, the initrd and the disk of a new Debian 13 server in FOLDER. It has no Docker.
+# build.sh FOLDER PACKAGES [MIRROR]: makes the kernel, the initrd and the disk of a new Debian 13 server in FOLDER.
+# It has no Docker, unless PACKAGES names it: a list with commas, which may be empty.
 # Its apt reads a folder on the disk, so packages are installed for real on a machine that reaches no mirror.
 set -eu
-folder=$1 root=$1/root
-shift
+folder=$1 root=$1/root packages=$2
+shift 2
 
 SERVER=linux-image-cloud-amd64,systemd-sysv,udev,dbus,libpam-systemd,openssh-server,sudo,apparmor,iproute2,procps,curl,ca-certificates
 OFFERED='docker.io docker-cli iptables nftables wireguard-tools ufw xfsprogs rsync nfs-kernel-server'
 
 # The initrd holds only the modules for the disk, since an emulated processor unpacks it slowly.
-mmdebstrap --quiet --variant=apt --include=$SERVER --skip=cleanup/apt/lists --dpkgopt=force-unsafe-io --dpkgopt=force-confold \
+mmdebstrap --quiet --variant=apt --include="$SERVER${packages:+,$packages}" --skip=cleanup/apt/lists --dpkgopt=force-unsafe-io --dpkgopt=force-confold \
   --essential-hook='mkdir -p "$1/etc/initramfs-tools/conf.d"; echo MODULES=list >"$1/etc/initramfs-tools/conf.d/vm"' \
   --essential-hook='printf "virtio_pci\nvirtio_blk\next4\n" >"$1/etc/initramfs-tools/modules"' \
   --customize-hook="chroot \"\$1\" apt-get install -qq --download-only --reinstall $OFFERED" \

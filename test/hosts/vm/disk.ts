@@ -1,6 +1,14 @@
-// The disks of virtual machines: one that is made once from Debian's packages, and a copy of it for each machine.
+// The disks of virtual machines: one that is made once for each list of packages, and a copy of it for each machine.
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { Laptop } from '../laptop.ts';
 import { debianArchive } from '../newer-docker.ts';
@@ -9,10 +17,12 @@ import { BEDS_DIR, type Host } from '../state.ts';
 
 const SCRIPT = join(import.meta.dirname, 'build.sh');
 const BUILD_MS = 1_800_000;
-const recipe = createHash('sha256').update(readFileSync(SCRIPT)).digest('hex').slice(0, 16);
 
-/** Holds `kernel`, `initrd` and `disk`. A changed script gives another folder, so they are made again. */
-export const SYSTEM = join(BEDS_DIR, '.vm', recipe);
+/** Returns the folder with `kernel`, `initrd` and `disk`. A changed script or list gives another one, so they are made again. */
+function systemOf(packages: readonly string[]): string {
+  const recipe = createHash('sha256').update(readFileSync(SCRIPT)).update(packages.join()).digest('hex');
+  return join(BEDS_DIR, '.vm', recipe.slice(0, 16));
+}
 
 export const diskOf = (host: Host): string => join(host.dir, 'disk.raw');
 
@@ -20,25 +30,33 @@ export const diskOf = (host: Host): string => join(host.dir, 'disk.raw');
 export const spareDiskOf = (host: Host): string => join(host.dir, 'spare.raw');
 
 /** Makes the system unless it is kept, and announces that in one line. */
-export async function buildSystem(say: (line: string) => void): Promise<void> {
-  if (existsSync(SYSTEM)) return;
-  say(`making a disk with Debian 13 in ${SYSTEM}, once (800 MB, some minutes)`);
-  mkdirSync(join(SYSTEM, '..'), { recursive: true });
-  const work = mkdtempSync(`${SYSTEM}-`);
+export async function buildSystem(say: (line: string) => void, packages: readonly string[]): Promise<void> {
+  const system = systemOf(packages);
+  if (existsSync(system)) return;
+  say(`making a disk with Debian 13 in ${system}, once (800 MB, some minutes)`);
+  mkdirSync(join(system, '..'), { recursive: true });
+  const work = mkdtempSync(`${system}-`);
   // On other systems than Debian, mmdebstrap chooses the mirror.
   const mirror = await debianArchive().catch(() => []);
   try {
     // Its mounts end with its namespace, even if it is killed.
-    await must(['unshare', '--mount', 'sh', SCRIPT, work, mirror].flat(), { timeoutMs: BUILD_MS });
+    await must(['unshare', '--mount', 'sh', SCRIPT, work, packages.join(), mirror].flat(), {
+      timeoutMs: BUILD_MS,
+    });
     // Another run may have been faster.
-    if (!existsSync(SYSTEM)) renameSync(work, SYSTEM);
+    if (!existsSync(system)) renameSync(work, system);
   } finally {
     await must(['rm', '-rf', '--one-file-system', work]);
   }
 }
 
-/** Gives a machine its disk, with what a provider writes there: name, address, name server and keys. */
-export async function makeDisk(host: Host, gateway: string, laptop: Laptop): Promise<void> {
+/** Gives a machine its kernel and its disk, with what a provider writes there: name, address, name server and keys. */
+export async function makeDisk(
+  host: Host,
+  gateway: string,
+  laptop: Laptop,
+  packages: readonly string[],
+): Promise<void> {
   const files = {
     hostname: `${host.name}\n`,
     hosts: `127.0.0.1 localhost\n127.0.1.1 ${host.name}\n`,
@@ -48,7 +66,9 @@ export async function makeDisk(host: Host, gateway: string, laptop: Laptop): Pro
     'ssh/host_key': readFileSync(join(laptop.dir, 'host'), 'utf8'),
   };
   mkdirSync(host.dir, { recursive: true });
-  await must(['cp', '--sparse=always', join(SYSTEM, 'disk'), diskOf(host)]);
+  const system = systemOf(packages);
+  for (const name of ['kernel', 'initrd']) symlinkSync(join(system, name), join(host.dir, name));
+  await must(['cp', '--sparse=always', join(system, 'disk'), diskOf(host)]);
   await must(['truncate', '--size=3G', spareDiskOf(host)]);
   const commands = Object.entries(files).map(([path, text], at) => {
     const source = join(host.dir, `etc-${at}`);

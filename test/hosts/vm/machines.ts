@@ -1,5 +1,5 @@
 // A bed of virtual machines with Debian 13: their own kernel, systemd, cgroup v2, AppArmor, WireGuard and page cache.
-// They begin as new servers without Docker, and get all else from the bed's laptop, as a user's do.
+// They begin as new servers, by default without Docker, and get all else from the bed's laptop, as a user's do.
 import { join } from 'node:path';
 import { REPO } from '../agent.ts';
 import { createBed, type Hosts, statusOf } from '../bed.ts';
@@ -35,22 +35,29 @@ export interface Machines extends Hosts {
   reboot(index: number): Promise<void>;
 }
 
-/** Installs QEMU and makes the disk, unless they are there. */
-export async function setUpMachines(say: (line: string) => void): Promise<Availability> {
+/** Installs QEMU and makes the disk, unless they are there. `packages` are installed on that disk. */
+export async function setUpMachines(
+  say: (line: string) => void,
+  packages: readonly string[] = [],
+): Promise<Availability> {
   if (process.arch !== 'x64') return { ok: false, why: 'virtual machines need an x86_64 processor here' };
   const ready = await setUp(say, TOOLS);
-  if (ready.ok) await buildSystem(say);
+  if (ready.ok) await buildSystem(say, packages);
   return ready;
 }
 
-/** Raises new machines, and waits until they answer by ssh. Call `setUpMachines` first. */
-export async function raiseMachines(name: string, hosts: number): Promise<Machines> {
+/** Raises new machines, and waits until they answer by ssh. Call `setUpMachines` first, with the same packages. */
+export async function raiseMachines(
+  name: string,
+  hosts: number,
+  packages: readonly string[] = [],
+): Promise<Machines> {
   const { subnet } = await createBed(name, hosts, { isVirtual: true });
   const machines = attachMachines(name);
   try {
     await network.raiseBridge(subnet);
     const laptop = await createLaptop(machines.laptop.dir);
-    for (const host of machines.hosts()) await makeDisk(host, network.gatewayOf(subnet), laptop);
+    for (const host of machines.hosts()) await makeDisk(host, network.gatewayOf(subnet), laptop, packages);
     for (const { index } of machines.hosts()) await powerOn(name, index);
     for (const { index } of machines.hosts()) await untilUp(name, index);
   } catch (error) {

@@ -4,7 +4,7 @@ import { linkOf, macOf } from '../network.ts';
 import { marker } from '../power.ts';
 import { must } from '../run.ts';
 import { type BedState, hostOf } from '../state.ts';
-import { diskOf, SYSTEM, spareDiskOf } from './disk.ts';
+import { diskOf, spareDiskOf } from './disk.ts';
 
 export const QEMU = 'qemu-system-x86_64';
 
@@ -23,10 +23,11 @@ export const consoleOf = (state: BedState, index: number): string =>
 /** Switches a machine on, with one core and 2 GB. Its tap device must exist. `findInits` finds it by its name. */
 export async function startQemu(state: BedState, index: number): Promise<void> {
   const { name, subnet } = state;
+  const { dir } = hostOf(state, index);
   await must([
     ...[QEMU, '-name', marker(name, index), '-daemonize', '-nodefaults', '-display', 'none'],
     ...['-machine', 'q35', ...PROCESSOR, '-smp', '1', '-m', '2048', '-device', 'virtio-rng-pci'],
-    ...['-kernel', join(SYSTEM, 'kernel'), '-initrd', join(SYSTEM, 'initrd')],
+    ...['-kernel', join(dir, 'kernel'), '-initrd', join(dir, 'initrd')],
     // With random addresses the emulator would translate each program again at each start.
     ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps'],
     ...['-serial', `file:${consoleOf(state, index)}`],

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { quote } from '../../../cli/provision/shell.ts';
+import type { EventInfo } from '../../../protocol/contract/api.ts';
+import type { UsageInfo } from '../../../protocol/contract/usage.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
 import { ok, type Result } from '../../hosts/bed.ts';
@@ -13,17 +15,19 @@ import { type Authority, PUBLIC_TOOLS, startAuthority } from '../../hosts/public
 import { type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
-import { must, until } from '../../hosts/run.ts';
+import { must } from '../../hosts/run.ts';
 import { setUp } from '../../hosts/setup.ts';
 import { type Machines, raiseMachines, SLOW_MS, setUpMachines, USER } from '../../hosts/vm/machines.ts';
 import { postgresOn } from '../data/postgres.ts';
 import { npmEnv, packageOf, prepareRelease } from '../upgrade/released.ts';
+import { typePatiently } from './patience.ts';
 import { databaseAt, MEMORY_BYTES, pageAt, SECRET, SHOP_APPS, writeShop } from './shop.ts';
 import { HOG, LAZY_DISK, NO_RECOMMENDS, NO_THRASHING, wgProfile } from './troubles.ts';
+import { WRONG_DIAGNOSES } from './wrong-diagnoses.ts';
 
 let ready = await setUpMachines(console.warn);
 if (ready.ok) ready = await setUp(console.warn, PUBLIC_TOOLS);
-if (ready.ok) ready = await prepareRelease('0.3.0');
+if (ready.ok) ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: virtual machines, because ${ready.why}`);
 
 const textOf = (file: string): string => readFileSync(join(REPO, file), 'utf8');
@@ -33,7 +37,6 @@ const README =
 /** The third host is added like the second, and two cores bear no third machine. */
 const [SET_UP = '', ADD_FIRST = '', ADD_SECOND = '', , DEPLOY = '', EXPOSE = ''] = README;
 const DOMAIN = 'shop.example.com';
-const OUTLASTED = /shoal keeps trying|did not answer GET /;
 
 const OWN_KEYS = String.raw`printf 'Match User shoal\nAuthorizedKeysFile .ssh/authorized_keys\n' >>/etc/ssh/sshd_config; systemctl reload ssh; sync`;
 
@@ -65,14 +68,8 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     told.push(...result.stderr.split('\n'));
     return result;
   }
-  /** An emulated machine may outlast a command's wait. Types the line again until it ends for another reason. */
-  async function done(line: string): Promise<string> {
-    const last = await until(line, SLOW_MS, async () => {
-      const result = await typed(line);
-      return OUTLASTED.test(result.stderr) ? undefined : result;
-    });
-    return ok(last, line);
-  }
+  const done = (line: string): Promise<string> => typePatiently(typed, line);
+  const dataOf = async (line: string) => JSON.parse(await done(line)).data;
   const inside = async (index: number, script: string): Promise<string> =>
     ok(await bed.exec(index, ['sh', '-c', script]), script);
   const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: SLOW_MS, interval: 5_000 });
@@ -98,9 +95,9 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     `shoal -H ssh://shoal@${bed.host(index).address} ${line}`;
 
   const untilSound = () =>
-    poll(() => typed('shoal doctor')).toMatchObject({
-      code: 0,
-      stdout: expect.stringMatching(/h1 <-> h2 +encrypted +kernel, kernel/),
+    poll(() => dataOf('shoal doctor')).toMatchObject({
+      hosts: Array(2).fill({ wireGuard: 'kernel' }),
+      pairs: expect.arrayContaining([expect.objectContaining({ encryption: 'encrypted' })]),
     });
 
   /** Returns the cause of the last start of a host's agent. */
@@ -163,16 +160,13 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it('give h1 Docker, and an agent that systemd runs', async () => {
-    expect(await done(ADD_FIRST)).toMatch(/^h1 is (the first host|a member) of the mesh/);
+    expect(await dataOf(ADD_FIRST)).toMatchObject({ host: 'h1' });
     expect(await inside(1, 'systemctl is-enabled shoal; systemctl is-active shoal')).toBe('enabled\nactive');
   });
 
   it('give h2 the same although its apt leaves out recommended packages, and its power is cut then', async () => {
     await inside(2, `${NO_RECOMMENDS}; ${LAZY_DISK}`);
-    expect(await done(ADD_SECOND)).toMatch(
-      /^h2 (has joined|is a member) .*\nthe paths to and from 1 other host are ok/,
-    );
-    expect(told.join('\n')).toMatch(/: (unpacking the package|waiting for the agent to answer) \(\d+ s\)$/m);
+    expect(await dataOf(ADD_SECOND)).toMatchObject({ host: 'h2', faults: [] });
     await survivesPowerCut();
     await poll(() => typed('shoal doctor')).toMatchObject({ code: 0 });
   });
@@ -194,7 +188,10 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     expect(await done(`shoal exec shop_db sh -c 'getent hosts web && ${confinement}'`)).toMatch(
       new RegExp(`^([\\d.]+ +web\\n)+${MEMORY_BYTES}\\ndocker-default \\(enforce\\)$`),
     );
-    await poll(() => done('shoal top')).toMatch(/^shop_db\S* .* [1-9][\d.]* MiB/m);
+    const usage = async (): Promise<UsageInfo> => dataOf('shoal top');
+    const memory = async () =>
+      (await usage()).tasks.find(({ service }) => service === 'shop_db')?.memoryBytes;
+    await poll(memory).toBeGreaterThan(2 ** 20);
   });
 
   it('serve it by HTTPS', async () => {
@@ -208,14 +205,16 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   it("let a deployer's key reach its stack, and no shell", async () => {
     // The machines' sshd reads one file of keys for all accounts.
     await typed('shoal user add ci ~/user.pub --role deploy --stack shop');
-    await poll(async () => (await typed('shoal user ls')).stderr).toContain(
-      'its sshd reads no keys of users',
-    );
+    await poll(() => dataOf('shoal user ls')).toMatchObject({
+      users: [{ hosts: [] }],
+      notes: expect.arrayContaining([expect.stringContaining('AuthorizedKeysFile')]),
+    });
     await Promise.all(bed.hosts().map(({ index }) => inside(index, OWN_KEYS)));
-    await poll(() => done('shoal user ls')).toContain('h1, h2');
+    await poll(() => dataOf('shoal user ls')).toMatchObject({ users: [{ hosts: ['h1', 'h2'] }] });
     expect(await done(asDeployer(2, 'exec shop_db echo in'))).toBe('in');
-    expect((await typed(asDeployer(1, 'invite'))).stderr).toContain('has the role deploy');
-    expect((await typed(`ssh shoal@${bed.host(1).address} id`)).stderr).toContain('has no shell');
+    expect(JSON.parse((await typed(asDeployer(1, 'invite --json'))).stdout).error.code).toBe('NOT_ALLOWED');
+    const { code, stdout } = await typed(`ssh shoal@${bed.host(1).address} id`);
+    expect([code === 0, stdout]).toEqual([false, '']);
   });
 
   it("encrypt their network with the kernel's WireGuard, under Ubuntu's AppArmor profile", async () => {
@@ -229,9 +228,9 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       ),
     ).toContain('Permission denied');
     // The agents find the program within seconds.
-    await poll(async () => (await typed('shoal network encrypt on --timeout 20m')).stdout).toContain(
-      'all 2 hosts is encrypted',
-    );
+    await poll(() => dataOf('shoal network encrypt on --timeout 20m')).toMatchObject({
+      traffic: 'encrypted',
+    });
     await untilSound();
     const received = async () => Number((await inside(1, 'wg show shoalwg transfer')).split('\t')[1]);
     const before = await received();
@@ -278,8 +277,8 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       await untilServed();
       if (unit !== 'nftables') await untilSound();
       else
-        await poll(async () => (await typed('shoal doctor')).stdout).toMatch(
-          /^h2: .*chains are gone.*the restart can wait/m,
+        await poll(async () => (await typed('shoal doctor --json')).stdout).toContain(
+          'systemctl restart docker',
         );
     },
   );
@@ -291,8 +290,12 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilHttps();
     await untilSound();
     expect([await lastStart(1), await lastStart(2)]).toEqual(['reboot', 'reboot']);
-    const started = (await done(`shoal events --since ${since}`)).match(/shop_\S+ started on .*/g) ?? [];
-    expect(started).toEqual(Array(3).fill(expect.stringContaining('booted after an orderly shutdown')));
+    const lines = (await done(`shoal events --since ${since}`)).split('\n');
+    const events = lines.map((line): EventInfo => JSON.parse(line));
+    const started = events.filter(
+      ({ kind, service }) => kind === 'task.started' && service?.startsWith('shop_'),
+    );
+    expect(started.map(({ task }) => task).toSorted()).toEqual(['shop_db.1', 'shop_web.h1', 'shop_web.h2']);
   });
 
   it('lose no acknowledged row or command when the power of both is cut', async () => {
@@ -319,13 +322,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilSound();
   });
 
-  it.each([
-    ['a firewall', 'firewall of this host'],
-    ['a blocked port', 'allow UDP'],
-    ['a stranger', 'not an agent of this mesh'],
-    ['a missing package', 'no WireGuard'],
-    ['a dead agent', 'does not answer: run this again'],
-  ])('have never taken their slowness for %s', async (_, words) => {
+  it.each(WRONG_DIAGNOSES)('have never taken their slowness for %s', async (_, words) => {
     const logs = await Promise.all(
       bed.hosts().map(({ index }) => inside(index, 'journalctl --unit shoal --output cat')),
     );
@@ -335,24 +332,23 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
 
   it('keep nothing of shoal after `shoal uninstall`', async () => {
     expect(await inside(2, TRACES)).toMatch(/^\/opt\/shoal$.*shoalwg/ms);
-    expect(await done(`ssh ${login(2)} sudo shoal uninstall --yes`)).toContain('nothing of shoal is left');
+    await done(`ssh ${login(2)} sudo shoal uninstall --yes`);
     expect(await inside(2, TRACES)).toBe('');
     await untilServed([bed.host(1)]);
   });
 
-  it('take a host of 0.3.0, and upgrade it without replacing a container, just before a power cut', async () => {
-    // The profile forbids the file that 0.3.0 gives to wg.
-    await inside(2, 'apparmor_parser --remove /etc/apparmor.d/wg');
-    expect(await done(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
-      'with shoal 0.3.0 (8504f90f)',
-    );
+  it('take a host of 0.4, and upgrade it without replacing a container, just before a power cut', async () => {
+    const added = await dataOf(`shoal host add ${login(2)} --package ${packageOf()}`);
+    expect(added).toMatchObject({ version: '0.4.0' });
     await untilServed();
     await untilHttps();
     const containers = () =>
       Promise.all([1, 2].map((index) => inside(index, 'docker ps --quiet --no-trunc')));
     const before = await containers();
-    await inside(2, `apparmor_parser --replace /etc/apparmor.d/wg; ${LAZY_DISK}`);
-    expect(await done('shoal host upgrade --all --timeout 20m')).toContain(`h2 is back with ${VERSION}`);
+    await inside(2, LAZY_DISK);
+    expect(await dataOf('shoal host upgrade --all --timeout 20m')).toContainEqual(
+      expect.objectContaining({ host: 'h2', version: VERSION }),
+    );
     expect(await containers()).toEqual(before);
     expect(await inside(2, 'ls /opt/shoal')).toMatch(new RegExp(`^${VERSION}\\S+\\ncurrent$`));
     expect(await lastStart(2)).toBe('upgrade');

@@ -6,19 +6,28 @@ import type { VolumeInfo } from '../../../protocol/contract/api.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
 import { ok, type Result } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { until } from '../../hosts/run.ts';
 import { type Machines, raiseMachines, SLOW_MS, setUpMachines, USER } from '../../hosts/vm/machines.ts';
 import { type Load, type Postgres, postgresFile, postgresOn } from '../data/postgres.ts';
 import { IMAGE } from '../data/postgres-clients.ts';
 import { rowsUpTo, VOLUME } from '../data/standby.ts';
+import { typePatiently } from './patience.ts';
 import { LAZY_DISK, stopAt } from './troubles.ts';
 
-const ready = await setUpMachines(console.warn);
+/** An emulated machine would take many minutes to install these. */
+const PACKAGES = [
+  'docker.io',
+  'docker-cli',
+  'iptables',
+  'nftables',
+  'xfsprogs',
+  'rsync',
+  'nfs-kernel-server',
+];
+
+const ready = await setUpMachines(console.warn, PACKAGES);
 if (!ready.ok) console.warn(`left out: virtual machines, because ${ready.why}`);
 
 const VOLUMES = '/var/lib/docker/volumes';
-const OUTLASTED = /shoal keeps trying|did not answer GET /;
-const INSTALL = 'apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y';
 
 const DATABASE = postgresFile({
   volume: { 'x-shoal': { copies: 1, every: '20s', max_pause: '1m' } },
@@ -45,14 +54,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     );
     return result;
   }
-  /** An emulated machine may outlast a command's wait. Types the line again until it ends for another reason. */
-  const done = (line: string): Promise<Result> =>
-    until(line, SLOW_MS, () =>
-      typed(line).then((result) => (OUTLASTED.test(result.stderr) ? undefined : result)),
-    ).then((result) => {
-      ok(result, line);
-      return result;
-    });
+  const done = (line: string): Promise<string> => typePatiently(typed, line);
   const inside = async (index: number, script: string): Promise<string> =>
     ok(await bed.exec(index, ['sh', '-ec', script]), script);
   const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: SLOW_MS, interval: 5_000 });
@@ -74,7 +76,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     poll(async () => load!.rows.length).toBeGreaterThan(count + 3);
 
   beforeAll(async () => {
-    bed = await raiseMachines(`vm-volumes-${process.pid}`, 2);
+    bed = await raiseMachines(`vm-volumes-${process.pid}`, 2, PACKAGES);
     db = postgresOn(bed);
   });
 
@@ -91,13 +93,10 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
   });
 
   it('give a new host its volumes on an empty disk', async () => {
-    await Promise.all([add(1), inside(2, `${INSTALL} docker.io docker-cli nftables nfs-common`)]);
-    await Promise.all([
-      add(2, '--volumes /dev/vdb'),
-      inside(1, `${INSTALL} xfsprogs rsync nfs-kernel-server`).then(() =>
-        loadApps(['postgres'], [bed.host(1).dockerSocket]),
-      ),
-    ]);
+    // A machine answers by ssh before it has booted.
+    await Promise.all([1, 2].map((index) => inside(index, 'systemctl start docker')));
+    await add(1);
+    await Promise.all([add(2, '--volumes /dev/vdb'), loadApps(['postgres'], [bed.host(1).dockerSocket])]);
     expect(await inside(2, `findmnt -no SOURCE,FSTYPE ${VOLUMES}`)).toMatch(/^\/dev\/vdb +xfs$/);
     await loadApps(['postgres'], [bed.host(2).dockerSocket]);
   });
@@ -130,7 +129,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
   });
 
   it('grow the file, keep it allocated and the former files beside it, and go on with the same standby', async () => {
-    expect((await done(`shoal host volumes h1 3G --user ${USER}`)).stdout).toContain(`${VOLUMES}.former`);
+    expect(JSON.parse(await done(`shoal host volumes h1 3G --user ${USER}`)).data.result).toBe('grown');
     await inside(1, `test -s ${VOLUMES}.former/${VOLUME}/_data/PG_VERSION; fstrim --all || true`);
     expect(Number(await inside(1, `du -BG ${VOLUMES}.xfs | cut -d G -f 1`))).toBeGreaterThanOrEqual(3);
     expect(await inside(1, 'losetup --noheadings --output DIO')).toMatch(/^ *1$/);
@@ -159,7 +158,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
       });
     };
     const plan = await typed(`echo '${file()}' | shoal deploy --dry-run -f - nas`);
-    expect(plan.stdout + plan.stderr).toMatch(/lies on nfs4.*shared: true.*partition/);
+    expect(plan.stdout + plan.stderr).toMatch(/nfs4.*shared: true/);
     await deploy('nas', file({ 'x-shoal': { shared: true } }));
     expect((await running(bed, 'nas_web')).map(({ host }) => host).sort()).toEqual([1, 2]);
     await inside(
@@ -191,8 +190,9 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
 
   /** Lets the standby take over from its owner, which is off. PostgreSQL must have all rows up to the stated time. */
   async function takeOver(keeper: number): Promise<void> {
-    await poll(async () => (await bed.shoal(keeper, 'ps')).stdout).toContain(
-      `volume use ${VOLUME} h${keeper}`,
+    const troubles = async () => JSON.parse((await bed.shoal(keeper, 'alerts', '--json')).stdout).data;
+    await poll(troubles).toContainEqual(
+      expect.objectContaining({ kind: 'waits-for-data', command: `shoal volume use ${VOLUME} h${keeper}` }),
     );
     await poll(() => copiedAt(keeper)).toBeGreaterThan(0);
     const rows = rowsUpTo(load!.rows, await copiedAt(keeper));
@@ -220,7 +220,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
   });
 
   it('boot without Docker if the mount fails, and leave the volumes at `uninstall`', async () => {
-    expect(await inside(1, 'shoal uninstall --yes --keep')).toContain(`${VOLUMES} stays on xfs`);
+    expect(await inside(1, 'shoal uninstall --yes --keep')).toContain(VOLUMES);
     await inside(1, `mv ${VOLUMES}.xfs ${VOLUMES}.away; sync`);
     await bed.kill(1);
     await bed.raise(1);
