@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/client/client.ts';
 import type { EventInfo } from '../../../protocol/contract/api.ts';
+import type { Restored } from '../../../protocol/contract/restore.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { shoal as runCommand } from '../../cli/run.ts';
@@ -211,7 +212,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     const rowsWith = async (word: string) =>
       (await backupOf(released)).rows.filter((row) => Buffer.from(row, 'base64').includes(word));
     const restored = async (host: Host, ...args: string[]) => {
-      const items: { name: string; action: string }[] = await json(host, 'restore', ...args);
+      const items: Restored[] = await json(host, 'restore', ...args);
       return items.find(({ name }) => name === 'webhook chat')?.action;
     };
 
@@ -240,6 +241,8 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     expect(await restored(third, '--overwrite', backup)).toBe('update');
     expect(await urlOnThird()).toBe('opensesame');
     expect(await restored(third, withoutKeys)).toBe('same');
-    expect(await restored(released, backup)).toBeUndefined();
+    const { code, out } = await on(released, 'restore', backup, '--json');
+    const failed = JSON.parse(out).data.filter(({ error }: Restored) => error !== null);
+    expect([code, failed]).toMatchObject([1, [{ name: 'webhook chat' }]]);
   });
 });

@@ -78,7 +78,9 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.4', () => {
     });
     expect(failuresOf(orders)).toEqual([]);
     const argv = [by === 'today' ? 'shoal' : shoalOf(), 'deploy', '--json'];
-    const { data } = JSON.parse(ok(await bed.exec(index, argv, { cwd: shop.folder })));
+    // Another engine would build the app anew.
+    const env = { DOCKER_HOST: `unix://${bed.host(1).dockerSocket}` };
+    const { data } = JSON.parse(ok(await bed.exec(index, argv, { cwd: shop.folder, env })));
     expect(data).toMatchObject(Array(5).fill({ result: 'unchanged' }));
     expect(await lasting()).toEqual(before);
   }
@@ -140,7 +142,8 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.4', () => {
     );
     const ids = (await backups()).map(({ id }) => id);
     expect(ids).toEqual(expect.arrayContaining(earlier.map(({ id }) => id)));
-    expect((await asked().call('GET /alerts', {})).data).toEqual([]);
+    const troubles = async () => (await asked().call('GET /alerts', {})).data;
+    await expect.poll(troubles, { interval: 1_000 }).toEqual([]);
   });
 
   it('serves its earlier orders from that standby after the loss of its database', async () => {
