@@ -72,7 +72,8 @@ check_fit() {
   size=$wanted
   if is_disk; then size=$(blockdev --getsize64 "$wanted"); fi
   # Docker mounts the folders of volumes with options from elsewhere, except those of set-aside volumes.
-  used=$(grep -LsF "$VOLUMES/" "$VOLUMES"/*/opts.json | sed 's/opts.json$/_data/' | du -sxB1 -X - "$VOLUMES" 2>/dev/null | cut -f 1)
+  used=$(grep -LsF "$VOLUMES/" "$VOLUMES"/*/opts.json | sed 's/opts.json$/_data/' | du -sxB1 -X /dev/stdin "$VOLUMES" 2>/dev/null | cut -f 1)
+  [ -n "$used" ] || fail "the size of the volumes cannot be measured: \`du -sx $VOLUMES\` there may say why"
   [ $((used + used / 5 + GIB / 4)) -le "$size" ] ||
     fail "the volumes take $(gib "$used"), and $(gib "$size") leave them no room to grow: give at least $(gib $((used + used / 5 + GIB / 4)))"
 }
@@ -233,12 +234,15 @@ stop_docker() {
   fail "$(cat "/proc/$writer/comm") (process $writer) writes to $VOLUMES, so Docker keeps its former volumes: end it, and run this again"
 }
 
+# Prints INODE:BIRTH for each folder, in nanoseconds. Rust's stat ignores the precision in `%.9W`, so the fraction comes from `%w`.
+folder_ids() { stat -c '%i:%W %w' "$@" | sed -e 's/ [^.]*\.\([0-9]*\).*/\1/' -e 's/ .*//'; }
+
 # A standby knows the folder of its volume by inode and birth. These notes tell the agent that the new folders succeed the former ones (rule F6).
 note_successions() {
   for folder in "$OLD"/*/_data; do
     [ -d "$folder" ] || continue
     new=$NEW/${folder#"$OLD"/}
-    stat -c %i:%.9W "$new" "$folder" | tr -d . >"${new%/*}/._data.shoal-was"
+    folder_ids "$new" "$folder" >"${new%/*}/._data.shoal-was"
   done
 }
 

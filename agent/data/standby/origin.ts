@@ -18,14 +18,20 @@ export interface Origin extends Pick<HeldCopy, 'from' | 'line'> {
   sources: ReadonlyMap<string, Source>;
 }
 
+const NANOSECOND_DIGITS = 9;
+
 /** Device numbers change between boots. A system that knows no time of birth may report the ctime as that, so such a time is left out. */
 const idOf = ({ ino, birthtimeNs, ctimeNs }: BigIntStats): string =>
   `${ino}:${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
 
 function isSame(a: string, b: string): boolean {
   const [[inodeA, birthA], [inodeB, birthB]] = [a.split(':'), b.split(':')];
-  return inodeA === inodeB && (birthA === birthB || birthA === '0' || birthB === '0');
+  return inodeA === inodeB && (birthA === birthB || fits(birthA, birthB) || fits(birthB, birthA));
 }
+
+/** True if a birth is unknown, or is the other one in whole seconds, as shoal 0.4 noted it on hosts with Rust's coreutils. */
+const fits = (rough = '', exact = ''): boolean =>
+  rough === '0' || rough === exact.slice(0, -NANOSECOND_DIGITS);
 
 /** `cli/install/volumes.sh` notes the id of each folder that it has made, and then the id of the original. */
 function originalOf(folder: string, id: string): string {

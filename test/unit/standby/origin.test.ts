@@ -1,6 +1,6 @@
 /** A standby knows the folder that it was made from (rule F6). */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -75,4 +75,20 @@ it('follows the copy that `host volumes` has made, also of a restored folder, bu
   renameSync(folder, join(root, 'copied'));
   fill(folder);
   expect(isOther()).toBe(true);
+});
+
+it('follows a note with births in whole seconds, but not one of another second', () => {
+  const inSeconds = (path: string, later = 0n): string => {
+    const { ino, birthtimeNs } = statSync(path, { bigint: true });
+    return `${ino}:${birthtimeNs / 1_000_000_000n + later}\n`;
+  };
+  const original = join(root, 'unmounted');
+  const note = join(root, '._data.shoal-was');
+  const { ino, birthtimeNs } = statSync(folder, { bigint: true });
+  standby = originIn(`owner 1 data,${ino}:${birthtimeNs},,0`)!;
+  beginAnew();
+  writeFileSync(note, inSeconds(folder) + inSeconds(original));
+  expect(isOther()).toBe(false);
+  writeFileSync(note, inSeconds(folder) + inSeconds(original, 1n));
+  expect(isOther()).toBe(birthtimeNs !== 0n);
 });
