@@ -32,15 +32,24 @@ it('asks the registry through the engine, and keeps the token that it may give',
   expect(await checked({ Status: 'Login Succeeded', IdentityToken: '' })).toEqual({});
 });
 
-it.each([new CallFailed('wrong', 401), new CallFailed('unauthorized: incorrect password', 500)])(
-  'is refused if the registry refuses it: %s',
-  async (error) => {
-    await expect(checked(error)).rejects.toBe(error);
-  },
-);
+it.each([
+  new CallFailed('wrong', 401),
+  new CallFailed('unauthorized: incorrect password', 500),
+  new CallFailed(
+    'error from registry: Your authorization token has expired. Reauthenticate and try again.',
+    500,
+  ),
+])('is refused if the registry refuses it: %s', async (error) => {
+  await expect(checked(error)).rejects.toBe(error);
+});
 
 it('is stored unchecked, with the reason, if the registry does not answer', async () => {
   expect(await checked(new CallFailed('no such host', 500))).toEqual({ unchecked: 'no such host' });
+});
+
+it("is stored unchecked if the registry's certificate has expired, which says nothing of the login", async () => {
+  const unchecked = 'x509: certificate has expired or is not yet valid';
+  expect(await checked(new CallFailed(unchecked, 500))).toEqual({ unchecked });
 });
 
 afterEach(() => void vi.unstubAllEnvs());

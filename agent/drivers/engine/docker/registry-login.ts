@@ -25,9 +25,12 @@ export interface Search {
   note: string;
 }
 
-/** Words that registries use if a login is missing or not sufficient. */
+/**
+ * Words that registries use if a login is missing or not sufficient. The containerd image store drops the registry's code, so
+ * ECR's refusal says only that the token has expired. An expired certificate is no refusal.
+ */
 const DENIED =
-  /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth|incorrect username or password/i;
+  /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth|incorrect username or password|token (has |is )?expired/i;
 
 export const isDenied = (err: unknown): boolean => DENIED.test(textOf(err));
 
