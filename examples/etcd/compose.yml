@@ -1,7 +1,7 @@
 name: etcd
 
 x-member: &member
-  image: quay.io/coreos/etcd:v3.4.23
+  image: quay.io/coreos/etcd:v3.6.16
   healthcheck:
     test: ["CMD", "etcdctl", "endpoint", "health"]
     interval: 5s

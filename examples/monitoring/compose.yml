@@ -14,7 +14,7 @@ services:
       metrics: true
 
   logs:
-    image: balabit/syslog-ng:3.38.1
+    image: balabit/syslog-ng:4.12.0
     entrypoint: [syslog-ng, --foreground, --no-caps]
     ports:
       - "5514:514/udp"

@@ -2,7 +2,7 @@ name: rabbitmq
 
 services:
   broker:
-    image: rabbitmq:3.10-management
+    image: rabbitmq:4-management
     environment:
       RABBITMQ_DEFAULT_USER: app
       RABBITMQ_DEFAULT_PASS: ${RABBITMQ_PASSWORD:-example}

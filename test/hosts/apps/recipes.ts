@@ -1,5 +1,6 @@
 // Stand-ins for official images, since test hosts reach no registry. Each has the real program from Debian's packages, and the
-// entrypoint, variables, user, volumes, ports and stop signal of the official image. Tags name the versions of Debian 12.
+// entrypoint, variables, user, volumes, ports and stop signal of the official image. The programs have the versions of Debian 12,
+// also where a tag names the newer version that an example uses.
 
 /** The folder with the recipe's name holds `setup.sh`, which runs once inside the new layer, and programs for /usr/local/bin. */
 export interface Recipe {
@@ -120,13 +121,17 @@ export const APPS = {
     config: { Cmd: ['python3'] },
   },
   etcd: {
-    tags: ['quay.io/coreos/etcd:v3.4.23', 'gcr.io/etcd-development/etcd:v3.4.23'],
+    tags: [
+      'quay.io/coreos/etcd:v3.6.16',
+      'quay.io/coreos/etcd:v3.4.23',
+      'gcr.io/etcd-development/etcd:v3.4.23',
+    ],
     packages: ['etcd-server', 'etcd-client'],
     whole: /^etcd-/,
     config: { Cmd: ['/usr/local/bin/etcd'], ExposedPorts: { '2379/tcp': {}, '2380/tcp': {} } },
   },
   rabbitmq: {
-    tags: ['rabbitmq:3.10-management'],
+    tags: ['rabbitmq:4-management', 'rabbitmq:3.10-management'],
     packages: ['rabbitmq-server'],
     whole: /^(rabbitmq-server|erlang-)/,
     config: {
@@ -151,7 +156,7 @@ export const APPS = {
     },
   },
   'syslog-ng': {
-    tags: ['balabit/syslog-ng:3.38.1'],
+    tags: ['balabit/syslog-ng:4.12.0', 'balabit/syslog-ng:3.38.1'],
     packages: ['syslog-ng-core'],
     whole: /^syslog-ng-core$/,
     config: { Cmd: ['syslog-ng', '-F'] },
