@@ -1,4 +1,4 @@
-# Runs the long topics each night, and seeds that no earlier night has played.
+# Runs the long topics each night, and seeds that no earlier night has played. Also looks for patch releases of what shoal pins.
 name: nightly
 
 on:
@@ -10,6 +10,19 @@ permissions:
   contents: read
 
 jobs:
+  outdated:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run outdated
+
   long:
     uses: ./.github/workflows/long.yml
     with:
