@@ -49,6 +49,10 @@ const MOVING_TAG = /^caddy(:(?!\d+\.\d+\.\d+)[\w.-]+)?$/;
 /** Let's Encrypt refuses a new account whose contact is at one of these domains. */
 const EXAMPLE_ADDRESS = /@example\.(com|net|org)$/i;
 
+/** `shoal status` advises a newer image, and an application would lose these headers without any error. */
+const DROPPED_HEADERS =
+  'note: current versions of Caddy drop request headers that have _ or . in their names. If your clients send any, list them: `shoal domains set --keep-headers NAME,NAME`';
+
 const wordsIn = (list: string): string[] => list.match(/[^\s,]+/g) ?? [];
 
 const set = async (context: Context, flags: Flags): Promise<void> => {
@@ -73,6 +77,8 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
     context.tell(
       `note: the tag of ${image} moves, so hosts may run different versions: name a full one, such as ${DEFAULT_PROXY_IMAGE}`,
     );
+  // An agent of 0.4 sends no `keptHeaders`.
+  if (image !== undefined && !answer.data.keptHeaders?.length) context.tell(DROPPED_HEADERS);
 };
 
 const cert = async (

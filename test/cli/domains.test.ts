@@ -126,6 +126,13 @@ it('kept headers outlast other settings, until an empty list removes them', asyn
   expect((await dataOf(host, 'domains', 'set', '--keep-headers', '')).keptHeaders).toEqual([]);
 });
 
+it('a change of the image warns of dropped headers, unless the mesh keeps some', async () => {
+  const setImage = (...flags: string[]) => on(host, 'domains', 'set', '--image', 'caddy:2.11.9', ...flags);
+  expect(await setImage()).toMatchObject({ code: 0, err: expect.stringContaining('--keep-headers') });
+  expect(await setImage('--keep-headers', 'api_key')).toMatchObject({ code: 0, err: '' });
+  expect(await on(host, 'domains', 'set', '--keep-headers', '')).toMatchObject({ code: 0, err: '' });
+});
+
 it('`access set` warns of a Caddy that is not safe for --ask, with a command that ends the warning', async () => {
   const setRule = (...flags: string[]) => on(host, 'access', 'set', 'staff', ...flags);
   await on(host, 'domains', 'set', '--image', 'caddy:2.11.4');
