@@ -6,6 +6,9 @@ import { TOPICS, UNTESTED, VM } from './topics.ts';
 /** For each topic, the files that its tests import or read. */
 export type Uses = ReadonlyMap<string, ReadonlySet<string>>;
 
+/** A page or a file of test data, named by its path from the root. */
+const NAMED_FILE = /'([\w/-]+\.md|test\/[\w./-]+\.\w+)'/g;
+
 const isHelper = (file: string): boolean => /^(test|sim)\//.test(file);
 
 /** A folder does not stand for the READMEs in it. */
@@ -25,7 +28,7 @@ export function usedBy(root: string, pattern: string): Set<string> {
     const text = readFileSync(join(root, file), 'utf8');
     for (const [, path = ''] of text.matchAll(/(?:from |import[ (])'(\.[^']+)'/g))
       used.add(join(dirname(file), path));
-    for (const [, page = ''] of text.matchAll(/'([\w/-]+\.md)'/g)) used.add(page);
+    for (const [, path = ''] of text.matchAll(NAMED_FILE)) used.add(path);
   }
   return used;
 }

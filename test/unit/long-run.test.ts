@@ -61,6 +61,7 @@ beforeEach(() => {
   said = [];
   for (const file of [A, B, C, D, 'agent/drivers/notify/mail.ts']) write(file, file);
   write(A, "import { up } from '../../hosts/bed.ts';\nread('docs/install.md');");
+  write(C, "unpack('test/cli/stored/0.3.0/repository.tar.gz');");
   write('test/hosts/bed.ts', "import { run } from '../receivers.ts';");
   write('.gitignore', '.test-runs/\n');
   git('init', '--initial-branch', 'main');
@@ -97,6 +98,7 @@ describe('recorded results', () => {
     ['test/unit/mesh/scenario.ts', []],
     [B, [B]],
     ['docs/install.md', [A]],
+    ['test/cli/stored/0.3.0/repository.tar.gz', [C]],
     ['test/receivers.ts', [A]],
     ['test/hosts/apps/nginx/setup.sh', [A]],
     ['test/long/data/script.sh', [A, B]],

@@ -1,6 +1,6 @@
 // Makes a test host look like a new server, and makes packages for it.
 import { spawnSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { REPO } from '../../hosts/agent.ts';
 import type { Host } from '../../hosts/bed.ts';
@@ -35,8 +35,7 @@ chmod +x /usr/local/bin/systemctl`;
 
 /** Returns the `docker run` line that the manual shows for the agent, less what it says to leave out on this machine. */
 export function dockerRun(): string {
-  const pages = globSync(['docs/**/*.md', 'cli/install/README.md'], { cwd: REPO });
-  const text = pages.map((page) => readFileSync(join(REPO, page), 'utf8').replaceAll('\\\n', ' ')).join('\n');
+  const text = readFileSync(join(REPO, 'docs/install.md'), 'utf8').replaceAll('\\\n', ' ');
   const line = /^docker run -d --name shoal .*(?= shoal:[\d.]+$)/m.exec(text)?.[0];
   if (line === undefined) throw new Error('the manual shows no docker run line');
   const maySpare = spawnSync('sh', ['-c', 'echo -500 >/proc/self/oom_score_adj']).status === 0;
