@@ -134,8 +134,9 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     await crash('emptied');
     await untilWaiting('emptied', path);
     await tell(bed.host(1), 'rm', '--stack', 'emptied');
-    const { notes } = await dataOf<{ notes: string[] }>(bed.host(1), 'volume', 'rm', 'emptied_files');
-    expect([notes.join(), await sh(`ls -A ${path}`)]).toEqual([expect.stringContaining(path), '.gitkeep']);
+    const [removed] = await dataOf<{ notes: string[] }[]>(bed.host(1), 'volume', 'rm', 'emptied_files');
+    expect(removed?.notes.join()).toContain(path);
+    expect(await sh(`ls -A ${path}`)).toBe('.gitkeep');
     await scene.deploy(bed, 1, 'emptied', text);
   });
 
@@ -187,7 +188,7 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
   it('name the volume of a Compose project to a deploy that would begin empty', async () => {
     await sh('docker volume create --label com.docker.compose.volume=pg project_pg', 2);
     await sh(`docker run --rm --network none -v project_pg:/data ${BUSYBOX_IMAGE} touch /data/row`, 2);
-    const words = deployWords('anew', file({ deploy: {}, volumes: ['pg:/data'] }, { pg: {} }));
+    const words = deployWords('anew', file({ deploy: {}, volumes: ['pg:/pg'] }, { pg: {} }));
     const [plan] = await dataOf<DeployResult[]>(bed.host(1), ...words, '--dry-run');
     expect(plan?.notes?.join()).toContain('project_pg');
   });
