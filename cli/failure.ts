@@ -19,14 +19,12 @@ export const unreachable = (message: string): CommandError =>
 /** The agent did not answer, or the connection to it broke. */
 export class ConnectionFault extends CommandError {}
 
-/** The agent is older than the route that was asked for. */
-export class AgentTooOld extends CommandError {}
-
+/** True if the agent is older than the route that was asked for. */
 export const isUnknownRoute = (error: unknown): boolean =>
   error instanceof CommandError && error.message.endsWith('there is no such endpoint');
 
-export const agentTooOld = (): AgentTooOld =>
-  new AgentTooOld({
+export const agentTooOld = (): CommandError =>
+  new CommandError({
     code: 'NOT_FOUND',
     message:
       'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or ask another host with -H',

@@ -37,10 +37,7 @@ export interface Stored {
   type: 'stored';
   epoch: number;
   seqs: number[];
-  /**
-   * the rows in `seqs` that are bids for which the sender knows no rival claim; older agents neither send nor
-   * read this
-   */
+  /** the rows in `seqs` that are bids for which the sender knows no rival claim */
   unopposed?: number[];
 }
 

@@ -55,7 +55,6 @@ import { driveRollout } from './reconcile/rollout.ts';
 import { leaveRuledOut } from './reconcile/ruled-out.ts';
 import { reviewRuns } from './reconcile/runs.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/sweep.ts';
-import { confirmBesideOlder } from './reconcile/upgrade.ts';
 import { advanceWorks } from './reconcile/work.ts';
 import { reviewRequests } from './requests/judge.ts';
 import { groupSlots } from './services/groups.ts';
@@ -335,7 +334,6 @@ function review(state: State): void {
   lookAgain(state);
   keepCopies(state);
   revokeRemoved(state);
-  confirmBesideOlder(state);
   shareKeys(state);
   hideLockedRoutes(state);
   noteAbsence(state);

@@ -41,7 +41,7 @@ export interface HostFacts {
    */
   nonce: string;
   /**
-   * features that services may need and that hosts of 0.1.0 lack (`services/needs.ts`); filled in by the core
+   * the needs of services that this host meets (`services/needs.ts`); filled in by the core
    */
   meets?: string[] | undefined;
   /** the level of this version (`membership/level.ts`); filled in by the core */

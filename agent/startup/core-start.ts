@@ -27,7 +27,6 @@ export function restoredOf(settings: Settings, identity: Identity, crypto: HostC
       port: settings.listen.port,
       labels: settings.labels,
       boot: readBootId(settings.runDir),
-      // Hosts before 0.3.0 print this text unchanged, so they show the build too.
       version: BUILD === undefined ? VERSION : `${VERSION}+${BUILD}`,
       nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
     },

@@ -141,7 +141,7 @@ const give = async (context: Context, image: string, layers: string[]): Promise<
   });
 };
 
-/** Tells the agent that it may remove the image once nothing needs it. Agents before 0.3 do not know the route. */
+/** Tells the agent that it may remove the image once nothing needs it. The image works without that. */
 const handOver = (context: Context, image: string, tag: string): Promise<unknown> =>
   context.call('POST /images/:image/built', { params: { image }, body: { tag } }).catch((error) => {
     if (!(error instanceof CommandError)) throw error;

@@ -7,7 +7,7 @@ import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { runDocker } from './docker.ts';
 
-/** `platform`: that of the image which `services` name. Agents before 0.3 do not know the route, and rule out nothing. */
+/** `platform`: that of the image which `services` name. A refusal rules out nothing, since the deploy reports it. */
 export const askFit = (context: Context, services: ServiceSpec[], platform?: string): Promise<ImageFit> =>
   context.call('POST /images/fit', { body: { services, ...(platform && { platform }) } }).then(
     ({ data }) => data,

@@ -4,7 +4,6 @@ import { Option } from 'commander';
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
 import { lockText } from '../../protocol/shared/access.ts';
-import { ENCRYPTED_LABEL } from '../../protocol/shared/labels.ts';
 import { stackFault } from '../../protocol/shared/stack-name.ts';
 import { wantedOf } from '../../protocol/shared/standing.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
@@ -16,11 +15,11 @@ import { type Context, show } from '../context.ts';
 import { storeFile, wayBack } from '../deploy/after-deploy.ts';
 import { withClientProxies } from '../deploy/client-proxies.ts';
 import { showPlan } from '../deploy/dry-run.ts';
-import { checkDuties } from '../deploy/duties.ts';
 import { checkExternalNetworks } from '../deploy/external-networks.ts';
 import { foldNotes } from '../deploy/fold-notes.ts';
 import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
+import { refuseOldAgent } from '../deploy/old-agent.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
 import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
 import { untilLocked } from '../domains/locks.ts';
@@ -28,7 +27,6 @@ import { recordNotes } from '../domains/records.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
-import { readEncryption } from '../wait/encryption.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
@@ -120,20 +118,11 @@ const withBuilt = async (
   return buildImages(context, services, builds, dryRun ? 'dry' : mode);
 };
 
-/** An older agent would store such a network, and send its packets in the clear. */
-const checkEncryption = async (context: Context, services: readonly ServiceSpec[]): Promise<void> => {
-  const [networks] = services.flatMap(({ Labels }) => Labels?.[ENCRYPTED_LABEL] ?? []);
-  if (networks === undefined || (await readEncryption(context))) return;
-  const message = `network ${networks} asks for encryption, which this agent cannot give: run \`shoal host upgrade --all\` first`;
-  throw new CommandError({ code: 'NOT_ALLOWED', message });
-};
-
 const deploy = async (context: Context, stackName: string | undefined, options: Options): Promise<number> => {
   const loaded = await load(context, stackName, options);
   const { stack, services: written, files, builds, binds, externalNetworks, notes } = loaded;
   tellNotes(context, notes);
-  await checkEncryption(context, written);
-  await checkDuties(context, written);
+  await refuseOldAgent(context);
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
   const { prune, pull, expires } = options;

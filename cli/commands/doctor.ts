@@ -3,7 +3,7 @@
 import type { Envelope, Freshness, NetworkInfo } from '../../protocol/contract/api.ts';
 import type { EntryInfo } from '../../protocol/contract/domains.ts';
 import { type Context, show } from '../context.ts';
-import { CommandError, EXIT } from '../failure.ts';
+import { EXIT } from '../failure.ts';
 import { count, oneLine } from '../output/output.ts';
 import { encryptionLines } from '../output/pairs.ts';
 import { type Cell, table } from '../output/table.ts';
@@ -76,16 +76,6 @@ const withoutRepeats = (envelope: Envelope<NetworkInfo>): Envelope<NetworkInfo> 
 const isOk = ({ hosts, pairs }: NetworkInfo): boolean =>
   hosts.every(({ faults }) => faults.length === 0) && pairs.every(({ fault }) => fault === null);
 
-/** Null: the agent is of a version that cannot try ports and names. */
-const tryEntry = async (context: Context): Promise<EntryInfo | null> => {
-  try {
-    return (await context.call('GET /entry', { deadlineMs: DEADLINE_MS })).data;
-  } catch (error) {
-    if (error instanceof CommandError && error.code === 'NOT_FOUND') return null;
-    throw error;
-  }
-};
-
 const entryLines = (
   { names, ports, addresses = 0, hosts, faults }: EntryInfo,
   { style }: Context,
@@ -99,7 +89,7 @@ const entryLines = (
 
 const doctor = async (context: Context, isNetworkOnly: boolean): Promise<number> => {
   const network = await context.call('GET /network', { deadlineMs: DEADLINE_MS });
-  const entry = isNetworkOnly ? null : await tryEntry(context);
+  const entry = isNetworkOnly ? null : (await context.call('GET /entry', { deadlineMs: DEADLINE_MS })).data;
   const envelope = { ...network, data: { ...network.data, ...(entry && { entry }) } };
   show(context, context.json ? envelope : withoutRepeats(envelope), (data) =>
     [describe(data, envelope.freshness, context), ...(entry ? entryLines(entry, context) : [])].join('\n'),

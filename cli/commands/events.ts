@@ -60,8 +60,6 @@ const show = async (context: Context, options: Options): Promise<void> => {
   const read =
     style.columns === undefined ? (line: EventInfo) => wholeLine(line, style) : createReader(style);
   for await (const line of context.events({ query })) {
-    // An older agent ignores the filter.
-    if (user !== undefined && !isGap(line) && line.user !== user) continue;
     if (json) await writeTo(io.stdout, `${escaped(JSON.stringify(line))}\n`);
     else if (isGap(line)) await writeTo(io.stderr, `shoal: ${oneLine(line.text)}\n`);
     else await writeTo(io.stdout, `${style.safe(read(line))}\n`);

@@ -38,10 +38,6 @@ const remove = async (context: Context, [host = '', ...others]: string[], force:
   const answer = await context.call('DELETE /hosts/:host', { params: { host }, query });
   const { removed, hosts: all = [removed], secrets = [] } = answer.data;
   show(context, answer, () => all.map((name) => `removed host ${name}`).join('\n'));
-  if (answer.data.hosts === undefined && others.length > 0)
-    throw new UsageError(
-      `this agent is older, and has removed only ${removed}: repeat the command for each other host`,
-    );
   if (!context.json) tellResults(context, [answer.data]);
   if (secrets.length > 0 && !context.json)
     context.tell(

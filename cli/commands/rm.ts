@@ -15,7 +15,6 @@ interface Removed {
 
 const text = ({ removed, volumes = [], outside = [] }: Removed): string => {
   if (removed.length === 0) return 'nothing to remove';
-  // Older agents name no `outside`.
   const folders = volumes.filter((name) => isFolder(name) || outside.includes(name));
   const named = volumes.filter((name) => !folders.includes(name));
   const them = named.length === 1 ? 'it' : 'them';

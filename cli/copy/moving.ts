@@ -16,10 +16,6 @@ function parseRate(text: string): number {
 export const bandwidthOption = (): Option =>
   new Option('--bwlimit <rate>', 'copy at most so many bytes a second, such as 20M').argParser(parseRate);
 
-/** An older agent refuses a key that it does not know, so the key is sent only with a limit. */
-export const limitOf = (bwlimit: number | undefined): { bytesPerSecond?: number } =>
-  bwlimit === undefined ? {} : { bytesPerSecond: bwlimit };
-
 /** Follows the lines of an operation, to say at Ctrl-C what stays on the target. */
 export function watchMoves(context: Context): { onLine(line: object): void; onCancel(): void } {
   let last: Copied['copied'] | undefined;

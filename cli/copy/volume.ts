@@ -8,7 +8,7 @@ import { type Context, show } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import type { WaitOptions } from '../wait/settle.ts';
-import { limitOf, watchMoves } from './moving.ts';
+import { watchMoves } from './moving.ts';
 import { untilTasksRun } from './restored.ts';
 import { collect, joinCopy } from './there.ts';
 
@@ -53,8 +53,7 @@ export const restoreVolume = async (
   });
   const answer = await context.call('GET /volumes/:volume', { params: { volume } });
   const text = `restored ${volume} on ${options.host ?? answer.data.host ?? 'this host'}`;
-  // Agents of version 0.2 name no tasks.
-  const tasks: RestoredTask[] = JSON.parse(stdout.text() || '[]');
+  const tasks: RestoredTask[] = JSON.parse(stdout.text());
   return untilTasksRun(context, { volume, answer, text, tasks }, options);
 };
 
@@ -66,7 +65,7 @@ export const moveVolume = async (
 ): Promise<void> => {
   const lines = context.operation('POST /volumes/:volume/move', {
     params: { volume },
-    body: { to, ...limitOf(bwlimit) },
+    body: { to, bytesPerSecond: bwlimit },
   });
   const answer = await showOperation<VolumeInfo, Copied>(context, lines, {
     cancels: () => true,

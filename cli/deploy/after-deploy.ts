@@ -2,7 +2,7 @@
 import type { DeployResult } from '../../protocol/contract/results.ts';
 import { fewOf } from '../../protocol/shared/few-of.ts';
 import type { Context } from '../context.ts';
-import { CommandError, isUnknownRoute } from '../failure.ts';
+import { CommandError } from '../failure.ts';
 
 const UNWRITTEN =
   '`shoal stack config` cannot show these files, since no single file gives the same services';
@@ -14,9 +14,7 @@ export async function storeFile(context: Context, stack: string, text: string | 
     return text === null ? [UNWRITTEN] : data.notes;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    return isUnknownRoute(error)
-      ? []
-      : [`the file for \`shoal stack config\` was not stored: ${error.message}`];
+    return [`the file for \`shoal stack config\` was not stored: ${error.message}`];
   }
 }
 

@@ -2,7 +2,7 @@
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import { nearest } from '../../protocol/shared/nearest.ts';
 import type { Context } from '../context.ts';
-import { badRequest, CommandError } from '../failure.ts';
+import { badRequest } from '../failure.ts';
 
 const isOn = (name: string) => (spec: ServiceSpec) =>
   Object.values(Object(spec['Networks'])).some((one) => Object(one).Target === name);
@@ -16,12 +16,7 @@ export async function checkExternalNetworks(
 ): Promise<void> {
   const used = external.filter((name) => specs.some(isOn(name)));
   if (used.length === 0) return;
-  const answer = await context
-    .call('GET /networks', {})
-    .catch((error) =>
-      error instanceof CommandError && error.code === 'NOT_FOUND' ? null : Promise.reject(error),
-    );
-  if (!answer) return;
+  const answer = await context.call('GET /networks', {});
   const isOwn = (service: string): boolean => service.startsWith(`${stack}_`);
   // A network without services was made by an operator.
   const others = answer.data

@@ -6,7 +6,6 @@ import { inodeOf } from '../../protocol/shared/local-files.ts';
 import { tryOr } from '../../protocol/shared/try-or.ts';
 import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 
 type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>;
@@ -28,14 +27,6 @@ export const checkLocalFiles = async (
 ): Promise<void> => {
   const local = sources.flatMap(withContent);
   if (local.length === 0) return;
-  try {
-    const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, local } });
-    for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
-  } catch (error) {
-    if (!(error instanceof CommandError && error.code === 'NOT_FOUND')) throw error;
-    const paths = local.map(({ written }) => written).join(', ');
-    context.tell(
-      `warning: this agent is too old to tell whether the hosts have ${paths}; a task that writes there gets an empty folder if they do not`,
-    );
-  }
+  const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, local } });
+  for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
 };

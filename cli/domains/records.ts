@@ -5,16 +5,12 @@ import type { ZoneInfo } from '../../protocol/contract/zones.ts';
 import { DOMAINS_LABEL } from '../../protocol/shared/labels.ts';
 import { readRoutes } from '../../protocol/shared/route.ts';
 import type { Context } from '../context.ts';
-import { CommandError, isUnknownRoute } from '../failure.ts';
+import { CommandError } from '../failure.ts';
 import { oneLine, span } from '../output/output.ts';
 import { detachable } from '../wait/detachable.ts';
 import { lookUntil } from '../wait/look.ts';
 
-const zonesOf = (context: Context): Promise<ZoneInfo[]> =>
-  context.call('GET /zones', {}).then(
-    ({ data }) => data,
-    (error) => (isUnknownRoute(error) ? [] : Promise.reject(error)),
-  );
+const zonesOf = async (context: Context): Promise<ZoneInfo[]> => (await context.call('GET /zones', {})).data;
 
 /** Returns notes on the domains that shoal cannot point at the mesh. The deploy is made, so nothing here may fail it. */
 export async function recordNotes(context: Context, services: readonly ServiceSpec[]): Promise<string[]> {

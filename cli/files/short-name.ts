@@ -6,7 +6,6 @@ import { badRequest, UsageError } from '../failure.ts';
 
 type Kind = 'config' | 'secret';
 
-/** Agents of version 0.2 send no `declaredBy`. */
 const stackOf = ({ stack, declaredBy }: StoredFile): string | null => declaredBy ?? stack;
 
 /** Lists the full names that the compose file of the current folder uses. A folder without a readable one has none. */

@@ -2,13 +2,13 @@
 
 import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
 import { WIREGUARD_PORT } from '../../protocol/shared/encryption.ts';
+import { isOlder } from '../../protocol/shared/releases.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output/output.ts';
 import { OWN, versionText } from '../process/own-version.ts';
-import { readEncryption } from '../wait/encryption.ts';
 import { confirmWorker } from './confirm.ts';
 import { encryptionAt, publicAddressOf } from './encrypt.ts';
 import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
@@ -24,15 +24,8 @@ import {
 import { damagedVersion, install, restart } from './install.ts';
 import { type Job, type JobOptions, readTarget, urlOf, withJob } from './job.ts';
 import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
-import {
-  checkChains,
-  checkMachine,
-  checkNeighbours,
-  firewallAdvice,
-  isOlder,
-  lackOf,
-  supplyLack,
-} from './needs.ts';
+import { checkMix } from './mix.ts';
+import { checkChains, checkMachine, checkNeighbours, firewallAdvice, lackOf, supplyLack } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 import { labelPublicAddress } from './public-address.ts';
@@ -125,6 +118,12 @@ function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
   );
 }
 
+/** An agent that the installer has not started joins in the version that it has. */
+function checkRelease({ shell, facts }: Addition, mesh: Mesh, packages: Packages): void {
+  const { version } = facts.agent && !facts.isInstalled ? facts.agent : packages;
+  checkMix(mesh.hosts, [{ name: shell.name, version, processor: facts.processor }]);
+}
+
 /** Returns the agent's flags, or null if the host keeps those that it has. */
 function flagsFor({ facts, given }: Addition): readonly string[] | null {
   const flags = mergeFlags(facts.flags, given);
@@ -141,7 +140,7 @@ async function outerAddress({ context, shell, facts }: Addition): Promise<string
 async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | undefined> {
   const { context, facts, options, given, shell } = host;
   if (mesh || facts.agent?.mesh) {
-    const info = mesh ? await readEncryption(context) : await encryptionAt(shell);
+    const info = mesh ? (await context.call('GET /networks/encryption', {})).data : await encryptionAt(shell);
     const isOn = info?.isOn ?? false;
     if (options.encrypt === !isOn)
       throw badRequest(
@@ -358,6 +357,7 @@ export function addHost(
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
       throw badRequest('the first host of a mesh is an operator: leave out --role');
     checkName(host, mesh);
+    if (mesh && !host.facts.agent?.mesh) checkRelease(host, mesh, packages);
     host.needsXfs = room !== null && (await planVolumes(host, room)) !== 'none';
     host.encrypts = await whyEncrypt(host, mesh);
     await supply(host);

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NO_CHAIN } from '../../protocol/shared/docker-chains.ts';
+import { isOlder } from '../../protocol/shared/releases.ts';
 import type { Context } from '../context.ts';
 import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
@@ -33,9 +34,6 @@ const INSTALL: Readonly<Record<string, string>> = {
 /** Red Hat's systems have no Docker of their own. */
 const DOCKER_REPOSITORY =
   'curl -fsSL https://download.docker.com/linux/rhel/docker-ce.repo -o /etc/yum.repos.d/docker-ce.repo';
-
-export const isOlder = (version: string, than: string): boolean =>
-  version.localeCompare(than, 'en', { numeric: true }) < 0;
 
 /** Returns the host's processor. Throws CommandError if no package can be installed there. */
 export function checkMachine(name: string, { machine, processor, glibc, freeMegabytes }: Facts): Processor {

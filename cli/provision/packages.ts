@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { badRequest } from '../failure.ts';
 import { type Package, type Processor, readPackage } from '../install/archive.ts';
 import { hasMachineCode, makePackage, programOf, unpack } from '../install/make.ts';
-import { versionText } from '../process/own-version.ts';
+import { OWN, versionText } from '../process/own-version.ts';
 import type { Job } from './job.ts';
 import { reasonOf, type Shell } from './shell.ts';
 
@@ -14,6 +14,8 @@ import { reasonOf, type Shell } from './shell.ts';
 type Members = (processor: Processor) => AsyncIterable<Shell>;
 
 export interface Packages {
+  /** the version of `--package`, or else of this program */
+  version: string;
   /** `name`: the host that needs it, for messages */
   get(processor: Processor, name: string): Promise<Package>;
 }
@@ -87,6 +89,7 @@ export async function openPackages(
   const versions = new Set(known.map(versionText));
   if (versions.size > 1) throw badRequest(`--package names ${[...versions].join(' and ')}: give one version`);
   return {
+    version: (known[0] ?? OWN).version,
     async get(processor, name) {
       const found = known.find((one) => one.processor === processor);
       if (found) return found;

@@ -1,6 +1,8 @@
 /** `shoal host upgrade`: checks all hosts, then upgrades one after the other, and stops at the first that does not come back. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../protocol/contract/api.ts';
+import { isOlder } from '../../protocol/shared/releases.ts';
 import { type Context, sayJson } from '../context.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
@@ -9,7 +11,8 @@ import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
 import { type JobOptions, withJob } from './job.ts';
 import { type Member, type Mesh, reachMembers, readMesh } from './members.ts';
-import { checkMachine, isOlder } from './needs.ts';
+import { checkMix } from './mix.ts';
+import { checkMachine } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 
@@ -164,6 +167,11 @@ export function upgradeHosts(context: Context, names: string[], options: Upgrade
     };
     const packages = await openPackages(job, sources, members);
     steps = inOrder(await reachMembers(job, mesh, names, user));
+    const { version } = packages;
+    checkMix(
+      mesh.hosts,
+      steps.map(({ host, facts }) => ({ id: host.id, name: host.name, version, processor: facts.processor })),
+    );
     for (const step of steps) step.found = await packageFor(step, packages, sources.length > 0);
     await upgradeAll(context, steps, mesh, timeout);
     return EXIT.done;

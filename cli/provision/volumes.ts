@@ -1,14 +1,15 @@
 /** `shoal host volumes` and `shoal host add --volumes`: puts Docker's volumes on xfs. `install/volumes.sh` has the steps. */
+
 import { readFileSync } from 'node:fs';
-import type { HostInfo } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import { HOST_LABEL, PROXY_LABEL, RESTIC_LABEL } from '../../protocol/shared/labels.ts';
+import { isOlder, PREVIOUS_RELEASE } from '../../protocol/shared/releases.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import { type Context, sayJson } from '../context.ts';
 import { badRequest, EXIT, UsageError } from '../failure.ts';
 import { confirm } from '../output/confirm.ts';
 import { oneLine } from '../output/output.ts';
-import { dataOf, readFacts, runWithAgent } from './facts.ts';
+import { readFacts } from './facts.ts';
 import { type JobOptions, withJob } from './job.ts';
 import { type Reached, reachMembers, readMesh } from './members.ts';
 import { lackOf, supplyLack } from './needs.ts';
@@ -28,8 +29,6 @@ type Plan = 'move' | 'grow' | 'none';
 
 const SCRIPT = new URL('../install/volumes.sh', import.meta.url);
 const MIB = 2 ** 20;
-/** An agent below this level takes a moved volume for another one, and has its standby set aside. */
-const LEAST_LEVEL = 4;
 
 export function readRoom(written: string): Room {
   if (/^\/dev\/[\w/:.+@-]+$/.test(written)) return written;
@@ -54,13 +53,9 @@ export async function planVolumes(host: Reached, room: Room): Promise<Plan> {
   const { shell, facts } = host;
   shell.doing('examining the disks');
   const plan = /^plan=(\w+)$/m.exec(await run(host, 'check', room))?.[1] as Plan;
-  if (plan !== 'move' || !facts.agent?.mesh) return plan;
-  const own = dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out)?.find(
-    ({ self }) => self,
-  );
-  if (own && (own.level ?? 0) < LEAST_LEVEL)
+  if (plan === 'move' && facts.agent?.mesh && isOlder(facts.agent.version, PREVIOUS_RELEASE))
     throw badRequest(
-      `the agent of ${own.name} is too old to move its volumes: run \`shoal host upgrade ${own.name}\` first`,
+      `the agent of ${facts.agent.host} is too old to move its volumes: run \`shoal host upgrade ${facts.agent.host}\` first`,
     );
   return plan;
 }

@@ -1,4 +1,4 @@
-/** Waits for a drained host when no operation does: the agent that was asked has restarted, or is of 0.2. */
+/** Waits for a drained host when no operation does: the agent that was asked has restarted. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../protocol/contract/api.ts';
 import type { Drain, Left } from '../../protocol/contract/moves.ts';

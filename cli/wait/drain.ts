@@ -2,11 +2,11 @@
 
 import type { Envelope, HostInfo } from '../../protocol/contract/api.ts';
 import type { Copied, Drain, Drained } from '../../protocol/contract/moves.ts';
-import { leftText, stayingLines } from '../../protocol/shared/moves.ts';
+import { leftText } from '../../protocol/shared/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
-import { limitOf, watchMoves } from '../copy/moving.ts';
+import { watchMoves } from '../copy/moving.ts';
 import { untilOutOfDns } from '../domains/records.ts';
-import { AgentTooOld, CommandError, EXIT } from '../failure.ts';
+import { CommandError, EXIT } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { span } from '../output/output.ts';
 import { watchDrain } from './drain-watch.ts';
@@ -21,7 +21,7 @@ export async function drain(
   host: string,
   { withData = false, timeout, detach = false, bwlimit }: DrainOptions,
 ): Promise<number> {
-  const body = { withData, timeoutMs: detach ? 0 : timeout, ...limitOf(bwlimit) };
+  const body = { withData, timeoutMs: detach ? 0 : timeout, bytesPerSecond: bwlimit };
   const moves = watchMoves(context);
   let drained: Envelope<HostInfo> | undefined;
   let since = 0;
@@ -40,8 +40,7 @@ export async function drain(
       onLine: (line) => ('drained' in line ? noteDrained(line.drained) : moves.onLine(line)),
     }));
   } catch (error) {
-    if (error instanceof AgentTooOld && !withData) await drainByOldAgent(context, host, noteDrained);
-    else if (!(drained && error instanceof CommandError && error.code === 'UNREACHABLE')) throw error;
+    if (!(drained && error instanceof CommandError && error.code === 'UNREACHABLE')) throw error;
   }
   if (detach) return EXIT.done;
   data ??= await watchDrain(context, drained!.data, since, timeout);
@@ -56,18 +55,4 @@ export async function drain(
     context.tell(`shoal: after ${span(waitedMs)} ${name}: ${leftText(data)}${more}`);
   }
   return converged && isOut !== false ? EXIT.done : EXIT.failed;
-}
-
-/** An agent of 0.2 has no operations, and its host may have to be drained before its upgrade. */
-async function drainByOldAgent(
-  context: Context,
-  host: string,
-  noteDrained: (answer: Envelope<HostInfo>) => void,
-): Promise<void> {
-  const body = { availability: 'drain' } as const;
-  const answer = await context.call('POST /hosts/:host/availability', { params: { host }, body });
-  noteDrained(answer);
-  // The host is drained by now, so ignore a failure of this request.
-  const volumes = await context.call('GET /volumes', {}).catch(() => ({ data: [] }));
-  for (const line of stayingLines(volumes.data, answer.data)) context.tell(line);
 }

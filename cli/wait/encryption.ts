@@ -3,19 +3,11 @@ import type { Envelope } from '../../protocol/contract/api.ts';
 import type { EncryptionInfo } from '../../protocol/contract/encryption.ts';
 import { mixedText, slowText } from '../../protocol/shared/encryption.ts';
 import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
 import { count, oneLine } from '../output/output.ts';
 import { detachable } from './detachable.ts';
 import { lookUntil } from './look.ts';
 
 const LOOK_MS = 250;
-
-/** Null: the agent is of a version that cannot encrypt. */
-export const readEncryption = (context: Context): Promise<EncryptionInfo | null> =>
-  context.call('GET /networks/encryption', {}).then(
-    ({ data }) => data,
-    (error) => (error instanceof CommandError && error.code === 'NOT_FOUND' ? null : Promise.reject(error)),
-  );
 
 /** Waiting does not help pairs with a failed host. */
 const isMoving = ({ pairs, hosts }: EncryptionInfo): boolean =>

@@ -1,8 +1,8 @@
 /** Reads and writes this host's own claims. */
 
 import type { Lines } from '../reasons/older.ts';
-import { type Failed, isFailed, MAX_TEXT } from '../reasons/reason.ts';
-import { type ClaimBody, MAX_DIGESTS, MAX_LINE, RUN } from '../records/claim.ts';
+import { type Failed, MAX_TEXT } from '../reasons/reason.ts';
+import { type ClaimBody, MAX_DIGESTS } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { entryOf } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
@@ -11,10 +11,12 @@ import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import type { ClaimEntry } from './order.ts';
-import { claimText, failureText, lastFailureText } from './texts.ts';
 
-/** A claim without the lines for hosts of 0.1.0, which are made from the other fields. */
+/** A claim without the lines that earlier releases have stored. */
 export type Claim = Omit<ClaimBody, keyof Lines>;
+
+/** Hosts of 0.4 refuse a claim without `note`. */
+const NO_LINES: Lines = { note: '', failure: undefined, quarantine: undefined };
 
 export const ownClaim = (
   state: State,
@@ -33,8 +35,7 @@ export function updateClaim(state: State, { row, body }: ClaimEntry, patch: Part
 }
 
 export function writeClaim(state: State, slot: Slot, generation: Generation, claim: Claim): void {
-  const body = fitted(claim);
-  writeRow(state, 'claim', slot, generation, { ...body, ...linesFor(state, body) });
+  writeRow(state, 'claim', slot, generation, { ...fitted(claim), ...NO_LINES });
 }
 
 /** Shortens texts and lists, which engines may report at any length. */
@@ -58,18 +59,3 @@ const shortened = <R extends object>(reason: R): R =>
       typeof value === 'string' ? shorten(value, MAX_TEXT) : value,
     ]),
   ) as R;
-
-/**
- * Returns the lines that hosts of 0.1.0 show. They take a started claim with a note and no container for a failed one,
- * so such a claim gets no note.
- */
-function linesFor(state: State, claim: Claim): Lines {
-  const { run, container, reason, lastFailure, crashLoop } = claim;
-  const isMisread = run === RUN.started && container === null && !isFailed(reason);
-  const line = (text: string | null): string => shorten(text ?? '', MAX_LINE);
-  return {
-    note: reason && !isMisread ? line(claimText(state, claim)) : '',
-    failure: lastFailure && line(lastFailureText(state, lastFailure)),
-    quarantine: crashLoop && line(failureText(state, crashLoop)),
-  };
-}

@@ -1,10 +1,9 @@
 /** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
 import { chooseBlock } from '../addresses/service-block.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { hostBody, hostName, liveHosts } from '../membership/view.ts';
+import { liveHosts } from '../membership/view.ts';
 import { blockOf } from '../network/lease.ts';
 import { ADDRESSES_GROUP, canHaveAddresses, saysDnsrr, storedBlock } from '../services/addresses.ts';
-import { SERVICE_ADDRESSES } from '../services/needs.ts';
 import { liveServices, type Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
 import { METRICS_LABEL } from '../shared/labels.ts';
@@ -34,19 +33,7 @@ export function addressNotes(state: State, deployed: readonly Deployed[]): strin
     return readers.map(({ spec }) => `${spec.Name} can read no metrics: no host has the overlay network`);
   const wanting = deployed.filter(({ spec }) => canHaveAddresses(spec) && !saysDnsrr(spec));
   const without = wanting.filter(({ held }) => held && storedBlock(state.table, held.id) === null);
-  const older = overlay.filter((host) => !hostBody(state, host)?.meets?.includes(SERVICE_ADDRESSES));
-  const hosts = older.map((host) => hostName(state, host)).join(', ');
-  const notes: string[] = [];
-  if (without.length > 0) notes.push(keptAnswers(without.map(({ spec }) => spec.Name)));
-  if (older.length > 0 && wanting.length > without.length)
-    notes.push(
-      `upgrade ${hosts}: until then, names give containers there addresses that end with their tasks`,
-    );
-  if (older.length > 0 && readers.length > 0)
-    notes.push(
-      `upgrade ${hosts}: until then, agents there serve no metrics to services, and tasks there read none`,
-    );
-  return notes;
+  return without.length > 0 ? [keptAnswers(without.map(({ spec }) => spec.Name))] : [];
 }
 
 const keptAnswers = (names: readonly string[]): string =>

@@ -5,11 +5,10 @@ import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { mountedBy, whyLeftOut } from '../data/backups/contents.ts';
 import { backupPlans, nameOfPlan } from '../data/backups/plans.ts';
-import { hostBody, hostName, presentHosts } from '../membership/view.ts';
+import { presentHosts } from '../membership/view.ts';
 import { newestOf } from '../objects/files/versions.ts';
 import { isOperator } from '../objects/readers.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../services/backups.ts';
-import { BACKUPS_NEED } from '../services/needs.ts';
 import { isJob } from '../services/read.ts';
 import { addressFault, kindOfAddress } from '../shared/backups.ts';
 import { failure } from '../shared/errors.ts';
@@ -59,11 +58,6 @@ function secretFault(state: State, spec: ServiceSpec, { ids }: Prepared): string
     const isOfFile = ids.has(keyOf({ kind: 'secret', name }));
     if (!isOfFile && !newestOf(state.table, 'secret', name))
       return `its backup needs the secret ${name}; \`shoal secret set --standalone ${name} FILE\` makes it`;
-    const older = presentHosts(state).find(
-      (host) => isOperator(state, host) && !hostBody(state, host)?.meets?.includes(BACKUPS_NEED),
-    );
-    if (isOfFile && older !== undefined)
-      return `the older agent of ${hostName(state, older)} would delete the secret ${name} of its backup: run \`shoal host upgrade --all\`, or make the secret external`;
   }
   return null;
 }

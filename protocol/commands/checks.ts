@@ -1,14 +1,12 @@
 /** Refuses a check that the agents could not make (rule C31). */
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import { hasNoNetwork } from '../services/options/network-mode.ts';
 import { CHECK_FORMS, checkOf, readCheck } from '../shared/check.ts';
 import { failure } from '../shared/errors.ts';
 import { CHECK_LABEL } from '../shared/labels.ts';
-import type { State } from '../state.ts';
 
-export function refuseChecks(state: State, specs: readonly ServiceSpec[]): Failure | null {
+export function refuseChecks(specs: readonly ServiceSpec[]): Failure | null {
   const checked = specs.filter((spec) => checkOf(spec) !== undefined);
   for (const spec of checked) {
     if (!readCheck(checkOf(spec) ?? ''))
@@ -19,5 +17,5 @@ export function refuseChecks(state: State, specs: readonly ServiceSpec[]): Failu
         `service ${spec.Name}: no agent reaches a task without a network: use healthcheck in place of check`,
       );
   }
-  return checked.length > 0 ? refuseBelowLevel(state, 'agentChecks') : null;
+  return null;
 }

@@ -19,7 +19,7 @@ import { ADDRESSES_GROUP, saysVip, storedBlock } from '../services/addresses.ts'
 import { changesOf } from '../services/changes.ts';
 import { checkImage, checkSpec, checkStored } from '../services/check.ts';
 import { isFailure } from '../services/find.ts';
-import { NEXT_GROUP, nextReleaseOf } from '../services/next-release.ts';
+import { NEXT_GROUP } from '../services/next-release.ts';
 import { withMeshSocket } from '../services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
@@ -53,21 +53,12 @@ import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
 import { refuseProcessors, storePlatforms } from './platforms.ts';
 import { refusePorts, settlePorts } from './ports.ts';
-import {
-  awaitedBy,
-  DROPPED,
-  dropRelease,
-  misfitOfRelease,
-  olderHostNotes,
-  type Renewal,
-  writeRelease,
-} from './release.ts';
+import { awaitedBy, DROPPED, dropRelease, misfitOfRelease, type Renewal, writeRelease } from './release.ts';
 import { pruneNotes, renewalOf, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
 import { socketFault, socketNotes } from './socket-rights.ts';
 import { refuseOrder } from './start-order.ts';
-import { refuseStopped } from './stop.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
 type Deploy = Extract<Command, { command: 'deploy' }>;
@@ -85,17 +76,14 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     ? null
     : (refuseOrder(state, specs) ??
       refusePorts(state, specs, stack, prune) ??
-      refuseChecks(state, specs) ??
+      refuseChecks(specs) ??
       refuseAutoUpdates(state, checked, command) ??
       refuseFolders(state, command, checked) ??
       refuseBackups(state, checked, prepared) ??
       refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null) ??
       refuseLocks(state, specs));
-  const refusal =
-    fault ??
-    refuseStopped(state, specs) ??
-    refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
+  const refusal = fault ?? refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
   if (refusal) return refusal;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
   const ofBackups = exact ? [] : backupNotes(state, checked);
@@ -128,12 +116,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     ];
   }
   const [first] = results;
-  const isOrdered = results.some(({ id }) => nextReleaseOf(state.table, id)?.spec);
-  const notes = [
-    ...ofBackups,
-    ...addressNotes(state, checked),
-    ...(renewal && isOrdered ? olderHostNotes(state) : []),
-  ];
+  const notes = [...ofBackups, ...addressNotes(state, checked)];
   if (first && notes.length > 0) first.notes = [...(first.notes ?? []), ...notes];
   if (renewal) ended[0]?.notes?.push(...pruneNotes(state, results, renewal));
   return [...results, ...ended];

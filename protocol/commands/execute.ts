@@ -66,6 +66,7 @@ import { rollbackStack } from './stack-rollback.ts';
 import { addStandbyNotes, refuseStandbys } from './standbys.ts';
 import { startServices, stopServices } from './stop.ts';
 import { refuseTags } from './tags.ts';
+import { refuseBesideTooOld } from './too-old.ts';
 import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
 import { addUser, removeUser } from './users.ts';
 import { forgetVolume, useVolume } from './volumes.ts';
@@ -112,6 +113,7 @@ function write(state: State, command: Decision): unknown | Failure {
   const findings = 'volumes' in command ? command.volumes : undefined;
   const refusal =
     refuseNow(state, command) ??
+    refuseBesideTooOld(state, command) ??
     refuseClones(state, command) ??
     refuseExpiry(state, command) ??
     (findings ? (refuseAbsent(state, findings) ?? refuseSeveral(state, findings)) : null) ??

@@ -7,7 +7,6 @@ import { foundVolumes, isFresh, isUnanswered, recordedVolumes } from '../data/vo
 import { isOfSource, madeOf } from '../data/volumes/of-slot.ts';
 import { specsAfter } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import { list, put, read, remove } from '../objects/store.ts';
 import { MOST_VOLUMES, type StackVolumes, stackVolumes } from '../objects/types/stack-volumes.ts';
 import { minuteText } from '../queries/domains.ts';
@@ -58,7 +57,7 @@ export function refuseExpiry(state: State, command: Command): Failure | null {
       'BAD_REQUEST',
       `${fault}, and no expiry may take its data: leave out --expires, or choose another name for the stack`,
     );
-  return refuseBelowLevel(state, 'expiry') ?? (isUnanswered(state, findings) ? UNANSWERED : null);
+  return isUnanswered(state, findings) ? UNANSWERED : null;
 }
 
 /** Returns how long the stack lives from now on; null: for ever. */

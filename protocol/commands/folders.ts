@@ -7,7 +7,6 @@ import { isOfSource, madeOf } from '../data/volumes/of-slot.ts';
 import type { StaleFolder } from '../engine.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import { hostName, hostWord, sortedNames } from '../membership/view.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';
 import { claimsOfOrigin } from '../records/table.ts';
@@ -66,9 +65,7 @@ export function refuseFolders(state: State, command: Deploy, all: readonly Wante
     const fault = sharingFault(wanted.spec) ?? lossOf(state, command, wanted);
     if (fault !== null) return failure('BAD_SPEC', `service ${wanted.spec.Name}: ${fault}`);
   }
-  return all.some(({ spec }) => sharedFoldersOf(spec).length > 0)
-    ? refuseBelowLevel(state, 'sharedFolders')
-    : null;
+  return null;
 }
 
 function sharingFault(spec: ServiceSpec): string | null {

@@ -2,7 +2,7 @@
 import type { Failure } from '../contract/errors.ts';
 import { knownInvites, listInvites } from '../invites/list.ts';
 import { endInvite, recordInvite } from '../invites/records.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
+import { tooOldNotes } from '../membership/level.ts';
 import type { InviteNote } from '../objects/types/invite.ts';
 import { notFound } from '../services/find.ts';
 import type { State } from '../state.ts';
@@ -13,11 +13,9 @@ export type InviteOrder =
   | { command: 'removeInvites'; invites: (string | InviteNote)[] };
 
 export function executeOnInvites(state: State, order: InviteOrder): object | Failure {
-  const older = refuseBelowLevel(state, 'invites');
-  const notes = older && {
-    notes: [`older hosts admit by any invite, however old or used: ${older.message}`],
-  };
-  if (order.command === 'recordInvite') return recordInvite(state, order.invite) ?? { ...notes };
+  const warnings = tooOldNotes(state);
+  const notes = warnings.length > 0 ? { notes: warnings } : {};
+  if (order.command === 'recordInvite') return recordInvite(state, order.invite) ?? notes;
   const known = new Map(knownInvites(state).map(({ invite }) => [invite.id, invite]));
   const ended = new Map<string, InviteNote>();
   for (const given of order.invites) {

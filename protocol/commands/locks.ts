@@ -4,7 +4,6 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import { bypassOf } from '../domains/access/guards.ts';
 import { findRule, misfitOfRule } from '../domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf, writtenLabels } from '../domains/routes.ts';
-import { obeys, refuseBelowLevel } from '../membership/level.ts';
 import { maintainerOf } from '../objects/readers.ts';
 import { hasOpenLabels } from '../services/private.ts';
 import { beginCommand, withLabels, writeLabels } from '../services/write.ts';
@@ -14,8 +13,6 @@ import { ACCESS_LABEL, DOMAINS_LABEL, LOCK_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL }
 import { nearest } from '../shared/nearest.ts';
 import { routeKey } from '../shared/route.ts';
 import type { State } from '../state.ts';
-import { sameValue } from '../wire/same.ts';
-import { serviceNamed } from './pin.ts';
 
 const accessOf = (spec: ServiceSpec | undefined): string | undefined =>
   spec && writtenLabel(spec, ACCESS_LABEL);
@@ -24,7 +21,7 @@ const keysOf = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
 
 /**
  * Sets the rule in force: that of the file, or else that of `shoal expose`. The rule and its routes leave the labels of the
- * containers, since older hosts read those, and a rollback would change them.
+ * containers, since hosts that are too old read those, and a rollback would change them.
  */
 export function withLock(
   held: ServiceSpec | undefined,
@@ -95,13 +92,7 @@ function openingFault(state: State, spec: ServiceSpec): string | null {
 /** `isOpening`: the command itself asks for no rule. */
 export function refuseLocks(state: State, specs: readonly ServiceSpec[], isOpening = false): Failure | null {
   for (const spec of specs.filter((one) => writtenLabel(one, ONE_OFF_LABEL) === undefined)) {
-    const [text, held] = [lockText(spec), serviceNamed(state, spec.Name)?.spec];
-    const hasNewOptions =
-      givenOptions(spec).length > 0 && !sameValue(givenOptions(spec), held && givenOptions(held));
-    const low =
-      (text !== undefined && text !== (held && lockText(held)) ? refuseBelowLevel(state, 'access') : null) ??
-      (hasNewOptions ? refuseBelowLevel(state, 'proxyOptions') : null);
-    if (low) return low;
+    const text = lockText(spec);
     const isMeant = isOpening || accessOf(spec) !== undefined;
     const fault =
       labelFault(state, spec) ??
@@ -122,13 +113,13 @@ export function lockNotes(spec: ServiceSpec): string[] {
     : [];
 }
 
-/** Hides the routes that an older host, or the other side of a partition, has written for a service with a rule. Called once a second. */
+/** Hides the routes that the other side of a partition, or a host that is too old, has written for a service with a rule. Called once a second. */
 export function hideLockedRoutes(state: State): void {
   const open = [...state.services.values()].filter(
     ({ id, spec }) => lockText(spec) !== undefined && hasOpenLabels(state.table, id),
   );
   if (open.length === 0 || state.commands.readOnly !== null) return;
-  if (maintainerOf(state, (host) => obeys(state, host, 'access')) !== state.self) return;
+  if (maintainerOf(state) !== state.self) return;
   beginCommand(state);
   for (const { id, spec } of open) writeLabels(state, id, withLabels(spec, { [LOCK_LABEL]: lockText(spec) }));
 }

@@ -1,7 +1,6 @@
 /** Mutes present troubles for a time, and dismisses present risks (rule U9). */
 import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import { mutesOf } from '../objects/mutes.ts';
 import { list, put, remove } from '../objects/store.ts';
 import { mute } from '../objects/types/mute.ts';
@@ -26,10 +25,7 @@ export function muteTroubles(state: State, { name, forMs }: Extract<Command, { c
     const muted = [...mutesOf(state)].flatMap(([key, until]) => (until < LAST_DATE_MS ? key : []));
     return write(state, muted, name, null, 'muted trouble', 'shoal alerts');
   }
-  return (
-    refuseBelowLevel(state, 'mutes') ??
-    write(state, present, name, Math.floor(state.wall + forMs), 'trouble', 'shoal alerts')
-  );
+  return write(state, present, name, Math.floor(state.wall + forMs), 'trouble', 'shoal alerts');
 }
 
 export function dismissRisks(

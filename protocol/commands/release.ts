@@ -7,9 +7,9 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import { isOfSource, sourcesOf } from '../data/volumes/of-slot.ts';
 import { tellRows } from '../events/rows.ts';
 import type { HostId } from '../identity.ts';
-import { hostsWithout, obeys } from '../membership/level.ts';
+import { isTooOld } from '../membership/level.ts';
 import { responsibleFor } from '../membership/responsible.ts';
-import { hostName, liveHosts } from '../membership/view.ts';
+import { liveHosts } from '../membership/view.ts';
 import { unmetOf } from '../placement/awaited.ts';
 import { hasRun, waitFor } from '../placement/order.ts';
 import type { ReasonOf } from '../reasons/reason.ts';
@@ -183,21 +183,10 @@ export function putInPlace(state: State, id: string, { spec, stamp, found }: Nex
   chooseHomes(state, found);
 }
 
-/** Returns the host that took the deploy, or while that one is away, another operator host that knows such releases. */
+/** Returns the host that took the deploy, or while that one is away, another operator host. */
 function releaserOf(state: State, id: string, { origin }: NextRelease): HostId | undefined {
   const able = liveHosts(state).filter(
-    (host) => state.gossip.members.get(host)?.role === 'operator' && obeys(state, host, 'orderedReleases'),
+    (host) => state.gossip.members.get(host)?.role === 'operator' && !isTooOld(state, host),
   );
   return responsibleFor(id, able, { isPreferred: (host) => host === origin });
-}
-
-/** Warns of members that know no releases that wait. */
-export function olderHostNotes(state: State): string[] {
-  const older = hostsWithout(state, 'orderedReleases')
-    .map((host) => hostName(state, host))
-    .sort();
-  if (older.length === 0) return [];
-  return [
-    `older hosts (${older.join(', ')}) keep the order of depends_on only at a first deploy: upgrade them, and until then deploy on a newer host`,
-  ];
 }

@@ -6,7 +6,7 @@ import { revoke } from '../gossip/revoke.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { endInviteOf } from '../invites/records.ts';
-import { hostsWithout } from '../membership/level.ts';
+import { tooOldHosts, tooOldNotes } from '../membership/level.ts';
 import { hostName, hostState, knownHosts, liveHosts, sortedNames } from '../membership/view.ts';
 import { isOperator, secretsOf } from '../objects/readers.ts';
 import { takeOverFinished } from '../placement/finished.ts';
@@ -31,7 +31,8 @@ export function removeHosts(
   if (refusal) return refusal;
   const names = hosts.map((host) => hostName(state, host));
   const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
-  const notes = [...missingNotes(state, hosts), ...olderNotes(state, hosts)];
+  const tooOld = tooOldHosts(state).filter((host) => !hosts.includes(host));
+  const notes = [...missingNotes(state, hosts), ...tooOldNotes(state, tooOld)];
   for (const host of hosts) notes.push(...removeOne(state, host));
   return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
 }
@@ -90,13 +91,4 @@ function missingNotes(state: State, hosts: HostId[]): string[] {
   return [
     `${silent}, and changes by ${sortedNames(state, hosts).join(', ')} that are known only there will be dropped: repeat those that you need`,
   ];
-}
-
-function olderNotes(state: State, hosts: HostId[]): string[] {
-  const older = hostsWithout(state, 'revocation').filter((host) => !hosts.includes(host));
-  const removed = sortedNames(state, hosts).join(', ');
-  return sortedNames(state, older).map(
-    (name) =>
-      `${name} runs an older version that obeys no revocation, and still trusts ${removed}: run \`shoal host upgrade ${name}\``,
-  );
 }

@@ -3,7 +3,7 @@
 import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { chooseKeepers, knowsStandbys, whyTooFew } from '../data/standby/choose.ts';
+import { chooseKeepers, whyTooFew } from '../data/standby/choose.ts';
 import { askedVolumes, setsOf, type VolumeSet } from '../data/standby/sets.ts';
 import { momentNotes } from '../data/standby/together.ts';
 import { homeOf } from '../data/volumes/home.ts';
@@ -11,8 +11,7 @@ import { madeOf, sourcesOf } from '../data/volumes/of-slot.ts';
 import { specsAfter } from '../data/volumes/search.ts';
 import { planOf } from '../data/volumes/standbys.ts';
 import type { Command } from '../input.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
-import { hostName, presentHosts } from '../membership/view.ts';
+import { presentHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
 import { isGlobal } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
@@ -31,10 +30,7 @@ export function refuseStandbys(state: State, command: Command): Failure | null {
     const fault = faultOf(spec);
     if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}: ${fault}`);
   }
-  return (
-    (has(MAX_PAUSE_LABEL) ? refuseBelowLevel(state, 'longPauses') : null) ??
-    (has(FENCED_LABEL) ? refuseBelowLevel(state, 'fences') : null)
-  );
+  return null;
 }
 
 function faultOf(spec: ServiceSpec): string | null {
@@ -79,14 +75,12 @@ function notesOf(state: State, set: VolumeSet): string[] {
   const [first = ''] = volumes;
   const owner = homeOf(state, first);
   if (!settings || owner === null) return [];
-  const name = hostName(state, owner);
   const keepers = chooseKeepers(state, set, settings, owner, planOf(state, first)?.keepers ?? []);
   const isFew = presentHosts(state).length < 3;
   const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
   const failover = `\`failover: ${failoverOf(settings)}\``;
   const manual = `only \`shoal volume use\` takes over${settings.isFenced ? ', and nothing is frozen' : ''}`;
   return [
-    !knowsStandbys(state, owner) && `${name} makes no standby copies until \`shoal host upgrade ${name}\``,
     whyTooFew(state, set, settings, owner, keepers),
     fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,
     settings.isAuto && isFew && `${failover} needs three hosts: until then ${manual}`,

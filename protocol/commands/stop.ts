@@ -1,10 +1,8 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
 import type { Failure } from '../contract/errors.ts';
 import type { Wanted } from '../contract/results.ts';
-import type { ServiceSpec } from '../contract/spec.ts';
 import { holdersOf } from '../data/volumes/home.ts';
 import { madeOf, usersOf } from '../data/volumes/of-slot.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import { hostState, presentHosts, sortedNames } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { dataOf } from '../placement/stopped-data.ts';
@@ -17,10 +15,6 @@ import { isFolder } from '../shared/folder.ts';
 import { STOPPED_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 
-/** Older hosts would run the tasks of a service with the label. */
-export const refuseStopped = (state: State, specs: readonly ServiceSpec[]): Failure | null =>
-  specs.some(({ Labels }) => Labels?.[STOPPED_LABEL] !== undefined) ? refuseBelowLevel(state, 'stops') : null;
-
 /** A command of `shoal run` goes on. */
 function chosen(state: State, names: readonly string[]): Service[] | Failure {
   const found = names.map((name) => findServices(state, name));
@@ -29,7 +23,7 @@ function chosen(state: State, names: readonly string[]): Service[] | Failure {
 }
 
 export function stopServices(state: State, names: readonly string[]): Wanted[] | Failure {
-  const services = refuseBelowLevel(state, 'stops') ?? chosen(state, names);
+  const services = chosen(state, names);
   if (isFailure(services)) return services;
   const notes = [
     ...namesakeNotes(state, names, services),

@@ -6,7 +6,6 @@ import { sourcesOf } from '../data/volumes/of-slot.ts';
 import { findRule } from '../domains/access/rules.ts';
 import { zoneOf } from '../domains/zones/zone.ts';
 import { happened } from '../events.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import { networksOf } from '../network/circles.ts';
 import { list, put, remove } from '../objects/store.ts';
 import { removedUser, user as userType } from '../objects/types/user.ts';
@@ -109,9 +108,7 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
   const wildcards = domains.filter(isWildcard);
   const until = expiresMs === undefined ? null : jobTime(state) + expiresMs;
   const { name: _, ...rights } = user;
-  const refusal =
-    (wildcards.some((one) => zoneOf(state, one)) ? refuseBelowLevel(state, 'users') : null) ??
-    put(state, userType, name, { ...rights, keys, until });
+  const refusal = put(state, userType, name, { ...rights, keys, until });
   if (refusal) return refusal;
   const cause = `${role} ${fewOf(stacks)}`.trim();
   happened(state, { kind: 'user.added', detail: name, cause: cause, host: null, by: state.self });

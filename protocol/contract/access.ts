@@ -33,7 +33,7 @@ export interface LockInfo {
   rule: string;
   /** the paths that stay open */
   except: string[];
-  /** the hosts whose proxies may still serve it without the rule, or by a former one; `state`: that of the host, or `too old` */
+  /** the hosts whose proxies may still serve it without the rule, or by a former one; `state`: that of the host */
   unconfirmed: { host: string; state: string }[];
   /** why the rule admits nobody, or can be got round */
   fault: string | null;

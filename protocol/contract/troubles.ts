@@ -5,6 +5,7 @@ export type TroubleKind =
   | 'host-silent'
   | 'host-fault'
   | 'dispute'
+  | 'host-too-old'
   | 'revocation-ignored'
   | 'engine-down'
   | 'disk-full'

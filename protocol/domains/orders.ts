@@ -2,7 +2,7 @@
 
 import type { DomainKind } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
-import { knowsDomains } from '../membership/proxies.ts';
+import { isTooOld } from '../membership/level.ts';
 import { responsibleFor } from '../membership/responsible.ts';
 import { hostState, isEverybodyHeard, knownHosts, presentHosts } from '../membership/view.ts';
 import { isExposed } from '../objects/exposed.ts';
@@ -44,7 +44,7 @@ const BREAK_PAUSE = 2_000;
 const KEEP_ORDER = 7 * DAY;
 
 const ableHosts = (state: State): HostId[] =>
-  presentHosts(state).filter((host) => isOperator(state, host) && knowsDomains(state, host));
+  presentHosts(state).filter((host) => isOperator(state, host) && !isTooOld(state, host));
 
 const isPresent = (state: State, host: HostId): boolean =>
   ['alive', 'suspect'].includes(hostState(state, host));

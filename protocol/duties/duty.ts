@@ -30,6 +30,8 @@ export interface Duty<
   timeoutMs: Millis;
   /** The pause after a failed action doubles up to this. */
   longestPauseMs: Millis;
+  /** True if it changes services. It is then suspended while a member is too old (rule K6). */
+  changesServices?: boolean;
   /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
   subjects(state: State): readonly About[];
   /** Narrows the operator hosts that may do it, such as to those with a key. */

@@ -1,10 +1,11 @@
 /** Chooses the host that has a duty (rule U2). */
+
 import type { HostId } from '../identity.ts';
+import { isTooOld } from '../membership/level.ts';
 import { responsibleFor } from '../membership/responsible.ts';
-import { hostBody, liveHosts } from '../membership/view.ts';
+import { liveHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
 import { dutyId, type Subject, turnsOf } from '../records/duty.ts';
-import { DUTIES_NEED } from '../services/needs.ts';
 import type { State } from '../state.ts';
 import type { AnyDuty } from './duty.ts';
 
@@ -12,7 +13,7 @@ import type { AnyDuty } from './duty.ts';
 const HOSTS_TRIED = 5;
 
 export const doesDuties = (state: State, host: HostId): boolean =>
-  isOperator(state, host) && hostBody(state, host)?.meets?.includes(DUTIES_NEED) === true;
+  isOperator(state, host) && !isTooOld(state, host);
 
 /**
  * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed action the next host tries,

@@ -1,12 +1,13 @@
 /** Does the duties of this host: asks each what is due, hands its action to the agent, and stores the outcome. */
 
+import { hasTooOldHost } from '../membership/level.ts';
 import { isEverybodyHeard } from '../membership/view.ts';
 import { type DutyBody, dutyId, ERROR_LENGTH, MAX_TURN, readDuty, turnsOf } from '../records/duty.ts';
 import { writeRow } from '../records/write.ts';
 import { shorten } from '../shared/shorten.ts';
 import { emit, log, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
-import type { Outcome } from './duty.ts';
+import type { AnyDuty, Outcome } from './duty.ts';
 import { doesDuties, hostOfDuty } from './host.ts';
 import { DUTIES } from './index.ts';
 import type { Held } from './state.ts';
@@ -29,7 +30,7 @@ export function runDuties(state: State): void {
   const own = new Set<string>();
   for (const duty of mayAct(state) ? DUTIES : []) {
     for (const subject of duty.subjects(state)) {
-      if (hostOfDuty(state, duty, subject) !== state.self) continue;
+      if (hostOfDuty(state, duty, subject) !== state.self || isSuspended(state, duty)) continue;
       const key = `${dutyId(duty.type, subject)} ${subject.id}`;
       const held = duties.held.get(key) ?? { duty, subject, notes: duty.newNotes(), running: null };
       duties.held.set(key, held);
@@ -40,6 +41,9 @@ export function runDuties(state: State): void {
   }
   for (const [key, { running }] of duties.held) if (!own.has(key) && !running) duties.held.delete(key);
 }
+
+const isSuspended = (state: State, duty: AnyDuty): boolean =>
+  duty.changesServices === true && hasTooOldHost(state);
 
 /** True once this host knows what the others have done (rule U2). A row that waits for a new epoch would not count. */
 function mayAct(state: State): boolean {
@@ -77,7 +81,7 @@ export function onOutcome(state: State, token: number, outcome: Outcome): void {
   const subject = duty
     .subjects(state)
     .find(({ id, name }) => id === held.subject.id && name === held.subject.name);
-  if (!subject) return;
+  if (!subject || isSuspended(state, duty)) return;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
   if (outcome.ok) {
     const next = duty.finish?.(state, { subject, memory, notes }, running.action, outcome.result) ?? memory;

@@ -2,7 +2,7 @@
 
 import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
-import { obeys } from '../membership/level.ts';
+import { isTooOld } from '../membership/level.ts';
 import { responsibleFor } from '../membership/responsible.ts';
 import {
   chainStepsOf,
@@ -29,7 +29,7 @@ import type { State } from '../state.ts';
 export const isRevocation = ({ kind }: Row): boolean => kind === 'revocation';
 
 /**
- * Sorts certificates first, then revocations. An older host passes on the revocations by revoked keys too, so those come after the
+ * Sorts certificates first, then revocations. A host that is too old passes on the revocations by revoked keys too, so those come after the
  * others.
  */
 export function inOrderOfTrust(rows: Row[]): Row[] {
@@ -41,7 +41,6 @@ export function inOrderOfTrust(rows: Row[]): Row[] {
 
 /** Revokes a key. The rows of that key and the hosts that it has admitted stay, as far as this host knows them now. */
 export function revoke(state: State, host: HostId): void {
-  if (!obeys(state, state.self, 'revocation')) return;
   const rows = entriesOfOrigin(state.table, host)
     .map(({ row }) => row)
     .filter((row) => row.kind === 'member' || !endsWithEpoch(row));
@@ -71,9 +70,7 @@ export function revokeRemoved(state: State): void {
   const staying = presentHosts(state);
   if (!(synced || isOnlyMember(state)) || staying.some((host) => hostState(state, host) !== 'alive')) return;
   if (staying.some((host) => peers.get(host)?.synced === false)) return;
-  const able = staying.filter(
-    (host) => members.get(host)?.role === 'operator' && obeys(state, host, 'revocation'),
-  );
+  const able = staying.filter((host) => members.get(host)?.role === 'operator' && !isTooOld(state, host));
   if (responsibleFor('revocations', able) === state.self) for (const host of unrevoked) revoke(state, host);
 }
 

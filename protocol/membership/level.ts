@@ -1,101 +1,73 @@
-/** The level of the mesh: the lowest that all members have. Features that every host must obey wait for their level (rule K6). */
+/** Compares the releases of the members. Each release adds one level, and mixes only with the release before it (rule K6). */
 
 import type { Failure } from '../contract/errors.ts';
 import type { HostId } from '../identity.ts';
 import { failure } from '../shared/errors.ts';
 import { fewOf } from '../shared/few-of.ts';
+import { PREVIOUS_RELEASE, RELEASE } from '../shared/releases.ts';
 import type { State } from '../state.ts';
-import { hostBody, hostState, presentHosts, sortedNames } from './view.ts';
+import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
 
-/**
- * The features that every host must obey, each with the level that brought it. A new feature takes a level above those of all
- * releases. `title` begins a sentence for users.
- */
-const FEATURES = {
-  /** rule C27 */
-  orderedReleases: { level: 1, title: 'keeping the order of depends_on in updates' },
-  encryption: { level: 2, title: 'encrypting the traffic between containers' },
-  /** rule T8 */
-  revocation: { level: 2, title: 'older hosts obey no revocation: putting a removed host out' },
-  /** rules S3, T12 */
-  confirmedWorkers: { level: 2, title: 'limiting the secrets and rollbacks of workers' },
-  /** rule T10 */
-  invites: { level: 2, title: 'enforcing the limits of invites' },
-  /** rule F8 */
-  fences: { level: 3, title: '`failover: fenced`' },
-  /** rule F9 */
-  jointStandbys: { level: 3, title: 'copying the volumes of a stack in one pause' },
-  /** rule D19 */
-  keptDatabases: { level: 3, title: 'waiting for a database in a volume without a name' },
-  /** rule M5 */
-  longPauses: { level: 4, title: '`max_pause`' },
-  /** rule D26 */
-  sharedFolders: { level: 4, title: 'a folder with `shared: true`' },
-  /** rule C29 */
-  requestWatch: { level: 5, title: 'failing a release by its requests' },
-  /** rule C31 */
-  agentChecks: { level: 5, title: '`check` under `x-shoal`' },
-  /** rule C47 */
-  labelMoves: { level: 5, title: 'moving replicas after a change of labels' },
-  /** rule U9 */
-  mutes: { level: 5, title: 'muting a trouble' },
-  /** rule C50 */
-  stops: { level: 6, title: 'stopping a service' },
-  /** rule E12 */
-  zones: { level: 7, title: 'a DNS zone' },
-  /** rule E17 */
-  access: { level: 8, title: 'an access rule' },
-  /** rule E20 */
-  proxyOptions: { level: 8, title: 'a proxy option' },
-  /** rule A6 */
-  users: { level: 9, title: "a user's wildcard under a DNS zone" },
-  /** rule A9 */
-  expiry: { level: 9, title: '`deploy --expires`' },
-} satisfies Record<string, { level: number; title: string }>;
-type Feature = keyof typeof FEATURES;
-
-/** The level of this version. */
-export const LEVEL = Math.max(...Object.values(FEATURES).map(({ level }) => level));
+/** The level of `RELEASE`. */
+export const LEVEL = 10;
 
 /** A line names at most this many hosts. */
-const MOST_NAMED = 8;
+const MAX_NAMED = 8;
+
+export const TOO_OLD_RISK = 'may ignore access rules, fences, revocations and the limits of invites';
 
 /** Hosts of 0.1 and 0.2 write no level. */
 export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
 
+const ownLevel = (state: State): number => state.facts.level ?? 0;
+
 export const meshLevel = (state: State): number =>
-  presentHosts(state).reduce(
-    (lowest, host) => Math.min(lowest, levelOf(state, host)),
-    state.facts.level ?? 0,
-  );
+  presentHosts(state).reduce((lowest, host) => Math.min(lowest, levelOf(state, host)), ownLevel(state));
 
-export const obeys = (state: State, host: HostId, feature: Feature): boolean =>
-  levelOf(state, host) >= FEATURES[feature].level;
+/** True if the host runs a release before the previous one. */
+export const isTooOld = (state: State, host: HostId): boolean =>
+  host !== state.self && levelOf(state, host) < ownLevel(state) - 1;
 
-/** Returns the members whose version does not know the feature. */
-export const hostsWithout = (state: State, feature: Feature): HostId[] =>
-  presentHosts(state).filter((host) => !obeys(state, host, feature));
+/** A failed host counts, since it may only be cut off. */
+export const tooOldHosts = (state: State): HostId[] =>
+  presentHosts(state).filter((host) => isTooOld(state, host));
 
-export const allObey = (state: State, feature: Feature): boolean =>
-  meshLevel(state) >= FEATURES[feature].level;
+export const hasTooOldHost = (state: State): boolean => tooOldHosts(state).length > 0;
 
-/** Returns null if all members obey the feature. Otherwise the refusal names the hosts to upgrade, and the command. */
-export function refuseBelowLevel(state: State, feature: Feature): Failure | null {
-  const older = hostsWithout(state, feature);
-  if (older.length === 0) return null;
-  const { title, level } = FEATURES[feature];
-  const failed = older.filter((host) => hostState(state, host) === 'failed');
-  const chosen = older.length > MOST_NAMED ? '--all' : sortedNames(state, older).join(' ');
-  const first = failed.length > 0 ? `start or remove ${listOf(state, failed)} (failed), then ` : '';
+/** Returns null unless a member is too old. `what` begins the sentence, such as `services cannot be changed`. */
+export function refuseWhileTooOld(state: State, what: string): Failure | null {
+  const hosts = tooOldHosts(state);
+  if (hosts.length === 0) return null;
+  return failure('NOT_ALLOWED', `${what} while ${tooOldText(state, hosts)}: ${upgradeAdvice(state, hosts)}`);
+}
+
+/** Returns one warning if any of these hosts is too old. */
+export function tooOldNotes(state: State, hosts = tooOldHosts(state)): string[] {
+  if (hosts.length === 0) return [];
+  return [`${tooOldText(state, hosts)}, and ${TOO_OLD_RISK}: ${upgradeAdvice(state, hosts)}`];
+}
+
+/** Refuses a feature of this release that every host must obey, until all members are upgraded. `feature` begins the sentence. */
+export function refuseUntilUpgraded(state: State, feature: string): Failure | null {
+  const hosts = presentHosts(state).filter((host) => levelOf(state, host) < LEVEL);
+  if (hosts.length === 0) return null;
   return failure(
     'NOT_ALLOWED',
-    `${title} needs level ${level} on every host, and ${listOf(state, older)} ${older.length > 1 ? 'are' : 'is'} below it: ` +
-      `${first}run \`shoal host upgrade ${chosen}\``,
+    `${feature} needs shoal ${RELEASE} on every host: ${upgradeAdvice(state, hosts)}`,
   );
 }
 
-/** Returns one line for each of the features that the mesh's level is too low for. */
-export const levelAdvice = (state: State, features = Object.keys(FEATURES) as Feature[]): string[] =>
-  features.flatMap((feature) => refuseBelowLevel(state, feature)?.message ?? []);
+function tooOldText(state: State, hosts: HostId[]): string {
+  const verb = hosts.length > 1 ? 'run' : 'runs';
+  return `${listOf(state, hosts)} ${verb} a release before ${PREVIOUS_RELEASE}`;
+}
 
-const listOf = (state: State, hosts: HostId[]): string => fewOf(sortedNames(state, hosts), MOST_NAMED);
+function upgradeAdvice(state: State, hosts: HostId[]): string {
+  const failed = hosts.filter((host) => hostState(state, host) === 'failed');
+  const first = failed.length > 0 ? `start or remove ${listOf(state, failed)} (failed), then ` : '';
+  const words = hosts.map((host) => hostWord(state, host)).sort();
+  const chosen = hosts.length > MAX_NAMED ? '--all' : words.join(' ');
+  return `${first}run \`shoal host upgrade ${chosen}\``;
+}
+
+const listOf = (state: State, hosts: HostId[]): string => fewOf(sortedNames(state, hosts), MAX_NAMED);

@@ -22,10 +22,9 @@ interface Kept {
 const unions = new WeakMap<readonly Entry[], Kept>();
 
 /** Returns what stays of the key's work; undefined if the key has no revocation. */
-export function keptOf({ table, facts }: State, host: HostId): Kept | undefined {
+export function keptOf({ table }: State, host: HostId): Kept | undefined {
   const entries = entriesOf(table, 'revocation', host);
-  // The simulator's older hosts run this code, but cannot read these rows.
-  if (entries.length === 0 || facts.level === undefined) return undefined;
+  if (entries.length === 0) return undefined;
   const kept = unions.get(entries) ?? unite(entries);
   unions.set(entries, kept);
   return kept;

@@ -6,7 +6,6 @@ import { isLastResort } from '../claims/status.ts';
 import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
 import {
   changedSince,
-  hostBody,
   hostName,
   hostState,
   isEverybodyHeard,
@@ -27,7 +26,6 @@ import { isOutOfService } from '../placement/rollout-rows.ts';
 import { isDesired, publishedClaim, startingClaim } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
-import { SERVICE_ADDRESSES } from '../services/needs.ts';
 import { cloneOf } from '../services/options/clone.ts';
 import { dnsOf, isLoopback } from '../services/options/dns.ts';
 import { hasNoNetwork, hasOtherNetwork } from '../services/options/network-mode.ts';
@@ -266,6 +264,5 @@ const zoneHost = (state: State, host: string): ZoneHost => ({
 
 function agentOf(state: State, host: string): Pick<ZoneHost, 'agentAddress'> {
   const lease = leasesOf(state).of.get(host);
-  const serves = lease?.settled && hostBody(state, host)?.meets?.includes(SERVICE_ADDRESSES);
-  return serves ? { agentAddress: addressIn(lease.block, 1) } : {};
+  return lease?.settled ? { agentAddress: addressIn(lease.block, 1) } : {};
 }

@@ -1,7 +1,7 @@
 /** Judges how far the hosts follow the setting for encryption, and names the hosts that cannot. */
 import type { HostEncryption } from '../contract/encryption.ts';
 import type { HostId } from '../identity.ts';
-import { obeys, refuseBelowLevel } from '../membership/level.ts';
+import { refuseWhileTooOld } from '../membership/level.ts';
 import { hostState, presentHosts, sortedNames, viewOf } from '../membership/view.ts';
 import { INSTALL_TEXT } from '../shared/encryption.ts';
 import { fewOf } from '../shared/few-of.ts';
@@ -27,8 +27,7 @@ export function changeoverOf(state: State): Changeover {
   const cached = known.get(view);
   if (cached?.leaseChanges === leaseChanges && cached.changeover.isOn === isOn) return cached.changeover;
   const members = presentHosts(state);
-  const canEncrypt = (host: HostId) =>
-    obeys(state, host, 'encryption') && wireGuardOf(state, host) !== undefined;
+  const canEncrypt = (host: HostId) => wireGuardOf(state, host) !== undefined;
   // A failed host may still run behind a partition, so it counts for "encrypted". Nobody needs to wait for it to stop encrypting.
   const hosts = members.filter((host) => (isOn ? canEncrypt(host) : hostState(state, host) !== 'failed'));
   const isAtRest = !isOn && hosts.every((host) => pairEncryption(state, host, host) === 'plain');
@@ -57,8 +56,6 @@ export const namesOf = (state: State, hosts: readonly HostId[]): string => fewOf
 /** Says in one line why these hosts cannot encrypt, and what to do. Null: there is no such host. */
 export function unableText(state: State, hosts: readonly HostId[]): string | null {
   const causeOf = (host: HostId): string => {
-    if (!obeys(state, host, 'encryption'))
-      return 'a version that cannot encrypt: run `shoal host upgrade --all`';
     if (hostState(state, host) === 'failed')
       return 'failed and could not encrypt before: start or remove such a host';
     if (!leasesOf(state).of.get(host)?.settled)
@@ -74,4 +71,5 @@ export function unableText(state: State, hosts: readonly HostId[]): string | nul
 
 /** Returns why encryption cannot be turned on now, or null. */
 export const obstacleOf = (state: State): string | null =>
-  refuseBelowLevel(state, 'encryption')?.message ?? unableText(state, changeoverOf(state).unable);
+  refuseWhileTooOld(state, 'encryption cannot be turned on')?.message ??
+  unableText(state, changeoverOf(state).unable);

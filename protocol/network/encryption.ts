@@ -23,7 +23,7 @@ type PairEncryption = 'plain' | 'changing' | 'encrypted';
 
 const encrypts = (lease: LeaseBody): boolean => lease.plainWith !== undefined;
 
-/** Undefined: the host lacks WireGuard's programs or the overlay network, or its version is too old. */
+/** Undefined: the host lacks WireGuard's programs or the overlay network. */
 export const wireGuardOf = (state: State, host: HostId): WireGuardEnd | undefined =>
   leasesOf(state).of.get(host)?.wireGuard;
 

@@ -2,9 +2,9 @@
 
 import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
-import { knowsDomains } from '../membership/proxies.ts';
+import { isTooOld } from '../membership/level.ts';
 import { responsibleFor } from '../membership/responsible.ts';
-import { hostBody, hostState, knownHosts, presentHosts } from '../membership/view.ts';
+import { hostState, knownHosts, presentHosts } from '../membership/view.ts';
 import { OBJECT_GROUP } from '../records/object.ts';
 import { confirmAdvice, unconfirmed } from '../services/constraints/confirmed.ts';
 import type { Service } from '../services/read.ts';
@@ -69,8 +69,7 @@ export function shareKeys(state: State): void {
   if (state.commands.readOnly !== null) return;
   for (const { id, kind } of versions(state.table)) {
     const type = FILE_TYPES[kind];
-    const isAble = (host: HostId): boolean =>
-      hasKey(state, id, host) && (type.format !== 'document' || knowsDomains(state, host));
+    const isAble = (host: HostId): boolean => hasKey(state, id, host);
     if (type.sealedFor && maintainerOf(state, isAble) === state.self) shareKey(state, type, id);
   }
   // Hosts do not say which types they know. So they take turns, and a host that lacks the type only wastes its turn.
@@ -99,6 +98,6 @@ export function maintainerOf(
 ): HostId | undefined {
   const able = knownHosts(state)
     .filter((host) => hostState(state, host) === 'alive' && isOperator(state, host))
-    .filter((host) => hostBody(state, host)?.meets?.includes('secrets') && isAble(host));
+    .filter((host) => !isTooOld(state, host) && isAble(host));
   return responsibleFor(duty, able);
 }

@@ -61,7 +61,7 @@ const givesFiles = ({ groups, services }: State, { name }: Service): boolean =>
 
 /**
  * Returns the host that is to take over the record. Other hosts step in after a delay, since the chosen host
- * may run version 0.1.0.
+ * may be about to fail.
  */
 export function recordHeirOf(state: State, slot: Slot): HostId | undefined {
   const able = liveHosts(state).filter((host) => !isDrained(state, host));

@@ -1,8 +1,8 @@
 /** Keeps images that are in no registry on several hosts (rule N20). */
 
 import { responsibleFor } from '../membership/responsible.ts';
-import { hostBody, isDrained, liveHosts } from '../membership/view.ts';
-import { built, isBuilt } from '../services/options/built.ts';
+import { isDrained, liveHosts } from '../membership/view.ts';
+import { isBuilt } from '../services/options/built.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { fetchImage } from './images.ts';
@@ -31,13 +31,8 @@ export function keepCopies(state: State): void {
   }
 }
 
-/**
- * Returns true if this host keeps a spare copy of the image. All hosts compute the same answer. Hosts of
- * older versions cannot pull built images, and are left out.
- */
+/** Returns true if this host keeps a spare copy of the image. All hosts compute the same answer. */
 export function keepsCopy(state: State, image: string): boolean {
-  const able = liveHosts(state).filter(
-    (host) => !isDrained(state, host) && hostBody(state, host)?.meets?.includes(built.needs ?? ''),
-  );
+  const able = liveHosts(state).filter((host) => !isDrained(state, host));
   return TURNS.some((turn) => responsibleFor(image, able, { turn }) === state.self);
 }

@@ -2,7 +2,6 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { hasVolumes } from '../data/volumes/of-slot.ts';
 import { unnamedFor } from '../data/volumes/unnamed.ts';
-import { allObey } from '../membership/level.ts';
 import { isGlobal, isJob, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { bareCandidate, candidatesOf, itemOf } from './candidates.ts';
@@ -41,7 +40,6 @@ function whyStays(state: State, service: Service, { row, body }: ClaimEntry): st
   if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
   if (hasVolumes(service) || unnamedFor(state, row.id).length > 0) return 'its data is there';
   if (state.groups.has(row.id)) return 'it lives with the task of another service';
-  if (!allObey(state, 'labelMoves')) return 'a host has an older version of shoal';
   if (body.placed === undefined) return 'its host did not suit before the upgrade either';
   const item = itemOf(service, row.id);
   const isTaken = candidatesOf(state).some(

@@ -135,10 +135,7 @@ export function noteShare(state: State, { newcomers, shares }: Arrivals, host: H
   shares.set(host, [state.now, ...(shares.get(host) ?? [])].slice(0, SHARES_A_DAY));
 }
 
-/**
- * Returns true if the host takes part in rebalancing now. Hosts of older versions do not, nor do hosts that
- * have it switched off.
- */
+/** Returns true if the host takes part in rebalancing now. An agent may have it switched off. */
 export const takesPart = (state: State, host: HostId): boolean =>
   hostState(state, host) === 'alive' &&
   !isUnattended(state, host) &&

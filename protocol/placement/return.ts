@@ -2,14 +2,13 @@
  * Decides whether a service rolls back automatically after a failed update, and to which version (rule C24).
  */
 
-import { hostBody, hostName, hostState, liveHosts } from '../membership/view.ts';
+import { hostName, hostState, liveHosts } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { isWorker } from '../records/member.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { entriesOfService } from '../records/table.ts';
 import { keptGenerations, mayWorkerReturn } from '../services/history.ts';
-import { UPDATES } from '../services/needs.ts';
 import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
@@ -45,12 +44,6 @@ interface Obstacle {
 
 /** Returns why a service does not roll back now although its update has failed; null: it may roll back. */
 export function obstacleToReturn(state: State, service: Service): Obstacle | null {
-  const older = liveHosts(state).find((host) => !hostBody(state, host)?.meets?.includes(UPDATES));
-  if (older !== undefined)
-    return {
-      why: `${hostName(state, older)} has an older version of shoal`,
-      until: Number.POSITIVE_INFINITY,
-    };
   if (needsOperator(state, service) && !liveHosts(state).some((host) => !isWorker(state.table, host)))
     return {
       why: 'only an operator host may go back by more than one version',

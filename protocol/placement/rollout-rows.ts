@@ -92,7 +92,7 @@ export const isPausedBy = (service: Service, failed: number, tasks: number): boo
 /**
  * Returns true if claims of this generation run what the service wants in this slot. An older generation with
  * the same content counts as well (rule C23), until a later update is complete or a steward lets the slot
- * move. Stewards of 0.1.0 let such slots move, since they do not compare content.
+ * move.
  */
 export function isWantedIn(state: State, service: Service, slot: Slot, generation: Generation): boolean {
   const former = formerInSlot(state, service, slot);

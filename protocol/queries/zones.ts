@@ -3,7 +3,6 @@
 import type { DomainInfo } from '../contract/domains.ts';
 import type { Pointing, ZoneInfo } from '../contract/zones.ts';
 import { mayName } from '../domains/access/console.ts';
-import { ordererOf } from '../domains/orders.ts';
 import { cachedMs, type Fitness, fitnessOf, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
 import {
   MOST_NAMES,
@@ -16,7 +15,6 @@ import {
   zonesOf,
 } from '../domains/zones/zone.ts';
 import type { HostId } from '../identity.ts';
-import { obeys } from '../membership/level.ts';
 import { hostName, hostWord } from '../membership/view.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../shared/labels.ts';
 import { shellWord } from '../shared/shell-word.ts';
@@ -68,21 +66,10 @@ function pointingOf(mesh: State, memory: ZoneMemory, name: string): Pointing {
   return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
 }
 
-/** An older host would order by HTTP, and prove no wildcard. */
-export function olderOrderer(state: State, zone: Zone): string | null {
-  const host = namesIn(state, zone)
-    .map((name) => ordererOf(state, name))
-    .find((one) => one && !obeys(state, one, 'zones'));
-  return host
-    ? `${hostName(state, host)} orders certificates, and is too old for DNS challenges: run \`shoal host upgrade ${hostWord(state, host)}\``
-    : null;
-}
-
 function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
   const error = memory && (standingOfZone(state, zone)?.error ?? memory.refusal);
   return [
     error && `the zone ${zone.name} cannot be read or changed: ${error}`,
-    olderOrderer(state, zone),
     memory &&
       memory.names.length >= MOST_NAMES &&
       `shoal keeps at most ${MOST_NAMES} names in the zone ${zone.name}: expose a wildcard for further ones`,

@@ -1,10 +1,7 @@
-/**
- * Reads the lines that hosts of 0.1.0 write in place of typed reasons. The lines for those hosts
- * are written by claims/write.ts.
- */
+/** Reads the lines that release 0.1 has stored in place of typed reasons. */
 import type { Failed, Failure, Reason } from './reason.ts';
 
-/** Texts of a claim, as hosts of 0.1.0 read and write them. */
+/** Texts of a claim, as release 0.1 has stored them. */
 export interface Lines {
   /** why the task waits, failed or was released */
   note: string;

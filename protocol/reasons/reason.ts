@@ -28,7 +28,7 @@ const FAILURES = {
   'container-removed': {},
   /** the container was gone when the agent looked again */
   'container-lost': {},
-  /** a line from a host of 0.1.0, which writes no kinds */
+  /** a line stored by release 0.1, which wrote no kinds */
   told: { text: line, isFailure: optional(flag) },
 };
 

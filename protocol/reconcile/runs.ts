@@ -6,18 +6,15 @@ import type { Work } from '../claims/work.ts';
 import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
-import { hostBody } from '../membership/view.ts';
 import { release } from '../placement/auction.ts';
 import { desiredSlots, dueTaskIn } from '../placement/slots.ts';
 import type { Failure } from '../reasons/reason.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
-import { generationFloor } from '../records/rollout.ts';
 import { MAX_RUN_TASKS, MAX_RUN_TEXT, type RunRecord } from '../records/run.ts';
-import { entriesOfService, ownerBody } from '../records/table.ts';
+import { ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import { oldestKept, ownRun, ownRuns, runsOf } from '../schedules/runs.ts';
 import { jobTime, ticksAround } from '../schedules/ticks.ts';
-import { SCHEDULES } from '../services/needs.ts';
 import { isAtStop, type Service } from '../services/read.ts';
 import type { Schedule } from '../services/schedule.ts';
 import { shorten } from '../shared/shorten.ts';
@@ -88,7 +85,6 @@ export function reviewRuns(state: State): void {
     if (before && tick > before.tick && !isAtStop(service)) tellSkipped(state, service, tick);
     for (const run of hasInventory ? ownRuns(state, service) : [])
       if (run.endedAt === undefined) watchRun(state, service, schedule, run, now);
-    endOlderTasks(state, service);
     const wanted = desiredSlots(state, service).join();
     schedules.set(id, { tick, wanted });
     const isNear = next - now < NEAR_MS;
@@ -140,19 +136,6 @@ const isRunning = ({ local }: State, slot: Slot): boolean =>
   [...local.containers.values()].some(
     ({ state, claim }) => state === 'running' && splitClaimId(claim).slot === slot,
   );
-
-/** Ends the tasks that hosts without schedules still run from before the service got one. They would wait for a successor. */
-function endOlderTasks(state: State, service: Service): void {
-  if (generationFloor(state.table, service.id) >= service.generation) return;
-  const isLeft = entriesOfService(state.table, service.id).some(
-    ({ row, body }) =>
-      row.kind === 'claim' &&
-      row.group < service.generation &&
-      (body as ClaimBody).run >= RUN.started &&
-      !hostBody(state, row.origin)?.meets?.includes(SCHEDULES),
-  );
-  if (isLeft && !service.back) writeRuns(state, service, ownRuns(state, service), true);
-}
 
 function patchRun(state: State, service: Service, run: RunRecord, patch: Partial<RunRecord>): void {
   const after = { ...run, ...patch };

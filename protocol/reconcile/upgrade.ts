@@ -1,14 +1,13 @@
 /**
- * Confirms what workers have said, once, when a mesh of an older version gets its first operator host of this one. Otherwise
- * the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12).
+ * Confirms what workers have said, once, when an operator host opens a store of release 0.1 or 0.2. Otherwise the upgrade
+ * would keep new secrets from them, and undo their rollbacks (rules S3, T12).
  */
 
 import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
 import { NODE_LABELS } from '../membership/confirmed.ts';
-import { hostsWithout, obeys } from '../membership/level.ts';
+import { levelOf } from '../membership/level.ts';
 import { hostBody, knownHosts } from '../membership/view.ts';
-import { isOperator } from '../objects/readers.ts';
 import { currentGeneration } from '../records/generation.ts';
 import { labelGroup } from '../records/label.ts';
 import { isWorker } from '../records/member.ts';
@@ -29,22 +28,17 @@ import type { State } from '../state.ts';
 const DONE_GROUP = labelGroup(`${CONFIRMED_PREFIX}at-upgrade`);
 /** The rows get the oldest stamp, so that every command of an operator wins over them, even if a host repeats them late. */
 const OLDEST = 1;
+/** The level of 0.3, the first release that asks for confirmations. */
+const CONFIRMING_LEVEL = 2;
 
 const isDue = (state: State): boolean =>
   state.identity.role === 'operator' &&
   state.commands.readOnly === null &&
-  obeys(state, state.self, 'confirmedWorkers') &&
   !hasEntry(state.table, 'node', state.identity.mesh, DONE_GROUP);
 
-/** Lists of hosts that have been searched for an older operator host. A list is replaced when a host joins or leaves. */
-const searched = new WeakSet<readonly HostId[]>();
-
-/** Confirms the workers if this host has joined older operator hosts. The level of a worker is its own word, and starts nothing. */
-export function confirmBesideOlder(state: State): void {
-  if (!state.gossip.synced || !isDue(state) || searched.has(knownHosts(state))) return;
-  searched.add(knownHosts(state));
-  if (hostsWithout(state, 'confirmedWorkers').some((host) => isOperator(state, host))) confirmWorkers(state);
-}
+/** Call this before the host publishes its new record. */
+export const isFromBeforeConfirmations = (state: State): boolean =>
+  levelOf(state, state.self) < CONFIRMING_LEVEL;
 
 export function confirmWorkers(state: State): void {
   if (!isDue(state)) return;

@@ -80,7 +80,7 @@ const why = object({
 export const MAX_TERM = 2 ** 40;
 /** Limit of the restart count, which carries over when the task moves to another host. */
 export const MAX_ATTEMPTS = 2 ** 40;
-/** Longest line that hosts of 0.1.0 show to people. */
+/** Longest line of text in a claim. */
 export const MAX_LINE = 500;
 /** Limit of digests: an image may have a different digest in each registry. */
 export const MAX_DIGESTS = 20;
@@ -142,10 +142,7 @@ const shape = object({
   lastFailure: optional(failedCheck),
   /** set if the service is in a crash loop on this host (see placement/quarantine.ts) */
   crashLoop: optional(failedCheck),
-  /**
-   * `reason`, `lastFailure` and `crashLoop` as text, for hosts of 0.1.0. Only reasons/older.ts reads these
-   * three fields.
-   */
+  /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only reasons/older.ts reads these. */
   note: text(MAX_LINE),
   failure: optional(text(MAX_LINE)),
   quarantine: optional(text(MAX_LINE)),

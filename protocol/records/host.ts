@@ -72,7 +72,7 @@ const parse = object({
    * that keeps the key continues above this count
    */
   starts: optional(integer(0, MAX_STARTS)),
-  /** features of this version that services may need and that hosts of 0.1.0 lack (`services/needs.ts`) */
+  /** the needs of services that this host meets (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
   /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */
   level: optional(integer()),

@@ -7,7 +7,6 @@ import {
   verdictText,
 } from '../domains/requests.ts';
 import { routesOf } from '../domains/routes.ts';
-import { allObey } from '../membership/level.ts';
 import { publishHost } from '../membership/self.ts';
 import { hostState, presentHosts } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
@@ -67,7 +66,7 @@ function watchUpdates(state: State, counts: Record<string, RequestCount>): void 
   );
   const before = requests.watches;
   requests.watches = new Map();
-  for (const service of allObey(state, 'requestWatch') ? suspects : []) {
+  for (const service of suspects) {
     const key = `${service.id} ${service.generation} ${configStamp(state.table, service)}`;
     const watch = before.get(key) ?? { countsFrom: 0, domains: new Map() };
     requests.watches.set(key, watch);

@@ -187,7 +187,7 @@ function coreFault({ TaskTemplate }: ReturnType<typeof shape>): string | null {
   return null;
 }
 
-/** Docker's clients leave out `Replicas: 1`, and hosts of 0.1.0 cannot read that. So store the number. */
+/** Docker's clients leave out `Replicas: 1`, and the stored form always has the number. */
 const withReplicas = (spec: ServiceSpec): ServiceSpec =>
   spec.Mode?.Replicated && spec.Mode.Replicated.Replicas == null
     ? { ...spec, Mode: { ...spec.Mode, Replicated: { Replicas: 1 } } }

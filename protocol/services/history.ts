@@ -33,7 +33,7 @@ const KEPT = 10;
 const GROUP = 'Former.';
 const GROUPS = Array.from({ length: KEPT }, (_, at) => `${GROUP}${at}`);
 /**
- * the container settings before the last change, `{ task, hostPorts }`; hosts of 0.1.0 read only this group
+ * the container settings before the last change, `{ task, hostPorts }`
  */
 export const PREVIOUS_GROUP = 'Previous';
 
@@ -157,7 +157,7 @@ function isWantedAgain(table: Table, id: string): (version: Made) => boolean {
   return (version) => forms.some((form) => isSameMade(form, version));
 }
 
-/** The version before the last change, from the group that hosts of 0.1.0 keep too. */
+/** The version before the last change, from the only group that release 0.1 has stored. */
 export function previousVersion(table: Table, id: string): Made | null {
   const value = latest(table, 'service', id, PREVIOUS_GROUP)?.body.value;
   if (typeof value !== 'object' || value === null || !('task' in value) || !('hostPorts' in value))

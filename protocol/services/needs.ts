@@ -1,13 +1,13 @@
 /**
- * Hosts of 0.1.0 ignore keys that they do not know. So a service that uses a newer option is stored with constraints that these
- * hosts cannot meet (rule D10). Clients never see these constraints.
+ * A service is stored with a constraint for each of its needs, and a host lists the needs that it meets (rule D10). Clients never
+ * see these constraints.
  *
- * The constraints look like ones for a label of hosts, since older hosts refuse to change a service with any other kind.
+ * Only the needs of the overlay network differ between hosts. The others belong to the stored form of a service: hosts of 0.4
+ * compare it at each deploy, and would take a service without them for a changed one.
  */
 
 import type { Config } from '../config.ts';
 import type { ServiceSpec, TaskTemplate } from '../contract/spec.ts';
-import { DOMAINS, TRUSTED_PROXIES } from '../membership/proxies.ts';
 import { NEEDS_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
 import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
@@ -19,48 +19,20 @@ import { isJob, sharedPortsOf } from './parts.ts';
 import { scheduleOf } from './schedule.ts';
 import { usesTemplates } from './templates.ts';
 
-/** Need of a command of `shoal run`. Hosts of 0.1.0 could begin it twice, and have no output of ended containers (rule D13). */
 const ONE_OFF = 'run';
-/** Need of jobs. Hosts of 0.1.0 take them for services, and would run them again and again. */
 const JOBS = 'jobs';
-/** Need of scheduled jobs, which older hosts would run at once (rule J5). */
-export const SCHEDULES = 'schedule';
-/** Need of templates such as `{{.Task.Slot}}`, which hosts of 0.1.0 pass on to containers as they are. */
+const SCHEDULES = 'schedule';
 const TEMPLATES = 'templates';
-/** Need of limits and preferences about where the replicas of a service run. */
 const PLACEMENT = 'placement';
-
-/** Need of volumes without a name. Older hosts would leave out all mounts of such a service. */
 const ANONYMOUS = 'anonymous_volumes';
-
-/** Stands for all that services can say about their updates. No service needs it, but hosts look whether others have it. */
-export const UPDATES = 'update_config';
-
-/** Stands for giving and taking tasks when hosts come (rule C41). No service needs it either. */
-export const REBALANCING = 'rebalancing';
-
-/** Stands for translating the addresses of services, and for serving metrics to services (rule L3). No service needs it either. */
-export const SERVICE_ADDRESSES = 'service_addresses';
-
-/** Stands for doing duties (rule U2). No service needs it either. */
-export const DUTIES_NEED = 'duties';
-
-/** Stands for making backups on a schedule (rule G1). No service needs it either. */
-export const BACKUPS_NEED = 'backups';
-
-/** Stands for sending and keeping standby copies (rule F2). No service needs it either. */
-export const STANDBYS = 'standbys';
-
-/** Stands for running drills, and for refusing commands that would end the isolation of a clone (rule Q3). No service needs it either. */
-export const DRILLS = 'drills';
-
-/** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
-/** Need of ports that are open on every host. Hosts without the overlay network do not meet it either. */
+/** Stands for giving and taking tasks when hosts come (rule C41). No service needs it. */
+export const REBALANCING = 'rebalancing';
+
+/** Need of ports that are open on every host. Hosts without the overlay network do not meet it. */
 export const EVERY_HOST = 'ports_on_every_host';
 
-/** All that services may need and hosts of 0.1.0 cannot do. */
 const NEEDS = [
   ...OPTION_NEEDS,
   ONE_OFF,
@@ -69,22 +41,21 @@ const NEEDS = [
   PLACEMENT,
   TEMPLATES,
   EVERY_HOST,
-  UPDATES,
-  DOMAINS,
+  'update_config',
+  'domains',
   ANONYMOUS,
   SCHEDULES,
 ];
 
+/** No service needs these, but hosts of 0.4 give such work only to hosts that list them. */
+const ABILITIES = ['trusted-proxies', 'duties', 'backups', 'standbys', 'drills'];
+
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || (need !== EVERY_HOST && need !== CLONES)),
-  TRUSTED_PROXIES,
-  DUTIES_NEED,
-  BACKUPS_NEED,
-  STANDBYS,
-  DRILLS,
+  ...ABILITIES,
   ...(rebalances ? [REBALANCING] : []),
-  ...(network ? [SERVICE_ADDRESSES] : []),
+  ...(network ? ['service_addresses'] : []),
 ];
 
 const constraintFor = (need: string): string => `node.labels.${NEEDS_LABEL}==${need}`;

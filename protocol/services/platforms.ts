@@ -1,6 +1,6 @@
 /**
- * The platforms of a service's images (rule N23). They have a field group of their own, so storing them replaces no container and
- * older hosts ignore them. The group lists the images of former versions too, for rollbacks.
+ * The platforms of a service's images (rule N23). They have a field group of their own, so storing them replaces no container.
+ * The group lists the images of former versions too, for rollbacks.
  */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { latest, type Table } from '../records/table.ts';

@@ -1,4 +1,4 @@
-/** A service with an access rule has its routes in field groups that older hosts do not read, so that these serve none (rule E17). */
+/** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that such a host serves none (rule E17). */
 import { labelGroup } from '../records/label.ts';
 import { latest, type Table } from '../records/table.ts';
 import { DOMAINS_LABEL, EXPOSED_LABEL, LOCK_LABEL } from '../shared/labels.ts';
@@ -38,6 +38,6 @@ export function labelGroups(labels: Labels): [group: string, value: string | und
   ] as [string, string | undefined][];
 }
 
-/** True if a label of the service gives older hosts a route. */
+/** True if a label of the service would give such a host a route. */
 export const hasOpenLabels = (table: Table, id: string): boolean =>
   [DOMAINS_LABEL, EXPOSED_LABEL].some((label) => textIn(table, id, labelGroup(label)));

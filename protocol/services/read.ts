@@ -76,7 +76,7 @@ export interface Service {
   ownName: string;
   stack: string | null;
   spec: ServiceSpec;
-  /** constraints of the specification, that for the image's platforms, and those for options that hosts of 0.1.0 do not apply (`needs.ts`) */
+  /** constraints of the specification, that for the image's platforms, and those for its needs (`needs.ts`) */
   constraints: readonly string[];
   /** what a host must have for its tasks */
   requirements: readonly Requirement[];
@@ -232,10 +232,7 @@ function joinSpec(table: Table, id: string, name: string, task: Entry<ServiceBod
   return spec;
 }
 
-/**
- * Joins the ports of both groups. Those on every host are stored as `Shared`: hosts of 0.1.0 would refuse to scale or update a
- * service with such `Ports`.
- */
+/** Joins the ports of both groups. Those on every host are stored as `Shared`. */
 function joinPorts(endpoint: unknown, hostPorts: unknown): Record<string, unknown> | undefined {
   if (!isObject(endpoint) && !Array.isArray(hostPorts)) return undefined;
   const { Shared, ...base } = isObject(endpoint) ? endpoint : {};

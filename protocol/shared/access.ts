@@ -37,7 +37,7 @@ export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string)
 export const unlessPublic = (text: string | undefined): string | undefined =>
   wordsOf(text ?? '').join() === PUBLIC ? undefined : text;
 
-/** An older host stores `shoal.access` like any other label, so that one counts too. */
+/** Releases before 0.4 have stored `shoal.access` like any other label, so that one counts too. */
 export const lockText = (spec: ServiceSpec): string | undefined =>
   spec.Labels?.[LOCK_LABEL] ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
 

@@ -6,7 +6,7 @@ import { judge, makesVersion, type Standing } from './standing.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
 
-/** A changed service must stay complete for this long. Older agents show old tasks that still run as if they were new. */
+/** A changed service must stay complete for this long. */
 const SETTLE_MS = 500;
 
 export interface WaitLimits {

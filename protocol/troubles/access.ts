@@ -1,7 +1,6 @@
 /** An access rule is missing, can be got round, or is not applied by a proxy. */
 import { consoleGuard, type Guard, guardOf, lockInfo } from '../domains/access/guards.ts';
 import type { Domain } from '../domains/routes.ts';
-import { refuseBelowLevel } from '../membership/level.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { unconfirmedText } from '../shared/domains.ts';
 import { type Check, shoal } from './finding.ts';
@@ -17,16 +16,14 @@ const accessFault: Check<Guard | undefined> = (state, guard) => {
       text: `the access rule of ${name} does not work`,
       cause: fault,
     };
-  const cause = refuseBelowLevel(state, 'access')?.message ?? null;
-  if (unconfirmed.length === 0)
-    return cause ? { ...common, severity: 'warning', text: `older hosts do not serve ${name}`, cause } : null;
+  if (unconfirmed.length === 0) return null;
   // A failed host serves nothing, unless it is only cut off.
   const severity = unconfirmed.every((one) => one.state === 'failed') ? 'warning' : 'critical';
   return {
     ...common,
     severity,
     text: unconfirmedText({ name, unconfirmed }),
-    cause,
+    cause: null,
     done: 'each host applies the rule once its agent hears of it',
   };
 };

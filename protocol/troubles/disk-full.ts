@@ -3,17 +3,13 @@ import type { HostId } from '../identity.ts';
 import type { Disk } from '../load.ts';
 import { fullDiskIn, recordsDisks } from '../membership/full-disk.ts';
 import { hostBody, hostName, hostState, loadOf } from '../membership/view.ts';
-import { DUTIES_NEED } from '../services/needs.ts';
 import type { State } from '../state.ts';
 import { type Check, shoal } from './finding.ts';
 
-/** Older hosts record no disk, and a host that is not alive may have been unable to. */
+/** A host that is not alive may have been unable to record its disk. */
 function fullDiskOf(state: State, host: HostId): Disk | undefined {
-  const record = hostBody(state, host);
   const isRecorded = recordsDisks(state) && host !== state.self && hostState(state, host) === 'alive';
-  return isRecorded && record?.meets?.includes(DUTIES_NEED)
-    ? record.fullDisk
-    : fullDiskIn(loadOf(state, host));
+  return isRecorded ? hostBody(state, host)?.fullDisk : fullDiskIn(loadOf(state, host));
 }
 
 export const diskFull: Check<HostId> = (state, host) => {

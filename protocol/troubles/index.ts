@@ -29,6 +29,7 @@ import { frozen } from './frozen.ts';
 import { hostFailed } from './host-failed.ts';
 import { hostFault } from './host-fault.ts';
 import { hostSilent } from './host-silent.ts';
+import { hostTooOld } from './host-too-old.ts';
 import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
 import { longPause } from './long-pause.ts';
@@ -38,7 +39,7 @@ import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
 import { publicDnsFault } from './public-dns.ts';
 import { requestsFail } from './requests-fail.ts';
-import { dispute, revocationIgnored } from './revocation.ts';
+import { dispute } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
@@ -67,7 +68,7 @@ const OF_HOSTS = {
   data: [dataDiskFull],
   encryption: [hostUnencrypted],
   agent: [dispute, hostFault],
-  revocation: [revocationIgnored],
+  version: [hostTooOld],
   proxy: [proxyFault],
   overlay: [overlayFault],
 };

@@ -2,7 +2,7 @@
 import { fitnessByAddress, inStateMs, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
 import { memoryOfZone, standingOfZone, type Zone } from '../domains/zones/zone.ts';
 import { sortedNames } from '../membership/view.ts';
-import { NO_ADDRESS, olderOrderer } from '../queries/zones.ts';
+import { NO_ADDRESS } from '../queries/zones.ts';
 import { fewOf } from '../shared/few-of.ts';
 import { type Check, shoal } from './finding.ts';
 
@@ -37,11 +37,8 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
     const text = `domains in the zone ${zone.name} have no records`;
     return { ...common, severity: 'critical', text, cause: NO_ADDRESS, done: null };
   }
-  const failure = tries >= TRIES ? error : (memory?.refusal ?? null);
-  const cause = failure ?? olderOrderer(state, zone);
+  const cause = tries >= TRIES ? error : (memory?.refusal ?? null);
   if (cause === null) return null;
-  const done = failure
-    ? `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`
-    : null;
+  const done = `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`;
   return { ...common, severity: 'warning', text: `shoal cannot use the zone ${zone.name}`, cause, done };
 };

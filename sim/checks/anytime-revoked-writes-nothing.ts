@@ -24,7 +24,7 @@ export const revokedWritesNothing: Check = {
   source: 'rule T8',
   look: (mesh, memory) =>
     begun(mesh).flatMap(({ host, state }) => {
-      if (host.isOlder || !state.table.kinds.has('revocation')) return [];
+      if (!state.table.kinds.has('revocation')) return [];
       const seen = recall(memory);
       const held = seen.held.get(state) ?? new Map<HostId, Set<Row>>();
       seen.held.set(state, held);

@@ -1,8 +1,6 @@
 import { isOnDisk } from '../../protocol/records/index.ts';
-import { isRemovedHost } from '../../protocol/records/merge.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Host } from '../machine/host.ts';
-import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell } from './steady.ts';
 import { inTurn } from './truth.ts';
@@ -21,7 +19,7 @@ export const storeMatchesMemory: Check = {
       if (!isWell(host) || host.disk.underWay.size > 0 || state.commands.readOnly !== null) return [];
       // Rows of other hosts wait for the next tick. After a restart the host would fetch them again.
       if (state.out.put.size + state.out.remove.size > 0) return [];
-      const difference = differenceOf(mesh, host, state);
+      const difference = differenceOf(host, state);
       const before = recall(memory).get(state);
       recall(memory).set(state, difference);
       // Report only a difference that lasts for two looks. A single look may fall between a failed write and the agent's
@@ -30,15 +28,7 @@ export const storeMatchesMemory: Check = {
     }),
 };
 
-/** Counts the leases of removed hosts that a host has kept before its upgrade. They are void at each start, and stay on its disk. */
-const keptLeases = ({ options }: Mesh, { name, disk }: Host, { table }: State): number =>
-  options.range && options.older?.includes(name)
-    ? [...disk.rows].filter(
-        ([key, { kind, origin }]) => kind === 'lease' && isRemovedHost(table, origin) && !table.rows.has(key),
-      ).length
-    : 0;
-
-function differenceOf(mesh: Mesh, host: Host, state: State): string {
+function differenceOf(host: Host, state: State): string {
   const [{ disk }, { table }] = [host, state];
   let lasting = 0;
   for (const [key, row] of table.rows) {
@@ -48,6 +38,6 @@ function differenceOf(mesh: Mesh, host: Host, state: State): string {
     if (!stored) return `${key} is not on the disk`;
     if (stored.seq !== row.seq || stored.epoch !== row.epoch) return `${key} is older on the disk`;
   }
-  const isSame = lasting + keptLeases(mesh, host, state) === disk.rows.size;
+  const isSame = lasting === disk.rows.size;
   return isSame ? '' : `${disk.rows.size} rows on the disk, ${lasting} in memory`;
 }

@@ -43,9 +43,6 @@ function faultsOf(mesh: Mesh, host: Host): string[] {
       const machine = mesh.hosts.find((other) => other.id === task.host);
       if (machine && running(machine.engine).some((seen) => seen.address === task.containerAddress))
         return false;
-      // With a full disk a host cannot write that it has booted, and agents of the older version do not
-      // answer that question.
-      if (machine?.isOlder && machine.disk.isFull) return false;
       return task.host === host.id || !isSucceeded(mesh, service.id, task);
     });
     return [...wrong, ...dead.map((task) => `${service.name}.${task.slot} on ${task.hostName} is dead`)];

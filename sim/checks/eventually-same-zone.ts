@@ -10,28 +10,21 @@ export const sameZone: Check = {
   look: (mesh) => {
     const [first, ...others] = alive(mesh);
     if (!first) return [];
-    const isMixed = others.some(
-      ({ config }) => (config.network === null) !== (first.config.network === null),
-    );
-    const wanted = zoneText(first, isMixed);
+    const wanted = zoneText(first);
     return others
-      .filter((host) => zoneText(host, isMixed) !== wanted)
+      .filter((host) => zoneText(host) !== wanted)
       .map((host) => `${host.name} differs from ${first.name}`);
   },
 };
 
 const byId = ([a]: [string, ZoneService], [b]: [string, ZoneService]): number => (a < b ? -1 : 1);
 
-/** Fields that only hosts on the overlay network know. Hosts that began with the older version are not on it. */
-const FLAT: readonly string[] = ['networks', 'flat', 'lost', 'addresses', 'agentAddress'];
-
 /**
  * The zone as text. `clients` is left out: these are containers without a name, which only their own host
  * knows.
  */
-function zoneText(host: Host, isMixed: boolean): string {
+function zoneText(host: Host): string {
   const zone = host.agent?.process.zone;
   const whole = [[...(zone?.services ?? [])].sort(byId), zone?.hosts];
-  const isLocal = (key: string): boolean => key === 'clients' || (isMixed && FLAT.includes(key));
-  return JSON.stringify(whole, (key, value) => (isLocal(key) ? undefined : value));
+  return JSON.stringify(whole, (key, value) => (key === 'clients' ? undefined : value));
 }

@@ -7,10 +7,10 @@ import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** Hosts that do duties. A host whose engine stays hung is among them, since its agent works. */
-const knowing = (mesh: Mesh): Host[] =>
-  [...alive(mesh), ...mesh.hosts.filter((host) => host.agent && mesh.outside.get(host) === 'hung')].filter(
-    ({ isOlder }) => !isOlder,
-  );
+const knowing = (mesh: Mesh): Host[] => [
+  ...alive(mesh),
+  ...mesh.hosts.filter((host) => host.agent && mesh.outside.get(host) === 'hung'),
+];
 
 /** True if a message waits for the end of a pause after a failed try. */
 export const hasUnsent = (mesh: Mesh): boolean =>

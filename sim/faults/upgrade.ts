@@ -28,5 +28,6 @@ export function renew(host: Host): void {
   const ran = host.agent !== null;
   killAgent(host);
   host.isOlder = false;
+  host.isTooOld = false;
   if (ran) startAgent(host);
 }

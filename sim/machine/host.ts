@@ -10,9 +10,11 @@ import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
 import { createHeartbeat, type HeartbeatState } from '../../protocol/heartbeat/machine.ts';
 import { startsAbove } from '../../protocol/heartbeat/types.ts';
 import type { Address, HostId } from '../../protocol/identity.ts';
+import { LEVEL } from '../../protocol/membership/level.ts';
 import { nonceAt } from '../../protocol/membership/twin.ts';
 import type { Message } from '../../protocol/message.ts';
 import { hash32, nextFraction, type Random } from '../../protocol/random.ts';
+import { PREVIOUS_RELEASE, RELEASE } from '../../protocol/shared/releases.ts';
 import type { HostFacts } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
 import {
@@ -24,7 +26,7 @@ import {
   perform,
   restart,
 } from '../engine/engine.ts';
-import { asOlder, asOlderSays } from '../mesh/older.ts';
+import { asOlder } from '../mesh/older.ts';
 import { countBatch, countLog, countRare } from '../run/counters.ts';
 import { after, fold, streamOf, type World } from '../world/world.ts';
 import { virtualCalendar } from './calendar.ts';
@@ -83,6 +85,8 @@ export interface Host {
   slowMs: Millis;
   /** the agent is of the previous version (see older.ts) */
   isOlder: boolean;
+  /** the agent's record names no level, like that of release 0.2; in all else it is today's */
+  isTooOld: boolean;
   /** names of the hosts in its chain of certificates, its own inviter first */
   inviters: string[];
   /** replaces the chain that `inviters` would give */
@@ -131,6 +135,7 @@ export interface HostOptions {
   image?: (name: string) => Partial<ImageModel>;
   memoryBytes?: number;
   isOlder?: boolean;
+  isTooOld?: boolean;
   inviters?: string[];
   chain?: Uint8Array;
   shell?: Host['shell'];
@@ -146,6 +151,7 @@ export function createHost(world: World, wire: Wire, options: HostOptions): Host
     image = () => ({}),
     memoryBytes,
     isOlder = false,
+    isTooOld = false,
   } = options;
   const engineWorld = {
     now: () => world.now,
@@ -178,6 +184,7 @@ export function createHost(world: World, wire: Wire, options: HostOptions): Host
     driftsSince: 0,
     slowMs: 0,
     isOlder,
+    isTooOld,
     inviters: options.inviters ?? [],
     chain: options.chain,
     isGone: false,
@@ -223,13 +230,20 @@ export function startAgent(host: Host): void {
   after(world, START_AGENT_MS * nextFraction(host.random), () => enter(process, begin));
 }
 
+function releaseOf({ isOlder, isTooOld }: Host): Pick<HostFacts, 'version' | 'level'> {
+  if (isTooOld) return { version: '0.1.0', level: undefined };
+  return isOlder
+    ? { version: `${PREVIOUS_RELEASE}.0`, level: LEVEL - 1 }
+    : { version: `${RELEASE}.0`, level: LEVEL };
+}
+
 const factsOf = (host: Host): HostFacts => ({
   name: host.name,
   address: host.address,
   port: host.port,
   labels: host.labels,
   boot: `${host.name}-boot-${host.boots}`,
-  ...(host.isOlder ? { version: '0.1.0', meets: undefined, level: undefined } : { version: '0.2.0' }),
+  ...releaseOf(host),
   nonce: nonceAt(wall(host), hash32(`${host.world.seed} ${host.address} ${host.boots} ${host.starts}`)),
 });
 
@@ -323,7 +337,7 @@ function driversOf(host: Host, process: Process): Drivers {
     reload: (done) => later(2, () => turnOf(host, () => done(read(disk)))),
     send: (to, message) => {
       leaves(`send ${to} ${message.type}`);
-      wire.send(host, to, host.isOlder ? asOlderSays(message) : message);
+      wire.send(host, to, message);
     },
     broadcast: (message) => {
       leaves(`broadcast ${message.type === 'rows' ? message.rows.length : 0}`);
@@ -334,7 +348,7 @@ function driversOf(host: Host, process: Process): Drivers {
     drop: () => undefined,
     seek: (announcement) => {
       // A host that waits for its admission belongs to no mesh yet, and two such hosts must not form one.
-      if (!host.isOlder && host.hasJoined) wire.announce(host, announcement);
+      if (host.hasJoined) wire.announce(host, announcement);
     },
     dial: (at) => wire.dial(host, at),
     heartbeat: (feed) => {
@@ -380,11 +394,7 @@ function driversOf(host: Host, process: Process): Drivers {
 }
 
 /** Runs a turn of the core, with older record kinds only if the host is of the previous version. */
-function turnOf({ isOlder, agent }: Host, run: () => void): void {
-  if (isOlder)
-    asOlder(
-      run,
-      agent?.loop.read((state) => state),
-    );
+function turnOf({ isOlder }: Host, run: () => void): void {
+  if (isOlder) asOlder(run);
   else run();
 }

@@ -57,6 +57,8 @@ export interface MeshOptions {
   range?: Range;
   /** names of hosts that run the previous version */
   older?: string[];
+  /** names of hosts that claim a release before the previous one */
+  tooOld?: string[];
   /** names of hosts that joined as workers */
   workers?: string[];
   shell?: Host['shell'];
@@ -86,15 +88,14 @@ export function createMesh(options: MeshOptions): Mesh {
 export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
   const { options } = mesh;
   const index = mesh.hosts.length + 1;
-  const { image, labels, memoryBytes, range, older = [], workers = [] } = options;
-  const isOlder = older.includes(`h${index}`);
-  // The previous version has no overlay network.
-  const flat = range && !isOlder && ({ path: 'vxlan', range, taken: [], mtu: 1_500 } as const);
+  const { image, labels, memoryBytes, range, older = [], tooOld = [], workers = [] } = options;
+  const flat = range && ({ path: 'vxlan', range, taken: [], mtu: 1_500 } as const);
   const config: Config = { ...defaultConfig(options.tunables), network: flat || null };
   const host = createHost(mesh.world, createWire(mesh.net), {
     name: `h${index}`,
     address: `10.0.0.${index}`,
-    isOlder,
+    isOlder: older.includes(`h${index}`),
+    isTooOld: tooOld.includes(`h${index}`),
     inviters: inviter ? [inviter.name, ...inviter.inviters] : [],
     role: workers.includes(`h${index}`) ? 'worker' : 'operator',
     config,

@@ -3,7 +3,6 @@ import type { HostId } from '../../protocol/identity.ts';
 import type { Message } from '../../protocol/message.ts';
 import type { Random } from '../../protocol/random.ts';
 import type { Agent, Host } from '../machine/host.ts';
-import { asOlderSays } from '../mesh/older.ts';
 import type { World } from '../world/world.ts';
 import type { End, Links } from './connections.ts';
 import type { Paths } from './paths.ts';
@@ -62,5 +61,5 @@ export function count(net: Network, what: string, sent: Sent): void {
 }
 
 export function receive(to: Host, from: HostId, message: Message): void {
-  to.agent?.loop.post({ kind: 'message', from, message: to.isOlder ? asOlderSays(message) : message });
+  to.agent?.loop.post({ kind: 'message', from, message });
 }

@@ -86,7 +86,7 @@ function announce(net: Network, from: Host, said: Uint8Array): void {
   // Announcements have random numbers of their own, so the rest of a run does not depend on them.
   const paths = { ...net.paths, random: net.announcements };
   for (const to of net.hosts.values()) {
-    if (to === from || to.isOlder) continue;
+    if (to === from) continue;
     for (const ms of sendDatagram(paths, from.id, to.id))
       after(net.world, ms, () => {
         const { agent } = to;

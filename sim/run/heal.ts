@@ -1,15 +1,12 @@
 /** Ends the faults: repairs a core of hosts and leaves the other hosts broken for good (see rest.ts). */
 
 import { hostBody } from '../../protocol/membership/view.ts';
-import { endsWithEpoch } from '../../protocol/records/index.ts';
 import { compareRows } from '../../protocol/records/merge.ts';
 import type { Row, RowKey } from '../../protocol/records/row.ts';
 import { REMOVED } from '../../protocol/records/service.ts';
-import { knows } from '../checks/steady.ts';
 import { isRemoved } from '../checks/truth.ts';
 import { recover } from '../engine/engine.ts';
 import type { EngineModel } from '../engine/model.ts';
-import { renew } from '../faults/upgrade.ts';
 import { syncTruly } from '../machine/disk.ts';
 import { boot, cutPower, type Host, startAgent } from '../machine/host.ts';
 import { endStall, thaw } from '../machine/process.ts';
@@ -30,9 +27,6 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   const broken = new Map(rest.map(brokenOf).map(({ name, how }) => [name, how]));
   const core = coreOf(mesh, broken);
   for (const { engine } of mesh.hosts) mendImages(engine);
-  // Two hosts with one key may find each other only by multicast, which older versions do not read. So both
-  // run the new version from here on.
-  for (const host of [...mesh.twins].flat()) if (host.isOlder) renew(host);
   for (const host of mesh.hosts) {
     const staysDown = broken.get(host.name) === 'down' && !core.includes(host);
     if (!host.isGone) mendHost(host, staysDown);
@@ -52,8 +46,6 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   // The first host of the core may itself be one whose join was cut short.
   const member = core.find(({ hasJoined }) => hasJoined) ?? core[0];
   for (const host of core) if (!host.hasJoined && host !== member) join(mesh, host);
-  for (const host of core)
-    if (host.isOlder && (isStranded(core, host) || mayHoldVoid(mesh) || holdsVoidLease(mesh))) renew(host);
   forgetLost(mesh, core);
 }
 
@@ -91,16 +83,6 @@ function coreOf(mesh: Mesh, broken: Map<string, Broken>): Host[] {
 
 const isLeaving = (host: Host): boolean =>
   host.agent !== null && hostBody(stateOf(host), host.id)?.left === true;
-
-/**
- * True if no other host knows this host's address, and this host knows no address of another. They find each other only
- * by multicast.
- */
-const isStranded = (core: Host[], host: Host): boolean =>
-  core.length > 1 &&
-  !core.some(
-    (other) => other !== host && other.agent && host.agent && (knows(host, other) || knows(other, host)),
-  );
 
 /** True if any live host knows that this host has left. The host itself may not know yet. */
 const hasLeft = (mesh: Mesh, { id }: Host): boolean =>
@@ -150,24 +132,6 @@ function forgetLost(mesh: Mesh, core: Host[]): void {
     if (isExcused) mesh.acknowledged.delete(key);
   }
 }
-
-/** True if a revoked key has signed rows that its revoker lacks. An older host keeps such rows until it is upgraded (rule T9). */
-const mayHoldVoid = (mesh: Mesh): boolean =>
-  mesh.hosts
-    .flatMap(({ disk }) => [...disk.rows])
-    .filter(([, row]) => row.kind === 'member' || !endsWithEpoch(row))
-    .some(([key, { origin, seq }]) =>
-      revokersOf(mesh, origin).some(({ disk }) => disk.rows.get(key)?.seq !== seq),
-    );
-
-/** True if an older host holds the lease of a removed host. It knows no leases, and keeps it until it is upgraded. */
-const holdsVoidLease = (mesh: Mesh): boolean =>
-  mesh.hosts
-    .flatMap(({ isOlder, disk }) => (isOlder ? [...disk.rows.values()] : []))
-    .some(
-      ({ kind, origin }) =>
-        kind === 'lease' && mesh.hosts.some((host) => host.id === origin && isRemoved(mesh, host)),
-    );
 
 /** Returns the hosts that have revoked this key. A row that they lacked then is void (rule T8). */
 const revokersOf = ({ hosts }: Mesh, key: string): Host[] =>

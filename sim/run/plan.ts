@@ -33,13 +33,11 @@ export interface Plan {
 /** The options of a caller. All the rest follows from the seed. */
 export type PlanOptions = Partial<Omit<Plan, 'seed'>>;
 
-/**
- * Leaves out faults that cannot happen together. Hosts of the older version find nobody after a move; and
- * only in few runs does the whole mesh move.
- */
+/** Leaves out the upgrade unless there is an older host. Only in few runs does the whole mesh move. */
 function possible(faults: string[], older: string[], moves: boolean): string[] {
-  const not = older.length > 0 ? ['address', 'all-moved'] : moves ? ['upgrade'] : ['upgrade', 'all-moved'];
-  return faults.filter((fault) => !not.includes(fault));
+  return faults.filter(
+    (fault) => (fault !== 'upgrade' || older.length > 0) && (fault !== 'all-moved' || moves),
+  );
 }
 
 /** These operations use random streams of their own, so that old seeds replay unchanged. */
@@ -98,15 +96,14 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       ...operations,
       // A run without any deploy would test nothing.
       ...(operations.includes('deploy') ? [] : ['deploy']),
-      // Hosts of the previous version know neither volumes nor a start order.
-      ...(older.length === 0 && nextBelow(volumes, 3) === 0 ? [DATA] : []),
-      ...(older.length === 0 && nextBelow(orders, 6) === 0 ? [ORDER] : []),
-      ...(older.length === 0 && nextBelow(stores, 3) === 0 ? STORES : []),
+      ...(nextBelow(volumes, 3) === 0 ? [DATA] : []),
+      ...(nextBelow(orders, 6) === 0 ? [ORDER] : []),
+      ...(nextBelow(stores, 3) === 0 ? STORES : []),
       ...(nextBelow(revocations, 5) === 0 ? [REVOKE] : []),
       ...(nextBelow(targets, 4) === 0 ? [NOTIFY] : []),
-      ...(older.length === 0 && nextBelow(jobs, 4) === 0 ? JOBS : []),
+      ...(nextBelow(jobs, 4) === 0 ? JOBS : []),
       // Each of these comes twice, since a takeover needs several of them in a row.
-      ...(older.length === 0 && hosts > 1 && nextBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
+      ...(hosts > 1 && nextBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
     isFlat: false,

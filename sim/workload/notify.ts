@@ -19,7 +19,7 @@ export const notify: Action = {
   },
   act: (mesh, { host: hostName = '', number = 0, ms }) => {
     const host = hostNamed(mesh, hostName);
-    if (!host?.agent || host.isOlder) return `${hostName} has no agent that knows targets`;
+    if (!host?.agent) return `${hostName} has no agent`;
     const name = `target${number}`;
     if (ms === undefined) {
       command(mesh, host, { command: 'removeObject', type: 'target', name });

@@ -162,7 +162,7 @@ describe('the wait after a deploy', () => {
     const { code, out } = await deploy('--detach');
     expect(code).toBe(0);
     expect(out).not.toContain('tasks run');
-    expect(agent.asked.map(({ path }) => path)).toEqual(['/deploy', '/stacks/shop/config']);
+    expect(agent.asked.map(({ path }) => path)).toEqual(['/ping', '/deploy', '/stacks/shop/config']);
   });
 
   it('shows its progress on a terminal, in a table that is redrawn', async () => {
@@ -329,5 +329,5 @@ it('shows with --dry-run what would happen, and asks for nothing else', async ()
   const { code: full, out: document } = await deploy('--dry-run', '--json');
   expect(full).toBe(1);
   expect(JSON.parse(document)).toMatchObject({ data: [plan] });
-  expect(agent.asked.map(({ path }) => path)).toEqual(['/deploy/plan', '/deploy/plan']);
+  expect(agent.asked.map(({ path }) => path)).toEqual(['/ping', '/deploy/plan', '/ping', '/deploy/plan']);
 });

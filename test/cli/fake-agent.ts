@@ -87,7 +87,7 @@ export const host = (over: Partial<HostInfo> = {}): HostInfo => ({
   heardMsAgo: null,
   labels: {},
   engine: 'docker 20.10',
-  version: '0.1.0',
+  version: '0.5.0',
   nanoCpus: 2e9,
   memoryBytes: 4 * 1024 ** 3,
   load: { cpuMille: 120, memoryMille: 400, containers: 2, ageMs: 300 },
@@ -129,6 +129,14 @@ export interface FakeAgent {
   close(): Promise<void>;
 }
 
+/** The answers of an agent that has nothing special, to routes that commands ask besides their own. */
+const USUAL: Answers = {
+  'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.5.0' }),
+  'GET /zones': () => [],
+  'GET /entry': () => ({ names: 0, ports: 0, hosts: 0, faults: [] }),
+  'POST /stacks/:stack/config': () => ({ notes: [] }),
+};
+
 const answer = async (
   agent: FakeAgent,
   request: IncomingMessage,
@@ -144,7 +152,8 @@ const answer = async (
     body: await readBody(request),
   };
   agent.asked.push(asked);
-  const route = Object.entries(agent.answers).find(([key]) => matches(key, method, path));
+  const routes = [...Object.entries(agent.answers), ...Object.entries(USUAL)];
+  const route = routes.find(([key]) => matches(key, method, path));
   const data = route
     ? route[1](asked, response)
     : refuse('NOT_FOUND', `${method} ${path}: there is no such endpoint`);

@@ -1,6 +1,3 @@
-/** `shoal network encrypt` waits for the pairs, and never says "encrypted" while one is not. */
-import { writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EncryptionInfo } from '../../protocol/contract/encryption.ts';
 import { type FakeAgent, SILENCE, startFakeAgent } from './fake-agent.ts';
@@ -54,12 +51,4 @@ it.each([[[]], [['--json']]])('ends with 1 and names a pair that has not changed
 it('ends with 1 if somebody turns encryption off meanwhile', async () => {
   const { code, err } = await encrypt([{ ...DONE, isOn: false, traffic: 'plain' }]);
   expect([code, err]).toEqual([1, expect.stringContaining('turned off meanwhile')]);
-});
-
-it('does not deploy an encrypted network on an agent that knows no encryption', async () => {
-  delete agent.answers['GET /networks/encryption'];
-  const file = join(dirname(agent.socket), 'shop.yml');
-  writeFileSync(file, "services: {db: {image: b}}\nnetworks: {default: {driver_opts: {encrypted: ''}}}");
-  const { code, err } = await shoal(['deploy', '-f', file, 'shop'], { socket: agent.socket });
-  expect([code, err]).toEqual([1, expect.stringContaining('network shop_default asks for encryption')]);
 });

@@ -17,7 +17,7 @@ async function startAgent(host: string, mesh = 'm') {
   const streams = new Set<ServerResponse>();
   const line = (more = {}): string => `${JSON.stringify({ ...more, freshness: freshness({ host }) })}\n`;
   const agent = await startFakeAgent({
-    'GET /ping': () => ({ host, mesh }),
+    'GET /ping': () => ({ host, mesh, version: '0.4.0' }),
     'GET /state': (_, response) => {
       streams.add(response.on('close', () => streams.delete(response)));
       response.write(line({ snapshot: Object.fromEntries(STATE_LISTS.map((list) => [list, []])) }));
@@ -109,7 +109,7 @@ test('an old agent, another mesh and a port in use each get their line', async (
     await startAgent('b'),
     await startAgent('c', 'other'),
   ];
-  old.answers['GET /state'] = () => refuse('NOT_FOUND', 'GET /shoal/v1/state: there is no such endpoint');
+  old.answers['GET /ping'] = () => ({ host: 'old', mesh: 'm', version: '0.3.0' });
   await expect(serve([old])).rejects.toThrow(/^shoal: the agent of old is too old .*host upgrade`\n$/);
   const { url, told } = await serve([old, good, foreign]);
   await expect.poll(told).toMatch(/uses b.*too old.*member of another mesh.*no other host/s);

@@ -36,6 +36,7 @@ interface Project {
   >;
   secrets?: Record<string, Declared | null>;
   configs?: Record<string, Declared | null>;
+  networks?: Record<string, Declared | null>;
 }
 
 function filesOf({ services = {}, secrets, configs }: Project): string[] {
@@ -67,6 +68,9 @@ function planOn(mesh: Mesh, body: unknown): unknown {
 /** Notes that mean a mistake in the docs, such as a misspelt setting of `x-shoal`. */
 const MISTAKE = /no effect here|is not set/;
 
+const externalNetworks = ({ networks = {} }: Project): string[] =>
+  Object.entries(networks).flatMap(([key, network]) => (network?.external ? (network.name ?? key) : []));
+
 /**
  * Returns the output if the dry run fails, finds no host for a task or notes a mistake; else ''. `isProvided` tells whether the
  * reader is asked to make a file that is missing.
@@ -92,11 +96,8 @@ export async function dryRunFault(
   commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });
   const agent = await startFakeAgent({
     'GET /services': () => [],
-    'GET /access': () => ({ rules: [], locks: [] }),
-    'GET /jobs': () => [],
-    'GET /backups': () => [],
-    'GET /drills': () => [],
-    'GET /status': () => ({}),
+    'GET /networks': () => externalNetworks(project).map((name) => ({ name, services: [] })),
+    'POST /deploy/local-files': () => ({ notes: [] }),
     'POST /deploy/plan': ({ body }) => planOn(mesh, body),
   });
   try {

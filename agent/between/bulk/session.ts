@@ -1,6 +1,6 @@
 /**
  * Sessions whose payload takes a connection of its own, between two child processes: the carriers. The refusal, errors
- * and the exit code stay on the call. With an older host, or without such a connection, the payload stays there too.
+ * and the exit code stay on the call. Without such a connection, the payload stays there too.
  */
 import type { Socket } from 'node:net';
 import { flag, object, optional } from '../../../protocol/wire/shape.ts';

@@ -23,7 +23,7 @@ import { accept, begin, type Peer, receive } from './opening.ts';
 const MOST = 500;
 const port = integer(1, 65_535);
 const echo = nullable(object({ address: text(60), port }));
-/** The first answer of a host. Agents of 0.1.0 limit `faults` in length, so `whole` has the same faults in full. */
+/** The first answer of a host. Readers limit `faults` in length, so `whole` has the same faults in full. */
 const opened = object({
   faults: list(text(500), 20),
   whole: optional(list(text(4_000), 20)),
@@ -49,7 +49,7 @@ const reached = object({
   ),
 });
 
-/** Agents before 0.4 refuse the fault `silent`. */
+/** Hosts of 0.4 read the fault `silent` only in this form. */
 const forWire = (one: Reached) =>
   one.overlay && 'fault' in one.overlay && one.overlay.fault === 'silent'
     ? { ...one, overlay: { fault: 'lost', isSilent: true } }

@@ -13,7 +13,7 @@ const logsRequest = object({
 });
 export type LogsRequest = ReturnType<typeof logsRequest>;
 
-/** One line of the log, or the reason why there are no more. Agents of 0.1.0 send neither times nor reasons. */
+/** One line of the log, or the reason why there are no more. */
 const logLine = object({
   stream: optional(oneOf('stdout', 'stderr')),
   line: optional(text(1_000_000)),

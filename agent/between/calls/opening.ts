@@ -85,9 +85,5 @@ async function firstOf(stream: CallStream, call: string, peer: Peer): Promise<Ui
   );
 }
 
-/** True if the peer has refused a call because its agent is too old to know it. */
-export const isUnknownCall = (error: unknown): boolean =>
-  error instanceof CallRefused && /^(this|the) agent .*does not know /.test(error.message);
-
 /** True if the peer itself reset the stream. A lost connection gives another error. */
 const isReset = (error: unknown): boolean => error instanceof Error && error.name === 'StreamResetError';

@@ -7,13 +7,12 @@ import { type ClonePlan, isNamed } from '../../../protocol/data/clone/plan.ts';
 import { nameInClone } from '../../../protocol/data/clone/spec.ts';
 import type { Outcome } from '../../../protocol/duties/duty.ts';
 import type { DrillAction } from '../../../protocol/duties/types/drill.ts';
-import { hostBody, liveHosts } from '../../../protocol/membership/view.ts';
+import { liveHosts } from '../../../protocol/membership/view.ts';
 import { isOperator } from '../../../protocol/objects/readers.ts';
 import { list } from '../../../protocol/objects/store.ts';
 import { DRILL_ERROR_LENGTH, drillResult } from '../../../protocol/objects/types/drill-result.ts';
 import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
 import { jobTime } from '../../../protocol/schedules/ticks.ts';
-import { DRILLS } from '../../../protocol/services/needs.ts';
 import { isJob } from '../../../protocol/services/parts.ts';
 import { DRILL_TIMEOUT_MS } from '../../../protocol/shared/clones.ts';
 import { shorten } from '../../../protocol/shared/shorten.ts';
@@ -37,10 +36,7 @@ const busy = (stack: string, host: string): ApiError =>
 /** The caller has entered its own drill first, so two drills that begin together cannot both go on. */
 async function expectNoOther(member: Cloning, stack: string): Promise<void> {
   const others = member.loop.read((state) =>
-    liveHosts(state).filter(
-      (host) =>
-        host !== state.self && isOperator(state, host) && hostBody(state, host)?.meets?.includes(DRILLS),
-    ),
+    liveHosts(state).filter((host) => host !== state.self && isOperator(state, host)),
   );
   const answers = await Promise.all(others.map((host) => askStep(member, host, { step: 'drills' })));
   const other = others.find((_, at) => answers[at]?.stacks.includes(stack));

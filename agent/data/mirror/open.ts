@@ -4,7 +4,7 @@ import { realpathSync } from 'node:fs';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { type Channel, localChannel, openChannel } from '../../between/bulk/channel.ts';
-import { begin, CallRefused, isUnknownCall } from '../../between/calls/opening.ts';
+import { begin, CallRefused } from '../../between/calls/opening.ts';
 import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { missingVolume } from '../../drivers/engine/missing-volume.ts';
@@ -17,7 +17,7 @@ import { PROGRAM, type Purpose } from './store.ts';
 
 export { PauseTooLong } from './pause.ts';
 
-/** One of the two hosts cannot copy by blocks: its agent is too old, or its system is not supported. */
+/** One of the two hosts cannot copy by blocks, since its system is not supported. */
 export class NoMirror extends Error {}
 
 export interface Mirroring extends Reaching {
@@ -159,10 +159,6 @@ async function connect(context: Mirroring, options: MirrorOptions): Promise<Chan
     stream.abort('the copy was refused');
     if (!(error instanceof CallRefused)) throw error;
     if (error.message.includes(UNABLE)) throw new NoMirror(error.message);
-    if (isUnknownCall(error))
-      throw new NoMirror(
-        `the agent of ${peer.name} (version ${peer.version}) cannot copy by blocks yet: update it`,
-      );
     throw new CallRefused(error.code, `${peer.name}: ${error.message}`);
   }
   return openChannel<Program>(stream, PROGRAM, agent);

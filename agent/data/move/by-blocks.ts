@@ -4,9 +4,8 @@ import type { MoveProgress } from '../../../protocol/contract/moves.ts';
 import { bytes as size } from '../../../protocol/shared/bytes.ts';
 import { isNoSpace } from '../../../protocol/shared/moves.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { isUnknownCall } from '../../between/calls/opening.ts';
 import type { Progress } from '../mirror/blocks/sender.ts';
-import { type Mirror, NoMirror, openMirror } from '../mirror/open.ts';
+import { type Mirror, openMirror } from '../mirror/open.ts';
 import { dropPartialMove } from './call-partial.ts';
 import { reserveTarget } from './target.ts';
 import { type Moving, progressOf, type Way } from './way.ts';
@@ -41,7 +40,6 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   let [sent, lastMs] = [0, 0];
   let stall: NodeJS.Timeout | undefined;
   const target = await reserveTarget(member, host, volumes, over.signal).catch((error) => {
-    if (isUnknownCall(error)) throw new NoMirror(`the agent of ${name} is older`);
     throw new Error(`${name}: ${firstLineOf(error)}`);
   });
   target.answered.catch((error) => over.abort(error));

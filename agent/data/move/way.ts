@@ -1,4 +1,4 @@
-/** The parts that both ways of moving files share: by blocks while the tasks run, and as a tar to an older host. */
+/** The parts that both ways of moving files share: by blocks while the tasks run, and as a tar where a host cannot copy blocks. */
 import type { MoveProgress } from '../../../protocol/contract/moves.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';

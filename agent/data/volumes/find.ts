@@ -13,7 +13,6 @@ import {
   volumesToFind,
 } from '../../../protocol/data/volumes/search.ts';
 import type { Command } from '../../../protocol/input.ts';
-import { obeys } from '../../../protocol/membership/level.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
@@ -42,7 +41,7 @@ async function findFolders(
     return {
       paths: [...new Set(specs.flatMap(foldersOf).map(({ path }) => path))],
       services: specs.flatMap(({ Name }) => serviceNamed(state, Name)?.id ?? []),
-      hosts: liveHosts(state).filter((host) => obeys(state, host, 'sharedFolders')),
+      hosts: [...liveHosts(state)],
     };
   });
   if (paths.length === 0) return {};

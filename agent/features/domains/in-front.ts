@@ -32,7 +32,7 @@ export function judgeAnswers(
   const [http, https] = [answers.http, answers.https].map((one) => (typeof one === 'string' ? null : one));
   const isCloudflare = isIn(CLOUDFLARE, address) || (https ?? http)?.headers.server === 'cloudflare';
   const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
-  // Clients of an HTTPS domain end up at port 443, so an error there counts. A proxy of 0.2 passes the request to a task there.
+  // Clients of an HTTPS domain end up at port 443, so an error there counts.
   const isOfTask = http?.text === mesh && https?.text !== mesh && (https?.status ?? 0) < 500;
   const last = ((domain.isPlain && !isUpgraded) || isOfTask ? (http ?? https) : (https ?? http)) ?? null;
   if (last?.text === mesh) {

@@ -6,14 +6,8 @@ import { isImageSet, settingsOf } from '../../../protocol/domains/documents.ts';
 import { rangesOf } from '../../../protocol/domains/trusted.ts';
 import { proxyHosts, publicAddressesOf, renewingHosts } from '../../../protocol/domains/zones/hosts.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { hasProxy, knowsDomains, knowsTrustedProxies } from '../../../protocol/membership/proxies.ts';
-import {
-  hostName,
-  hostState,
-  knownHosts,
-  listedAddress,
-  liveHosts,
-} from '../../../protocol/membership/view.ts';
+import { hasProxy } from '../../../protocol/membership/proxies.ts';
+import { hostName, hostState, knownHosts, listedAddress } from '../../../protocol/membership/view.ts';
 import { listDomains } from '../../../protocol/queries/domains.ts';
 import { entryTargets } from '../../../protocol/queries/entry.ts';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
@@ -46,7 +40,6 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   );
   if (proxies.length === 0)
     ofProxies.push(`no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from one`);
-  ofProxies.push(...loop.read(olderProxyFaults));
   const ofImages = loop.read(isImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
@@ -94,13 +87,6 @@ function turnNotes(state: State): string[] {
     : [];
 }
 
-function olderProxyFaults(state: State): string[] {
-  if (settingsOf(state).trustedProxies.length === 0) return [];
-  return liveHosts(state)
-    .filter((host) => hasProxy(state, host) && !knowsTrustedProxies(state, host))
-    .map((host) => `the agent of ${hostName(state, host)} is too old for trusted proxies: upgrade it`);
-}
-
 /** Names the proxies that keep the image of an earlier version of shoal (rule E9). */
 const imageNotes = (proxies: readonly { host: string; image: string | undefined }[]): string[] =>
   [...Map.groupBy(proxies, ({ image }) => image)]
@@ -124,6 +110,5 @@ function whyNotServing(state: State, host: HostId): string | null {
   const [name, verdict] = [hostName(state, host), hostState(state, host)];
   if (verdict === 'failed' || verdict === 'left')
     return `${name} has ${verdict}: remove that record if it stays away`;
-  if (!knowsDomains(state, host)) return `the agent of ${name} is too old for domains: update it`;
   return hasProxy(state, host) ? null : `${name} has the label ${INGRESS_LABEL}=false: remove that record`;
 }

@@ -12,7 +12,6 @@ import { taskIdOf } from '../../../protocol/task-id.ts';
 import { noAnswer, within } from '../../base/waiting.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { ownEnded, remoteEnded } from '../../between/calls/ended.ts';
-import { CallRefused } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';
 import type { TaskContainer } from './containers.ts';
 
@@ -46,8 +45,7 @@ export function searchEnded(member: Asking, serviceId: string, signal: AbortSign
     try {
       asked.set(host, { claims, containers: await endedOn(member, serviceId, host, signal) });
     } catch (error) {
-      // An agent of an older version refuses the call and keeps no ended containers.
-      if (!(error instanceof CallRefused)) asked.set(host, { claims, containers: before, error });
+      asked.set(host, { claims, containers: before, error });
     }
   }
 

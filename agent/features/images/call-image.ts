@@ -14,10 +14,7 @@ import { takeImage } from './take.ts';
 
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
 
-/**
- * `chains`: the layers that the caller has. Hosts of 0.2 neither send nor read this field, so the whole image is
- * sent.
- */
+/** `chains`: the layers that the caller has */
 const wanted = object({ image: text(500), chains: optional(list(text(16), MOST_CHAINS)) });
 
 export async function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {

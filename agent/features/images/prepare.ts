@@ -82,7 +82,7 @@ export function prepareAt(
   const step = { call: 'prepareImage', body, here: prepareImage(member, body), failure: asItIs };
   return stepAt<Partial<Image>>(member, host, step, report, member.closing).catch((error) => {
     const fault = `${peerOf(member, host).name} did not get image ${withoutDigest(body.image)}`;
-    // An older agent does not know the call, and pulls when its task starts.
+    // A host that was not asked pulls when its task starts.
     const isUnasked = error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code);
     if (!isUnasked && !(error instanceof Unsure))
       throw new ApiError('BAD_SPEC', `${fault}, so nothing was stopped: ${oneLineOf(error)}`);

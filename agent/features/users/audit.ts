@@ -1,6 +1,5 @@
 /** Logs the events of users, and has two other operator hosts keep them, so that they outlive this host (rule A6). */
 import type { MeshEvent } from '../../../protocol/events.ts';
-import { obeys } from '../../../protocol/membership/level.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
 import { isOperator } from '../../../protocol/objects/readers.ts';
 import type { State } from '../../../protocol/state.ts';
@@ -24,9 +23,7 @@ export const keepEventsCall = order(
 );
 
 const keepersOf = (state: State) =>
-  liveHosts(state).filter(
-    (host) => host !== state.self && isOperator(state, host) && obeys(state, host, 'users'),
-  );
+  liveHosts(state).filter((host) => host !== state.self && isOperator(state, host));
 
 /** Returns the function that ends it. */
 export function auditUsers(member: Parts, log: Log): () => void {

@@ -1,5 +1,3 @@
-/** Asks the operator hosts whom they admit, by the call `users`. */
-import { obeys } from '../../../protocol/membership/level.ts';
 import { hostName, presentHosts } from '../../../protocol/membership/view.ts';
 import { isOperator } from '../../../protocol/objects/readers.ts';
 import { admittedUsers } from '../../../protocol/users/admitted.ts';
@@ -32,8 +30,7 @@ export async function askAccounts(member: Admitting, has: (stamps: Stamps) => bo
   const { read } = member.loop;
   const nameOf = (host: string): string => read((state) => hostName(state, host));
   const operators = read((state) => presentHosts(state).filter((host) => isOperator(state, host)));
-  const able = operators.filter((host) => read((state) => obeys(state, host, 'users')));
-  const ask = () => usersCall.ask(member, able, ANSWER_MS, {});
+  const ask = () => usersCall.ask(member, operators, ANSWER_MS, {});
   let asked = await ask();
   for (
     const end = performance.now() + CONFIRM_MS;
@@ -47,11 +44,8 @@ export async function askAccounts(member: Admitting, has: (stamps: Stamps) => bo
     unconfirmed: asked
       .flatMap((one) => ('answer' in one && has(one.answer.stamps) ? [] : nameOf(one.host)))
       .sort(),
-    notes: [
-      ...answers.flatMap(({ host, fault }) => (fault === null ? [] : `${host} admits no users: ${fault}`)),
-      ...operators
-        .filter((host) => !able.includes(host))
-        .map((host) => `${nameOf(host)} admits no users: run \`shoal host upgrade ${nameOf(host)}\``),
-    ].sort(),
+    notes: answers
+      .flatMap(({ host, fault }) => (fault === null ? [] : `${host} admits no users: ${fault}`))
+      .sort(),
   };
 }

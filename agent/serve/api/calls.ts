@@ -21,7 +21,7 @@ import { serveOperation } from '../../between/operations/call.ts';
 import type { BackingUp } from '../../data/backups/request.ts';
 import type { Cloning } from '../../data/clone/steps.ts';
 import { serveMirrorCall } from '../../data/mirror/serve.ts';
-import { AS_COUNTS, AS_JSON, serveMove } from '../../data/move/call-move.ts';
+import { serveMove } from '../../data/move/call-move.ts';
 import { partialMovesCall } from '../../data/move/call-partial.ts';
 import { moveVolume } from '../../data/move/move.ts';
 import { serveTakeVolumes } from '../../data/move/target.ts';
@@ -107,15 +107,13 @@ const onceStarted =
   (context, request, stream) =>
     serve(started(context), request, stream);
 
-const moveCall = (format: typeof AS_JSON): Call =>
-  forAdmins('move the volumes of other hosts', (context, request, stream, caller, by) =>
-    serveMove(
-      async (wanted) => moveVolume(started(context), wanted, { by, caller: caller.name }),
-      format,
-      request,
-      stream,
-    ),
-  );
+const moveCall: Call = forAdmins('move the volumes of other hosts', (context, request, stream, caller, by) =>
+  serveMove(
+    async (wanted) => moveVolume(started(context), wanted, { by, caller: caller.name }),
+    request,
+    stream,
+  ),
+);
 
 export const CALLS: Record<string, Call> = {
   activity: forReaders(onceStarted(activityCall.serve)),
@@ -163,8 +161,7 @@ export const CALLS: Record<string, Call> = {
   volumeData: forAdmins('read or write the volumes of other hosts', onceStarted(serveVolumeData)),
   removeStandby: forAdmins('remove the standbys of other hosts', onceStarted(removeStandbyCall.serve)),
   mirror: forAdmins('copy volumes to other hosts', onceStarted(serveMirrorCall)),
-  moveVolume: moveCall(AS_COUNTS),
-  moveLive: moveCall(AS_JSON),
+  moveLive: moveCall,
   takeVolumes: forAdmins('move volumes to other hosts', onceStarted(serveTakeVolumes)),
   partialMoves: forAdmins('ask other hosts for their volumes', onceStarted(partialMovesCall.serve)),
   readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
@@ -222,7 +219,7 @@ export async function serveCall(context: CallContext, from: HostId, stream: Call
   } catch (error) {
     const why = textOf(error);
     context.log('debug', 'a call of another host failed', { from, reason: why });
-    // The caller would take a reset for an agent that is too old, and a move would stop its tasks for the whole copy.
+    // The caller would take a reset for an agent that is too old to know the call.
     if (error instanceof StillStarting)
       await refuse(stream, 'UNREACHABLE', why).catch(() => stream.abort(why));
     else stream.abort(why);

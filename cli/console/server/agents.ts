@@ -1,10 +1,12 @@
 /** The agents that the console may use, and the check that each must pass first. */
+
 import type { Ping } from '../../../protocol/contract/api.ts';
 import type { Caller } from '../../../protocol/contract/rights.ts';
 import type { StateLine } from '../../../protocol/contract/state.ts';
+import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/shared/releases.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { asCaller, bySocket } from '../../client/way.ts';
-import { CommandError, isUnknownRoute } from '../../failure.ts';
+import { CommandError } from '../../failure.ts';
 import { readSshAddress } from '../../ssh/address.ts';
 import { bySsh } from '../../ssh/way.ts';
 
@@ -53,16 +55,13 @@ export async function* stateOf(
   wanted: string | null,
   abandon: AbortSignal,
 ): AsyncGenerator<Heard> {
-  const { mesh, host, user } = (await client.call('GET /ping', { abandon })).data;
+  const { mesh, host, user, version } = (await client.call('GET /ping', { abandon })).data;
   if (mesh === null)
     throw unfit(`${host} (${agent.name}) is in no mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted) throw unfit(`${host} (${agent.name}) is a member of another mesh`);
-  try {
-    for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line, user };
-  } catch (error) {
-    if (!isUnknownRoute(error)) throw error;
+  if (isOlder(version, PREVIOUS_RELEASE))
     throw unfit(`the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade\``);
-  }
+  for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line, user };
   throw unfit(`the agent of ${host} has closed the connection`);
 }
 

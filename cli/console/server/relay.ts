@@ -26,7 +26,7 @@ export async function relay(
   uplink: Uplink,
   { isReadOnly, plugs }: Settings,
 ): Promise<unknown> {
-  // The console refuses this itself, since an agent of 0.2 ignores the header that lowers a right.
+  // The agent would refuse this too, but it knows neither the console's flag nor its plugs.
   if (isReadOnly && isChange(request))
     throw new CommandError({
       code: 'NOT_ALLOWED',

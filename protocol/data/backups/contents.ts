@@ -4,10 +4,8 @@ import type { BackupInfo } from '../../contract/backups.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { VolumeInfo } from '../../contract/volume-info.ts';
 import type { HostId } from '../../identity.ts';
-import { hostBody } from '../../membership/view.ts';
 import { desiredSlots, publishedClaim } from '../../placement/slots.ts';
 import { volumeInfo } from '../../queries/volumes.ts';
-import { BACKUPS_NEED } from '../../services/needs.ts';
 import { isGlobal, type Service } from '../../services/read.ts';
 import { sharedFoldersOf } from '../../services/shared-folders.ts';
 import { kindOfAddress } from '../../shared/backups.ts';
@@ -104,8 +102,6 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
     if (!copy || lostOn !== undefined) return `${name} is lost, and waits for a restore`;
     if (copy.state !== 'alive' && copy.state !== 'suspect')
       return `${name} is on ${copy.host}, whose state is ${copy.state}`;
-    if (!hostBody(state, copy.hostId)?.meets?.includes(BACKUPS_NEED))
-      return `${name} is on ${copy.host}, whose agent is too old for backups: run \`shoal host upgrade --all\``;
     const standby = standbyFor(state, plan, name);
     const key = standby ? `${copy.hostId} ${standby.set}` : copy.hostId;
     const part = parts.get(key) ?? { host: copy.hostId, volumes: [], commands: [] };

@@ -2,14 +2,12 @@
 import type { CloneChoice } from '../../contract/clones.ts';
 import type { Failure } from '../../contract/errors.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
-import { hostBody, hostName, liveHosts, presentHosts } from '../../membership/view.ts';
+import { liveHosts } from '../../membership/view.ts';
 import { networksOf } from '../../network/circles.ts';
 import { guestsOf } from '../../network/guests.ts';
-import { isOperator } from '../../objects/readers.ts';
 import { isOneOff } from '../../placement/one-off.ts';
 import { listVolumes } from '../../queries/volumes.ts';
 import { findStack, isFailure } from '../../services/find.ts';
-import { DRILLS } from '../../services/needs.ts';
 import { cloneOf } from '../../services/options/clone.ts';
 import { joinsOf } from '../../services/options/joins.ts';
 import { mountsOf } from '../../services/options/mesh-socket.ts';
@@ -125,17 +123,6 @@ function mountNotes({ services, stores }: Cloning): string[] {
   });
 }
 
-function olderNotes(state: State, as: string): string[] {
-  const older = presentHosts(state)
-    .filter((host) => isOperator(state, host) && !hostBody(state, host)?.meets?.includes(DRILLS))
-    .map((host) => hostName(state, host));
-  return older.length === 0 || isDrillStack(as)
-    ? []
-    : [
-        `the older agent of ${older.sort().join(', ')} would let a deploy to ${as} end its isolation: run \`shoal host upgrade --all\``,
-      ];
-}
-
 /** `choice.from` is absent for a drill without a preference. */
 export function planClone(state: State, stack: string, as: string, choice: CloneChoice): ClonePlan | Failure {
   const { without = [], empty = [], from } = choice;
@@ -186,7 +173,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
       specs,
       copies: data.copies,
       volumes: stores.flatMap(({ volumes }) => volumes.map((one) => one.as)),
-      notes: [...new Set([...jobs, ...data.notes, ...mountNotes(cloning), ...olderNotes(state, as)])],
+      notes: [...new Set([...jobs, ...data.notes, ...mountNotes(cloning)])],
     }
   );
 }

@@ -28,8 +28,7 @@ export interface Copy {
 export function whyUnfit(state: State, host: HostId): string | null {
   if (!liveHosts(state).includes(host)) return `is ${hostState(state, host)}`;
   const { meets, drained, paused } = bareCandidate(state, host);
-  if (!meets.includes(CLONES))
-    return 'cannot isolate a clone, since it has an older agent or no overlay network';
+  if (!meets.includes(CLONES)) return 'cannot isolate a clone, since it has no overlay network';
   return drained || paused ? 'takes no new tasks' : null;
 }
 

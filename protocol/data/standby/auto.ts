@@ -3,6 +3,7 @@
 import type { StandbySettings } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
 import type { Command } from '../../input.ts';
+import { refuseWhileTooOld } from '../../membership/level.ts';
 import { hostName, hostState, liveHosts, presentHosts } from '../../membership/view.ts';
 import { MAX_WHY } from '../../records/standby.ts';
 import { isFailure } from '../../services/find.ts';
@@ -67,6 +68,8 @@ function whyNotYet(
   const owner = homeOf(state, volume) ?? self;
   const here = hostName(state, self);
   if (state.identity.role !== 'operator') return `${here} is a worker`;
+  const suspension = refuseWhileTooOld(state, 'automatic failover is suspended');
+  if (suspension) return suspension.message;
   const alive = liveHosts(state).filter((host) => hostState(state, host) === 'alive');
   const { since } = standbys.majority;
   if (since === null || !isMajority(state, alive)) return `${here} does not hear a majority of the hosts`;

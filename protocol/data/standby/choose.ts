@@ -2,7 +2,7 @@
 
 import type { StandbySettings } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
-import { hostBody, hostName, hostState, liveHosts, presentHosts } from '../../membership/view.ts';
+import { hostName, hostState, liveHosts, presentHosts } from '../../membership/view.ts';
 import { isOperator } from '../../objects/readers.ts';
 import { bareCandidate, itemOf } from '../../placement/candidates.ts';
 import { expression } from '../../placement/constraints/expression.ts';
@@ -10,7 +10,6 @@ import { files } from '../../placement/constraints/files.ts';
 import { requirements } from '../../placement/constraints/requirements.ts';
 import { whyNoRoom } from '../../placement/volume-users.ts';
 import { hash32 } from '../../random.ts';
-import { STANDBYS } from '../../services/needs.ts';
 import type { State } from '../../state.ts';
 import { standbysOf } from '../volumes/standbys.ts';
 import type { VolumeSet } from './sets.ts';
@@ -20,12 +19,8 @@ const AWAY_MS = 60_000;
 /** Most hosts whose reasons one line names. */
 const MOST_REASONS = 3;
 
-export const knowsStandbys = (state: State, host: HostId): boolean =>
-  hostBody(state, host)?.meets?.includes(STANDBYS) === true;
-
 /** Returns why the tasks could never run on this host, or null. */
 export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
-  if (!knowsStandbys(state, host)) return 'its version keeps no standbys';
   const candidate = bareCandidate(state, host);
   const refusals = users.flatMap(({ service, slot }) =>
     [expression, requirements, files].flatMap((one) => one.refuse(candidate, itemOf(service, slot)) ?? []),

@@ -2,7 +2,7 @@
 import type { ObservedContainer } from '../../engine.ts';
 import { happened } from '../../events.ts';
 import type { HostId } from '../../identity.ts';
-import { allObey } from '../../membership/level.ts';
+import { hasTooOldHost } from '../../membership/level.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/view.ts';
 import { isOperator } from '../../objects/readers.ts';
 import type { StandbyPlan } from '../../records/standby.ts';
@@ -22,10 +22,13 @@ const AGAIN_MS = 5_000;
 
 const ownFence = (state: State, volume: string) => standbyRow(state, volume, state.self)?.plan?.fence;
 
-/** Returns the hosts that have or get a standby, and could find a majority without this host. */
+/**
+ * Returns the hosts that have or get a standby, and could find a majority without this host. A host that is too old grants no
+ * lease, so beside one there is no heir, and nothing freezes (rule K6).
+ */
 function possibleHeirs(state: State, volume: string): HostId[] {
   const hosts = presentHosts(state);
-  if (hosts.length < 3 || !allObey(state, 'fences')) return [];
+  if (hosts.length < 3 || hasTooOldHost(state)) return [];
   return hosts.filter((host) => {
     const { held = null, accepts = null } = standbyRow(state, volume, host) ?? {};
     return host !== state.self && (held ?? accepts) !== null && isOperator(state, host);

@@ -7,7 +7,7 @@ import type { StandbyPlan } from '../../records/standby.ts';
 import type { State } from '../../state.ts';
 import { isOut } from '../volumes/advice.ts';
 import { isLostHost, type KnownStandby, planOf, standbyRow, standbysOf } from '../volumes/standbys.ts';
-import { knowsStandbys, whyTooFew } from './choose.ts';
+import { whyTooFew } from './choose.ts';
 import { ageOf } from './keeper.ts';
 import { allAskedVolumes, lateMs, setsOf, sourceOf, type VolumeSet } from './sets.ts';
 import { jointSetOf } from './together.ts';
@@ -50,7 +50,7 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
   if (!settings || !isHeard) return { ...about, isLate: false, why: null };
   const why = whyBehind(state, set, owner, plan);
   const graceMs = Math.min(lateMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
-  const isDue = plan ? Math.abs(state.wall - plan.since) >= graceMs : !knowsStandbys(state, owner);
+  const isDue = plan !== null && Math.abs(state.wall - plan.since) >= graceMs;
   const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
   const unready = isLate
     ? keepers.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
@@ -86,8 +86,6 @@ function copyInfo(
 
 function whyBehind(state: State, set: VolumeSet, owner: HostId, plan: StandbyPlan | null): string | null {
   const name = hostName(state, owner);
-  if (!knowsStandbys(state, owner))
-    return `the version of ${name} makes no standby copies: run \`shoal host upgrade ${name}\``;
   if (!liveHosts(state).includes(owner))
     return `${name} is ${hostState(state, owner)}, so it makes no copies`;
   if (!plan || !set.settings) return null;

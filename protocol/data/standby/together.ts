@@ -1,6 +1,5 @@
 /** Joins the sets of one stack, so that a database and its uploads are copied in one pause and take over from one moment (rule F9). */
 import type { HostId } from '../../identity.ts';
-import { allObey } from '../../membership/level.ts';
 import { hostName, hostWord, presentHosts } from '../../membership/view.ts';
 import type { State } from '../../state.ts';
 import { sameValue } from '../../wire/same.ts';
@@ -33,8 +32,6 @@ export const united = (sets: readonly VolumeSet[]): VolumeSet => ({
 
 /** Returns why these sets of one host and with equal settings stay apart, or null. */
 function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
-  if (!allObey(state, 'jointStandbys'))
-    return 'some hosts have an older version: run `shoal host upgrade --all`';
   if (sets.some(({ volumes }) => volumes.some((volume) => planOf(state, volume)?.isApart)))
     return 'their joint pause would be too long: `shoal host volumes` or `max_pause` makes it fit';
   const others = presentHosts(state).filter((host) => host !== homeOfSet(state, sets[0]!));

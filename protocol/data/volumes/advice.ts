@@ -42,8 +42,8 @@ export function olderCopies(state: State, volume: string, lost: HostId): string 
 const otherData = (state: State, volume: string, lost: HostId): string | null =>
   takeoverAdvice(state, volume) ?? olderCopies(state, volume, lost);
 
-/** Matches the error of an engine that lacks a volume. Hosts of 0.2 say `folder`, and advise a command that deletes all copies. */
-const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount|folder) (\S.*?) is missing.*$/;
+/** Matches the error of an engine that lacks a volume. */
+const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missing.*$/;
 
 /** Completes the error about a missing volume, since the engine does not know the copies of other hosts. Other texts stay as they are. */
 export function withMissingAdvice(state: State, text: string, host: HostId | undefined): string {

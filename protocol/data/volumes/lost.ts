@@ -1,7 +1,4 @@
-/**
- * A volume is lost if a restored backup names it and no host has its files (rule D22). Its home is then a name that no host has, so
- * hosts of older versions start none of its tasks either.
- */
+/** A volume is lost if a restored backup names it and no host has its files (rule D22). Its home is then a name that no host has. */
 
 import type { HostId } from '../../identity.ts';
 import { MAX_FORGOTTEN, volumeId } from '../../records/volume.ts';

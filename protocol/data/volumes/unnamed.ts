@@ -4,7 +4,6 @@
  */
 
 import type { HostId } from '../../identity.ts';
-import { allObey } from '../../membership/level.ts';
 import type { CopyBody, UnnamedUse } from '../../records/copy.ts';
 import type { Generation } from '../../records/generation.ts';
 import type { Entry } from '../../records/kind.ts';
@@ -79,11 +78,10 @@ export const isGivenUp = (state: State, { volume, host }: Unnamed): boolean =>
 /** Lists the volumes for which the slot waits as for named ones. One that it has left already, as under an older version, does not count. */
 export function databasesOf(state: State, slot: Slot): Unnamed[] {
   const all = unnamedFor(state, slot);
-  const found = all.filter(
+  return all.filter(
     (one) =>
       (one.holds === 'aof' || (DATABASE.test(one.path) && hasFiles(one))) &&
       all.findLast(({ path }) => path === one.path) === one &&
       !isGivenUp(state, one),
   );
-  return found.length > 0 && allObey(state, 'keptDatabases') ? found : [];
 }

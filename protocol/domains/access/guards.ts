@@ -3,7 +3,7 @@
 import type { LockInfo } from '../../contract/access.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { HostId } from '../../identity.ts';
-import { obeys } from '../../membership/level.ts';
+import { isTooOld } from '../../membership/level.ts';
 import { hasProxy } from '../../membership/proxies.ts';
 import { hostBody, hostName, hostState, presentHosts } from '../../membership/view.ts';
 import { isOperator } from '../../objects/readers.ts';
@@ -14,10 +14,9 @@ import { type ClaimBody, RUN } from '../../records/claim.ts';
 import { entriesOfService } from '../../records/table.ts';
 import { specOf } from '../../services/history.ts';
 import { isOnHostNetwork } from '../../services/options/network-mode.ts';
-import { hasOpenLabels, lockStamp } from '../../services/private.ts';
+import { lockStamp } from '../../services/private.ts';
 import { hostPortsOf, idOfName, portsOf, type Service } from '../../services/read.ts';
 import { type Lock, lockOf } from '../../shared/access.ts';
-import { DOMAINS_LABEL } from '../../shared/labels.ts';
 import { routeKey } from '../../shared/route.ts';
 import type { State } from '../../state.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
@@ -55,7 +54,7 @@ export const guardsOf = (state: State): Guard[] =>
   );
 
 export const servesConsole = (state: State, host: HostId): boolean =>
-  hasProxy(state, host) && isOperator(state, host) && obeys(state, host, 'access');
+  hasProxy(state, host) && isOperator(state, host) && !isTooOld(state, host);
 
 /** Returns how visitors would get round the rule of a service, or null. */
 export function bypassOf(spec: ServiceSpec): string | null {
@@ -92,19 +91,11 @@ function faultOf(state: State, { rule, value, service }: Guard): string | null {
 
 export function lockInfo(state: State, guard: Guard): LockInfo {
   const { name, rule, except, service, mark } = guard;
-  const isSeenByOlder =
-    service !== undefined &&
-    (hasOpenLabels(state.table, service.id) ||
-      DOMAINS_LABEL in (service.spec.TaskTemplate.ContainerSpec.Labels ?? {}));
   const open = service ? hostsWithBypass(state, service) : [];
-  const isBehind = (host: HostId): boolean =>
-    obeys(state, host, 'access') ? !hostBody(state, host)?.locks?.includes(mark) : isSeenByOlder;
+  const isBehind = (host: HostId): boolean => !hostBody(state, host)?.locks?.includes(mark);
   const unconfirmed = presentHosts(state)
     .filter((host) => open.includes(host) || (hasProxy(state, host) && isBehind(host)))
-    .map((host) => ({
-      host: hostName(state, host),
-      state: obeys(state, host, 'access') ? hostState(state, host) : 'too old',
-    }))
+    .map((host) => ({ host: hostName(state, host), state: hostState(state, host) }))
     .sort((a, b) => (a.host < b.host ? -1 : 1));
   const fault = (service && bypassOf(service.spec)) ?? faultOf(state, guard);
   return { name, isConsole: !service, rule, except, unconfirmed, fault };

@@ -4,7 +4,6 @@ import type { AccessInfo, RuleChange } from '../../contract/access.ts';
 import type { Failure } from '../../contract/errors.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { Command } from '../../input.ts';
-import { refuseBelowLevel } from '../../membership/level.ts';
 import { list } from '../../objects/store.ts';
 import { access, CONSOLE, publishedConsole, type Rule, signsIn } from '../../objects/types/access.ts';
 import { PUBLIC } from '../../shared/access.ts';
@@ -114,9 +113,7 @@ export function settingRule(
       `${name} would lose its last user, and ask nobody for a password: add another, or name the ranges with --allow`,
     );
   const fault = faultOf(state, name, value);
-  return fault
-    ? refused(fault)
-    : (refuseBelowLevel(state, 'access') ?? { command: 'putObject', type: access.type, name, value });
+  return fault ? refused(fault) : { command: 'putObject', type: access.type, name, value };
 }
 
 export function removingRule(state: State, name: string): Command | Failure {
@@ -140,12 +137,5 @@ export function publishingConsole(state: State, value: { domain: string; rule: s
     return refused(
       `${value.domain} belongs to service ${route.service.name}: the console needs a name of its own`,
     );
-  return (
-    refuseBelowLevel(state, 'access') ?? {
-      command: 'putObject',
-      type: publishedConsole.type,
-      name: CONSOLE,
-      value,
-    }
-  );
+  return { command: 'putObject', type: publishedConsole.type, name: CONSOLE, value };
 }

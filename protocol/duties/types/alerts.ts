@@ -1,4 +1,5 @@
 /** One host turns the troubles of the mesh into messages. It calls nobody: `delivery.ts` sends them. */
+import { hasTooOldHost, LEVEL, levelOf } from '../../membership/level.ts';
 import type { Subject } from '../../records/duty.ts';
 import { meshWithTargets } from '../../troubles/targets.ts';
 import { nextJournal } from '../alerts/incidents.ts';
@@ -11,6 +12,8 @@ export const alerts: Duty<Subject, Journal, never, never, Sightings> = {
   timeoutMs: 0,
   longestPauseMs: 0,
   subjects: meshWithTargets,
+  // A host of the previous release would not report that a member is too old.
+  isAble: (state, _, host) => levelOf(state, host) >= LEVEL || !hasTooOldHost(state),
   newNotes: createSightings,
   look(state, { memory, notes }) {
     observe(state, notes);

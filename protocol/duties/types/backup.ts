@@ -11,12 +11,10 @@ import {
   ticksOf,
 } from '../../data/backups/standing.ts';
 import { happened } from '../../events.ts';
-import { hostBody } from '../../membership/view.ts';
 import { read } from '../../objects/store.ts';
 import { backupRequest } from '../../objects/types/backup-request.ts';
 import { ERROR_LENGTH, readDuty } from '../../records/duty.ts';
 import { jobTime } from '../../schedules/ticks.ts';
-import { BACKUPS_NEED } from '../../services/needs.ts';
 import { fewOf } from '../../shared/few-of.ts';
 import { shorten } from '../../shared/shorten.ts';
 import { secondText } from '../../shared/volume-info.ts';
@@ -42,7 +40,7 @@ export interface BackupResult {
   warning: string | null;
   /** all backups of this name that the repository has now, the oldest first */
   backups: Listed[];
-  /** absent if the host of the data has an older version */
+  /** absent if the host of the data runs a release before 0.4 */
   deleted?: Listed[];
 }
 
@@ -53,7 +51,6 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
   timeoutMs: 86_400_000,
   longestPauseMs: 1_800_000,
   subjects: backupPlans,
-  isAble: (state, _, host) => hostBody(state, host)?.meets?.includes(BACKUPS_NEED) === true,
   newNotes: () => null,
 
   look(state, { subject: plan, memory: held }) {

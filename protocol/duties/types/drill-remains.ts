@@ -4,7 +4,6 @@ import { copiesOf, homeOf } from '../../data/volumes/home.ts';
 import { namesOfVolumes } from '../../data/volumes/known.ts';
 import { usersOf } from '../../data/volumes/of-slot.ts';
 import { isLostHost } from '../../data/volumes/standbys.ts';
-import { levelOf } from '../../membership/level.ts';
 import { hostState, presentHosts } from '../../membership/view.ts';
 import type { Subject } from '../../records/duty.ts';
 import { cloneOf } from '../../services/options/clone.ts';
@@ -16,8 +15,6 @@ import type { DrillAction } from './drill.ts';
 
 /** The records do not tell a running drill from a dead one, so the agent asks all hosts this often. */
 const EVERY_MS = 30_000;
-/** Hosts of a lower level do duties, but do not know this one. */
-const FROM_LEVEL = 6;
 
 const stackOfVolume = (name: string): string => name.split('_')[0] ?? '';
 
@@ -50,7 +47,7 @@ export const drillRemains: Duty<Subject, null, DrillAction, null, { since?: Mill
   timeoutMs: 600_000,
   longestPauseMs: 600_000,
   subjects: drilledStacks,
-  isAble: (state, _, host) => levelOf(state, host) >= FROM_LEVEL,
+  changesServices: true,
   newNotes: () => ({}),
 
   look(state, { subject, notes }) {

@@ -1,8 +1,6 @@
 /** Begins the drill of a stack after each tick. A drill that fails has ended too; one whose host dies is begun again (rule Q6). */
 import { type DrillPlan, drillTicks, scheduledDrills, stackSince } from '../../data/clone/drills.ts';
-import { hostBody } from '../../membership/view.ts';
 import { jobTime } from '../../schedules/ticks.ts';
-import { DRILLS } from '../../services/needs.ts';
 import { integer, object } from '../../wire/shape.ts';
 import type { Duty } from '../duty.ts';
 
@@ -17,7 +15,7 @@ export const drill: Duty<DrillPlan, { covered: number }, DrillAction, null> = {
   timeoutMs: 86_400_000,
   longestPauseMs: 1_800_000,
   subjects: scheduledDrills,
-  isAble: (state, _, host) => hostBody(state, host)?.meets?.includes(DRILLS) === true,
+  changesServices: true,
   newNotes: () => null,
 
   look(state, { subject: plan, memory: held }) {

@@ -6,7 +6,6 @@ import { recordedVolumes } from '../../data/volumes/fresh.ts';
 import { namesOfVolumes } from '../../data/volumes/known.ts';
 import { nameOfReplica, sourcesOf, unnamedUseOf, usersOf } from '../../data/volumes/of-slot.ts';
 import { happened } from '../../events.ts';
-import { allObey, obeys } from '../../membership/level.ts';
 import { hostState, presentHosts } from '../../membership/view.ts';
 import { isOperator } from '../../objects/readers.ts';
 import { list } from '../../objects/store.ts';
@@ -70,7 +69,7 @@ export const expiry: Duty<
     list(state, stackVolumes).flatMap(({ name, id, stamp, value }) =>
       value ? { name, id, stamp, ...value } : [],
     ),
-  isAble: (state, _, host) => obeys(state, host, 'expiry'),
+  changesServices: true,
   newNotes: () => ({}),
   look(state, { subject, memory, notes }) {
     const isWhole = presentHosts(state).every(
@@ -97,12 +96,7 @@ export const expiry: Duty<
       return { memory: { of: due.at, since: now } };
     }
     // The notice runs its whole time, even if all hosts were off when it was due.
-    if (
-      now < Math.max(due.at, memory.since + Math.min(NOTICE_MS, due.forMs)) ||
-      !isSettled ||
-      !allObey(state, 'expiry')
-    )
-      return null;
+    if (now < Math.max(due.at, memory.since + Math.min(NOTICE_MS, due.forMs)) || !isSettled) return null;
     if (!isThere) return { action: volumes.flatMap((source) => recordedVolumes(state, source)) };
     beginCommand(state);
     removeStack(state, stack);

@@ -58,6 +58,7 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
       tag,
       sets,
     })),
+  changesServices: true,
   isAble: (state, _, host) =>
     hostBody(state, host)?.engineKind !== 'none' && !state.membership.engineGone.has(host),
   newNotes: () => null,

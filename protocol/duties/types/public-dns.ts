@@ -6,7 +6,6 @@ import { type Change, type DnsRecord, foundIn, type Query, queriesFor } from '..
 import type { OpenZone, Zone, ZoneMemory } from '../../domains/zones/zone.ts';
 import { namesIn, PUBLIC_DNS, zonesOf } from '../../domains/zones/zone.ts';
 import type { HostId } from '../../identity.ts';
-import { obeys } from '../../membership/level.ts';
 import { liveHosts } from '../../membership/view.ts';
 import { hasKey } from '../../objects/keys.ts';
 import { read } from '../../objects/store.ts';
@@ -51,7 +50,7 @@ interface Notes {
 }
 
 function probesOf(state: State, all: string[]): ZoneAction['probes'] {
-  const others = liveHosts(state).filter((host) => host !== state.self && obeys(state, host, 'zones'));
+  const others = liveHosts(state).filter((host) => host !== state.self);
   return [state.self, ...others]
     .map((host, at) => ({ host, addresses: at < WITNESSES ? all : publicAddressesOf(state, host) }))
     .filter(({ addresses }) => addresses.length > 0);
@@ -69,7 +68,7 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
   timeoutMs: 60_000,
   longestPauseMs: 60_000,
   subjects: (state) => zonesOf(state).filter(({ settings }) => !settings?.isCertificatesOnly),
-  isAble: (state, { objectId }, host) => obeys(state, host, 'zones') && hasKey(state, objectId, host),
+  isAble: (state, { objectId }, host) => hasKey(state, objectId, host),
   newNotes: () => ({ news: '', readAt: 0, pauseMs: 0, plan: null, silentSince: new Map() }),
 
   look(state, { subject, memory, notes }) {

@@ -22,9 +22,9 @@ const shape = object({
   refusals: integer(),
   breaks: integer(),
   at: moment,
-  /** why the last try failed; null: it is still going on. `text` is shortened for hosts of 0.2, and `whole` is not. */
+  /** why the last try failed; null: it is still going on. `text` is shortened, and `whole` is not. */
   fault: nullable(object({ text: text(), whole: optional(text(MOST_FAULT)), isRefusal: flag })),
-  /** when the first try failed; hosts of 0.2 do not store that */
+  /** when the first try failed; release 0.2 has not stored that */
   failingSince: optional(moment),
   /** serial number of the certificate that an operator wants renewed now */
   replaces: optional(text()),

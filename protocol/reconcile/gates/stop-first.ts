@@ -8,10 +8,8 @@ import { updateClaim } from '../../claims/write.ts';
 import { replacementOf } from '../../data/volumes/replacement.ts';
 import { handsOver } from '../../data/volumes/unnamed.ts';
 import { isUnattended } from '../../membership/endpoints.ts';
-import { hostBody } from '../../membership/view.ts';
 import { RUN } from '../../records/claim.ts';
 import { entriesOf } from '../../records/table.ts';
-import { UPDATES } from '../../services/needs.ts';
 import type { State } from '../../state.ts';
 import type { Gate } from './gate.ts';
 
@@ -27,14 +25,10 @@ export const stopFirst: Gate = (state, { service, work, claim }) => {
   return 'go';
 };
 
-/**
- * Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now,
- * and hosts of 0.1.0 do not know `stop-first`, so neither is waited for.
- */
+/** Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now, so they are not waited for. */
 function isStillThere(state: State, entry: ClaimEntry): boolean {
   const { origin } = entry.row;
   const { run, finished, reason } = entry.body;
   if (isUnattended(state, origin) || !claimStatus(state, entry).counts) return false;
-  if (!hostBody(state, origin)?.meets?.includes(UPDATES)) return false;
   return run >= RUN.started ? !finished : reason?.kind === 'gives-way' && !reason.hasEnded;
 }

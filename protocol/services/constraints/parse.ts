@@ -65,20 +65,17 @@ const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
 const withoutCapitals = (subject: string): string =>
   subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
 
-/**
- * Prefix for stored constraints that hosts of 0.1.0 cannot read. Such hosts then see a constraint that they
- * never meet (rule D10).
- */
-const NEW_TO_OLDER = `node.labels.${NEEDS_LABEL}==`;
-const READ_BY_OLDER = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
+/** All but the simplest constraints are stored with this prefix. Hosts of 0.4 compare that form at each deploy (rule D10). */
+const STORED_PREFIX = `node.labels.${NEEDS_LABEL}==`;
+const STORED_AS_IS = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
 
 export const storedConstraint = (text: string): string =>
-  READ_BY_OLDER.test(text) ? text : `${NEW_TO_OLDER}${text}`;
+  STORED_AS_IS.test(text) ? text : `${STORED_PREFIX}${text}`;
 
 /** The constraint as people write it. */
 export const plainConstraint = (stored: string): string =>
-  stored.startsWith(NEW_TO_OLDER) && FORM.test(stored.slice(NEW_TO_OLDER.length))
-    ? stored.slice(NEW_TO_OLDER.length)
+  stored.startsWith(STORED_PREFIX) && FORM.test(stored.slice(STORED_PREFIX.length))
+    ? stored.slice(STORED_PREFIX.length)
     : stored;
 
 /** Returns the parsed expression, or one line that says what is wrong and what is allowed. */

@@ -135,10 +135,10 @@ export const OPTIONS: readonly Option<unknown>[] = [
   workingDir,
 ];
 
-/** Names of the options that hosts of 0.1.0 do not apply. */
+/** The needs of all options (`../needs.ts`). */
 export const OPTION_NEEDS = [...new Set(OPTIONS.flatMap(({ needs }) => needs ?? []))];
 
-/** The options of this task template that hosts of 0.1.0 do not apply. */
+/** The needs of the options in this task template. */
 export function optionNeedsOf(TaskTemplate: TaskTemplate): string[] {
   const spec = stored({ Name: '', TaskTemplate });
   return [

@@ -13,8 +13,8 @@ export interface Option<T> {
   /** returns the part of Docker's container-create body that this value stands for */
   toDocker(value: T): ContainerOptions;
   /**
-   * Name of the option in the constraint that keeps a service with it away from hosts of 0.1.0 (`../needs.ts`). Every option that
-   * 0.1.0 does not apply needs one.
+   * Name of the option in the constraint that a service with it is stored with (`../needs.ts`). A new option that hosts of the
+   * previous release would ignore needs one, which keeps its tasks away from them.
    */
   needs?: string;
   /** host requirements for this value; a host that does not meet them does not bid */

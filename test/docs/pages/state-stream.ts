@@ -15,16 +15,19 @@ const TROUBLES: Record<TroubleKind, string> = {
   'requests-fail':
     'The latest requests for a domain have mostly hung, or ended with a status of 500 or more.',
   access:
-    'The access rule of a service or of the console is missing or can be got round, a proxy has not confirmed it, or a host is too old for it.',
+    'The access rule of a service or of the console is missing or can be got round, or a proxy has not confirmed it.',
   'public-dns':
-    'A zone has named a failed host for two minutes, a name has no records since no host has a public address, its provider keeps failing, or a host that is too old orders its certificates.',
+    'A zone has named a failed host for two minutes, a name has no records since no host has a public address, or its provider keeps failing.',
   'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
   dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',
-  'revocation-ignored': 'A host was removed, and this one is too old to obey revocations.',
+  'host-too-old':
+    'The host runs a release before 0.4. Changes to services are refused until it is upgraded or removed.',
+  'revocation-ignored':
+    'A host was removed, and this one is too old to obey revocations. Only agents before 0.5 report this kind.',
   'engine-down': 'The container engine of a host does not answer.',
   'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
-  'proxy-fault': 'The proxy of a host does not run as planned. Agents of 0.2 do not report this.',
+  'proxy-fault': 'The proxy of a host does not run as planned.',
   'overlay-fault':
     'A host has no overlay network, or the answering host does not reach the containers of another host over it. It tries each path once a minute.',
   'cut-off': 'Encryption is on, and a host cannot encrypt. Its containers reach no other host.',

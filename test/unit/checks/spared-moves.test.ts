@@ -11,8 +11,7 @@ import { writeRow } from '../../../protocol/records/write.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
 import { die, perform } from '../../../sim/engine/engine.ts';
-import { killAgent, startAgent } from '../../../sim/machine/host.ts';
-import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
@@ -105,16 +104,5 @@ describe('a check does not report', () => {
       return check.look(mesh, memory);
     });
     expect(found).toHaveLength(isTold ? 1 : 0);
-  });
-
-  it('hosts that were upgraded and are not on the overlay network yet', () => {
-    const mesh = createMesh({ hosts: 2, range: { first: 0x0a_d0_00, bits: 21 }, older: ['h2'] });
-    runFor(mesh, 4_000);
-    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 2, { EndpointSpec: {} }));
-    killAgent(hostOf(mesh, 2));
-    hostOf(mesh, 2).isOlder = false;
-    startAgent(hostOf(mesh, 2));
-    runFor(mesh, 10_000);
-    expect(checkNamed('all hosts have the same DNS zone').look(mesh, createMemory())).toEqual([]);
   });
 });

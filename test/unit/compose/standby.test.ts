@@ -20,7 +20,7 @@ it.each([
     expect(service?.TaskTemplate).toEqual(load(file('')).services[0]?.TaskTemplate);
 });
 
-it('keeps fenced in a label of its own, which an older host reads as manual', () => {
+it('keeps fenced in a label of its own', () => {
   const [service] = load(file('copies: 1, failover: fenced')).services;
   expect(service?.Labels).toMatchObject({ 'shoal.copies': 'st_data:copies=1', 'shoal.fenced': 'st_data' });
 });

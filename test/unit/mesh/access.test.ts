@@ -1,10 +1,9 @@
 /** No command, merge or older host opens a service with an access rule, in virtual time (rules E17 to E20). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listAccess, settingRule } from '../../../protocol/domains/access/rules.ts';
+import { listAccess } from '../../../protocol/domains/access/rules.ts';
 import { proxyPlan } from '../../../protocol/domains/proxy.ts';
 import type { Command } from '../../../protocol/input.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
 import { hasOpenLabels } from '../../../protocol/services/private.ts';
 import { readRoutes } from '../../../protocol/shared/route.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
@@ -192,17 +191,6 @@ it('the service that is asked gets a backend, and without it the rule admits nob
       .map(({ port }) => port)
       .sort(),
   ).toEqual([4181, 80]);
-});
-
-it('rules and options are refused beside an older host', () => {
-  const { mesh, state, deploy } = withRule();
-  Object.assign(hostBody(state(), hostOf(mesh, 2).id)!, { level: 7 });
-  const refusals = [
-    deploy([web(LOCKED)]),
-    deploy([web({ ...HOST, 'shoal.proxy-options': 'sticky' })]),
-    JSON.stringify(settingRule(state(), { name: 'staff' })),
-  ];
-  for (const refusal of refusals) expect(refusal).toContain('needs level 8');
 });
 
 const PORT = {

@@ -370,8 +370,8 @@ it('many troubles at once make one message, and the row stays within its limit',
   expect(hostOf(mesh, 1).agent?.process.logs.filter(({ level }) => level === 'error')).toEqual([]);
 });
 
-it('older hosts and workers do no duty and hold the same rows, and a worker cannot silence alerts', () => {
-  const mesh = watchedMesh([], { hosts: 4, older: ['h2'], workers: ['h4'] });
+it('workers do no duty and hold the same rows, and a worker cannot silence alerts', () => {
+  const mesh = watchedMesh([], { hosts: 4, workers: ['h4'] });
   const failure = { tries: 1, error: '', at: Math.floor(stateOf(hostOf(mesh, 4)).wall), pauseMs: 1e9 };
   const { id } = [...stateOf(hostOf(mesh, 1)).table.rows.values()].find(({ group }) => group === 'Object')!;
   writeRow(stateOf(hostOf(mesh, 4)), 'duty', 'delivery ops', 'turn', {

@@ -66,7 +66,7 @@ describe('a deploy beside a folder that has changed', () => {
 describe('a shared folder', () => {
   const mounts = [{ path: PATH, point: '/srv/nas', type: 'nfs4' }];
 
-  it('is proposed for a file server, and refused below the level or with a wrong label', () => {
+  it('is proposed for a file server, and refused with a wrong label', () => {
     const mesh = readyMesh(1);
     expect(answerTo(mesh, deploying(mesh, web(), { mounts }))).toMatch(
       /lies on nfs4.*shared: true.*write twice/,
@@ -75,9 +75,6 @@ describe('a shared folder', () => {
     expect(answerTo(mesh, deploying(mesh, web({ shared: '["/other"]' })))).toContain(
       'none of its bind mounts',
     );
-    stateOf(hostOf(mesh, 1)).facts.level = 3;
-    commandOk(mesh, hostOf(mesh, 1), { command: 'goodbye' });
-    expect(answerTo(mesh, deploying(mesh, web({ shared: SHARED })))).toContain('needs level 4');
   });
 
   it('spreads and moves its tasks where it is mounted, and keeps its mount point while the server is away', () => {

@@ -108,16 +108,6 @@ describe('a port on every host', () => {
     expect(serviceIn(mesh, 'web').spec.EndpointSpec?.Ports).toMatchObject([{ PublishMode: 'host' }]);
   });
 
-  it('leads to no host of the previous version, whose kernel would not know the way back', () => {
-    const mesh = readyMesh(3, { range, older: ['h3'] });
-    deploy(mesh, hostOf(mesh, 1), web('web', 5));
-    atRest(mesh, 20_000);
-    expect(mesh.hosts.map((host) => running(host.engine).length > 0)).toEqual([true, true, false]);
-    command(mesh, hostOf(mesh, 3), { command: 'scale', service: 'web', replicas: 2 });
-    atRest(mesh, 20_000);
-    expect(behind(mesh)[0]).toHaveLength(2);
-  });
-
   it('changes to the hosts of the tasks and back with the versions of its service', () => {
     const mesh = readyMesh(2, { range });
     const modes = () =>

@@ -1,13 +1,15 @@
 /** `deploy --expires` removes a forgotten stack with the volumes that it has created, and nothing else (rule A9). */
+
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/input.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { renew } from '../../../sim/faults/upgrade.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { runFor } from '../../../sim/mesh/mesh.ts';
 import { infoOf } from './releases.ts';
 import { hostOf } from './scenario.ts';
+import { addTooOldHost } from './too-old.ts';
 import { bind, CI, deploying, PRIVILEGED, spec, usersMesh, volume } from './users.ts';
 
 const DAY = 86_400_000;
@@ -63,6 +65,18 @@ it('is announced a day before, and then deletes only what the stack has created'
   expect(fate()).toBe('removed pr-1_data pr-1_later');
 });
 
+it('waits while a member is too old', () => {
+  const { mesh, pass, fate } = withPreview();
+  const old = addTooOldHost(mesh);
+  pass(7);
+  pass(2);
+  expect(fate()).toBe('stays');
+  renew(old);
+  pass(0);
+  pass(2);
+  expect(fate()).toBe('removed pr-1_data');
+});
+
 it('each deploy renews the time, with or without the flag', () => {
   const { mesh, tell, pass, fate } = withPreview();
   for (const more of [WEEK, {}]) {
@@ -95,8 +109,8 @@ it('the volumes of a removed stack expire too, and a new deploy takes them up', 
   expect(fate()).toBe('removed pr-1_data');
 });
 
-it('is refused for a stack that exists without it, for volumes that exist, and beside an older host', () => {
-  const { mesh, tell, state } = withPreview(preview());
+it('is refused for a stack that exists without it, and for volumes that exist', () => {
+  const { mesh, tell } = withPreview(preview());
   expect(tell(preview(WEEK))).toContain('pr-1 exists without --expires');
   tell({ command: 'removeStack', stack: 'pr-1' });
   expect(tell(preview(WEEK))).toContain('the volume pr-1_data exists already');
@@ -107,8 +121,6 @@ it('is refused for a stack that exists without it, for volumes that exist, and b
   const { id } = hostOf(mesh, 2);
   expect(tell(second({ found: { 'pr-2_data': [id] }, silent: [] }))).toContain('exists already');
   expect(tell(second({ found: { 'pr-2_data': [] }, silent: [id] }))).toContain('try again');
-  Object.assign(hostBody(state(), id)!, { level: 8 });
-  expect(tell(deploying('pr-3', [spec('pr-3_web')], WEEK))).toContain('needs level 9');
 });
 
 it('a deployer cannot shorten the life of a stack that it may not remove', () => {

@@ -249,7 +249,7 @@ describe('new content', () => {
     expect(changed.result).toMatchObject({ data: { updated: [] } });
   });
 
-  it('ends the versions that nothing can return to, also on hosts of 0.1.0 (rule D12)', () => {
+  it('ends the versions that nothing can return to, also on hosts of the previous release (rule D12)', () => {
     const mesh = readyMesh(3, { older: ['h3'] });
     const first = hostOf(mesh, 1);
     const held = (): string[] => versions(stateOf(first).table).map(({ name }) => name);

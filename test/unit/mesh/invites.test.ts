@@ -208,14 +208,14 @@ it("a host's invites share one row, and go a day after their end", () => {
   expect(list(stateOf(one), madeInvites).map(({ name }) => name)).toEqual([one.id]);
 });
 
-it('an invite names the older hosts, which do not judge it', () => {
-  const mesh = readyMesh(2, { older: ['h2'] });
+it('an invite names a host that is too old to judge it', () => {
+  const mesh = readyMesh(2, { tooOld: ['h2'] });
   const one = hostOf(mesh, 1);
   const { result } = commandOk(mesh, one, {
     command: 'recordInvite',
     invite: noteOf(inviteBy(one, 'i')[0]!, hash),
   });
   expect(result).toMatchObject({
-    data: { notes: [expect.stringMatching(/^older hosts admit .* upgrade h2`$/)] },
+    data: { notes: [expect.stringMatching(/^h2 runs .* limits of invites: .* upgrade h2`$/)] },
   });
 });

@@ -30,17 +30,6 @@ it('a new host finds the members on its network if its inviter fails at once', (
   runUntilTrue(mesh, 5_000, () => knownHosts(stateOf(joiner)).length === 4);
 });
 
-it('a new host of an older version joins again through another member if its inviter fails at once', () => {
-  const mesh = readyMesh(3, { older: ['h4'] });
-  const joiner = joinThroughDying(mesh);
-  runFor(mesh, 4_000);
-  expect(joiner.hasJoined).toBe(true);
-  expect(knownHosts(stateOf(joiner))).toEqual([joiner.id]);
-  runUntilTrue(mesh, 5_000, () => knownHosts(stateOf(hostOf(mesh, 3))).includes(joiner.id));
-  runFor(mesh, 1_000);
-  expect(knownHosts(stateOf(joiner))).toHaveLength(4);
-});
-
 it.each([0, 100])(
   'a deploy right after five hosts have joined uses all of them (turns are %i ms late)',
   (slowMs) => {

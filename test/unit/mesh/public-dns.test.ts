@@ -283,15 +283,6 @@ it('new records are proxied if the name has a proxied one, and all with Cloudfla
   ]);
 });
 
-it('an older host in its turn as the orderer is a trouble', () => {
-  const { mesh } = withZone('a.z.test, b.z.test, c.z.test, d.z.test, e.z.test, f.z.test');
-  const state = stateOf(hostOf(mesh, 1));
-  Object.assign(hostBody(state, hostOf(mesh, 2).id)!, { level: undefined });
-  expect(listTroubles(state)).toContainEqual(
-    expect.objectContaining({ cause: expect.stringContaining('h2 orders certificates, and is too old') }),
-  );
-});
-
 it('a removed host leaves DNS, and the key that it could read is named', () => {
   const { mesh, tell, lose, until } = withZone();
   lose(3);

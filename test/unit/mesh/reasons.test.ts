@@ -76,10 +76,7 @@ describe('a host of 0.1.0', () => {
     runUntilTrue(mesh, 60_000, () => claims(mesh).some(({ crashLoop }) => crashLoop !== undefined));
     for (const body of claims(mesh)) frozen.bodies.claim!.parse(frozen.unpack(encode(body)));
     const [failed] = claims(mesh).filter(({ crashLoop }) => crashLoop !== undefined);
-    expect(failed).toMatchObject({
-      quarantine: expect.stringMatching(/^start failed \(\d tries\): no such.*: permission denied$/),
-      failure: expect.stringMatching(/^h\d: start failed/),
-    });
+    expect(JSON.stringify(failed?.crashLoop)).toMatch(/no such file.*: permission denied/);
   });
 });
 
@@ -104,7 +101,7 @@ it('a task that starts again with its host does not count as failed', () => {
   boot(hostOf(mesh, 1));
   runUntilTrue(mesh, 20_000, () => claims(mesh)[0]?.reason?.kind === 'resumed');
   expect(shown(mesh)).toEqual(['web.1 starting: starts again, since its host has restarted']);
-  // The note must be empty, since hosts of 0.1.0 take any text for a failure.
+  // Hosts of 0.4 refuse a claim without this field.
   expect(claims(mesh)[0]?.note).toBe('');
   atRest(mesh, 20_000);
   expect(shown(mesh)).toEqual(['web.1 running: null']);

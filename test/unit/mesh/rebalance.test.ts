@@ -114,13 +114,6 @@ describe('a host that joins', () => {
     expect(counts(mesh)).toEqual([6, 3, 3]);
   });
 
-  it('gets nothing from hosts of an older version, and nothing if it is one', () => {
-    const [mesh] = joined(2, [serviceSpec('web', 12)], { older: ['h1', 'h4'] });
-    addHost(mesh);
-    runFor(mesh, MINUTE);
-    expect(counts(mesh)).toEqual([6, 3, 3, 0]);
-  });
-
   it('gets nothing while an update pauses between its steps', () => {
     const mesh = readyMesh(1);
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 6));

@@ -174,7 +174,7 @@ it('a volume that only the waiting release names is in use, and that release sta
   expect(mesh.hosts.filter(({ engine }) => engine.volumes.has('data'))).toHaveLength(1);
 });
 
-it('a dry run shows the release that would wait, and a deploy names older hosts', () => {
+it('a dry run shows the release that would wait', () => {
   const mesh = releaseMesh();
   release(mesh, hostOf(mesh, 1), shop('ok-1', '1'));
   until(mesh, 'app', ['app:1', 'app:1']);
@@ -190,9 +190,6 @@ it('a dry run shows the release that would wait, and a deploy names older hosts'
     },
     {},
   ]);
-  const older = stateOf(hostOf(mesh, 1)).table.hosts.get(hostOf(mesh, 3).id);
-  if (older) older.body = { ...older.body, level: undefined };
-  expect(release(mesh, hostOf(mesh, 1), shop('ok-2', '2'))[0]?.notes?.join()).toContain('older hosts (h3)');
 });
 
 it.each([

@@ -1,4 +1,4 @@
-/** Today's hosts choose the same host for each duty as hosts of 0.2 do (rule K5). The formulas here are those of commit 3940b113. */
+/** Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those of that release. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ordererOf } from '../../../protocol/domains/orders.ts';
@@ -19,7 +19,6 @@ import { recordHeirOf } from '../../../protocol/placement/finished.ts';
 import { keepsCopy } from '../../../protocol/placement/image-copies.ts';
 import { hash32 } from '../../../protocol/random.ts';
 import { stewardOf } from '../../../protocol/reconcile/rollout.ts';
-import { built } from '../../../protocol/services/options/built.ts';
 import type { State } from '../../../protocol/state.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
@@ -30,7 +29,6 @@ const RUNS = { seed: 3_940_113, numRuns: 1_000 };
 const standing = fc.record({
   verdict: fc.constantFrom('alive', 'alive', 'alive', 'suspect', 'unknown', 'stalled', 'failed', 'left'),
   role: fc.constantFrom('operator', 'operator', 'worker'),
-  meets: fc.subarray(['secrets', 'domains', built.needs ?? '']),
   drained: fc.boolean(),
   hasEngine: fc.boolean(),
 });
@@ -39,10 +37,10 @@ type Standing = typeof standing extends fc.Arbitrary<infer T> ? T : never;
 /** Overwrites what `state` knows of each host. */
 function arrange(state: State, standings: Standing[]): void {
   const hosts = knownHosts(state).map((host, at) => ({ host, ...standings[at]! }));
-  for (const { host, verdict, role, meets, hasEngine } of hosts) {
+  for (const { host, verdict, role, hasEngine } of hosts) {
     if (host !== state.self) peerOf(state, host).state = verdict;
     Object.assign(state.gossip.members.get(host)!, { role });
-    Object.assign(hostBody(state, host)!, { meets, left: hostState(state, host) === 'left' });
+    Object.assign(hostBody(state, host)!, { left: hostState(state, host) === 'left' });
     if (hasEngine) state.membership.engineGone.delete(host);
     else state.membership.engineGone.set(host, 0);
     noteChanged(state, host);
@@ -52,7 +50,6 @@ function arrange(state: State, standings: Standing[]): void {
 
 function choicesOfRelease(state: State, key: string): object {
   const isOperator = (host: string): boolean => state.gossip.members.get(host)?.role === 'operator';
-  const meets = (host: string, need = ''): boolean => hostBody(state, host)?.meets?.includes(need) ?? false;
   const heaviest = (name: string, hosts: string[]): string | undefined =>
     hosts.reduce<string | undefined>(
       (a, b) => (a === undefined || hash32(`${name}^${b}`) > hash32(`${name}^${a}`) ? b : a),
@@ -70,17 +67,14 @@ function choicesOfRelease(state: State, key: string): object {
     ),
     maintainer: heaviest(
       'files',
-      operators.filter((host) => hostState(state, host) === 'alive' && meets(host, 'secrets')),
+      operators.filter((host) => hostState(state, host) === 'alive'),
     ),
     heir: heaviest(key, active),
     keepsCopy: active
-      .filter((host) => meets(host, built.needs))
       .toSorted((a, b) => hash32(`${key}^${b}`) - hash32(`${key}^${a}`))
       .slice(0, 2)
       .includes(state.self),
-    orderer: operators
-      .filter((host) => meets(host, 'domains') && ['alive', 'suspect'].includes(hostState(state, host)))
-      .sort()[0],
+    orderer: operators.filter((host) => ['alive', 'suspect'].includes(hostState(state, host))).sort()[0],
   };
 }
 

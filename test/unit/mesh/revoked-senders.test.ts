@@ -1,4 +1,5 @@
 /** A removed host can still send messages, and may have kept an invite. None of that changes the state (rules T2, T8). */
+
 import { expect, it } from 'vitest';
 import { disputes } from '../../../protocol/gossip/removed.ts';
 import { versions } from '../../../protocol/objects/files/versions.ts';
@@ -19,6 +20,7 @@ import {
   stateOf,
 } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
+import { removeWithoutRevocation } from './too-old.ts';
 
 function rowBy(name: string, kind: string, id: string, group: string, body: object): Row {
   const row = { kind, id, group, origin: hostIdOf(name), hlc: 1, epoch: 1, seq: 1, body: encode(body) };
@@ -50,11 +52,11 @@ it('a removed host brings in no host that it has made up with the invite of a me
 });
 
 it('a host that an older version has removed changes nothing while its revocation is still missing', () => {
-  const mesh = readyMesh(4, { older: ['h2'] });
+  const mesh = readyMesh(4);
   const [h1, h2, h3, h4] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3), hostOf(mesh, 4)];
   for (const host of [h3, h4]) cutPower(host);
   runFor(mesh, 10_000);
-  putOut(mesh, h2, h3);
+  removeWithoutRevocation(h2, h3);
   runFor(mesh, 2_000);
   const drain = rowBy('h3', 'node', h1.id, 'availability', { value: 'drain' });
   const rows = [drain, removalRow('h3', h2)];

@@ -1,4 +1,5 @@
 /** A removed host's key is revoked: its earlier work stays, and nothing else of it counts (rules T8, T9). */
+
 import { describe, expect, it } from 'vitest';
 import { applyRows } from '../../../protocol/gossip/apply.ts';
 import { isRevoked, restsOnRevoked } from '../../../protocol/membership/revoked.ts';
@@ -9,7 +10,6 @@ import { signRow } from '../../../protocol/records/sign.ts';
 import { entriesOfOrigin } from '../../../protocol/records/table.ts';
 import { decodeChain } from '../../../protocol/trust/certificate.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { renew } from '../../../sim/faults/upgrade.ts';
 import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {
@@ -26,6 +26,7 @@ import {
   stateOf,
 } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
+import { removeWithoutRevocation } from './too-old.ts';
 
 const web = (replicas: number, Image = 'web:1', name = 'web') =>
   serviceSpec(name, replicas, { TaskTemplate: { ContainerSpec: { Image } }, EndpointSpec: { Ports: [] } });
@@ -48,8 +49,8 @@ const digests = (hosts: Host[]): Set<string> =>
   new Set(hosts.map((host) => stateOf(host).table.digest.join()));
 
 /** Three hosts, of which h3 has deployed `web` and runs none of it. */
-function deployedByThird(older: string[] = []): [Mesh, Host, Host, Host] {
-  const mesh = readyMesh(3, { older });
+function deployedByThird(): [Mesh, Host, Host, Host] {
+  const mesh = readyMesh(3);
   commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host: 'h3', availability: 'drain' });
   deploy(mesh, hostOf(mesh, 3), web(2));
   atRest(mesh, 10_000);
@@ -217,34 +218,15 @@ describe('of two dead hosts', () => {
   });
 });
 
-describe('with a host of an older version', () => {
-  it('names that host, repairs seldom, and drops the void rows at its upgrade', () => {
-    const [mesh, h1, h2, h3] = deployedByThird(['h2']);
-    split(mesh, [h1], [h2, h3]);
-    expect(putOut(mesh, h1, h3)).toContain('h2 runs an older version that obeys no revocation');
-    deploy(mesh, h3, web(0, 'evil:1', 'late'));
-    heal(mesh);
-    runUntilTrue(mesh, 30_000, () => h3.isGone);
-    runFor(mesh, 70_000);
-    expect([h1, h2].map((host) => servicesAt(host).length)).toEqual([1, 2]);
-    for (const host of [h1, h2])
-      expect([...stateOf(host).gossip.peers.values()].map(({ pauseMs }) => pauseMs > 30_000)).toEqual([true]);
-    const before = [h1, h2].map(runningOn);
-    renew(h2);
-    mesh.acknowledged.clear();
-    atRest(mesh, 20_000);
-    expect(servicesAt(h2)).toEqual(['web web:1 x2']);
-    expect([h1, h2].map(runningOn)).toEqual(before);
-  });
-
-  it('a removal by that host becomes a revocation once no member is missing', () => {
-    const mesh = readyMesh(4, { older: ['h2'] });
+describe('a removal by a release before 0.3', () => {
+  it('becomes a revocation once no member is missing', () => {
+    const mesh = readyMesh(4);
     const [h1, h2, h3, h4] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3), hostOf(mesh, 4)];
     split(mesh, [h1, h2], [h3, h4]);
     deploy(mesh, h3, web(1));
     cutPower(h3);
     runFor(mesh, 10_000);
-    putOut(mesh, h2, h3);
+    removeWithoutRevocation(h2, h3);
     runFor(mesh, 5_000);
     expect(stateOf(h1).table.kinds.has('revocation')).toBe(false);
     heal(mesh);

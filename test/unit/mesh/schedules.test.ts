@@ -5,7 +5,6 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { withRunNote } from '../../../protocol/queries/job-room.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
 import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, TIMEZONE_LABEL } from '../../../protocol/shared/labels.ts';
-import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, freeze, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   command,
@@ -292,21 +291,13 @@ describe('other services and versions', () => {
     expect(ticksOn(mesh.hosts)).toEqual([20]);
   });
 
-  test('a service that gets a schedule ends, also on an older host, which never runs the job', () => {
+  test('a service that gets a schedule ends its tasks', () => {
     const [mesh, h1] = withJob(2, serviceSpec('report', 2), { older: ['h2'] });
-    const h2 = hostOf(mesh, 2);
     until(mesh, 22);
-    expect(running(h2.engine)).toHaveLength(1);
+    expect(idsOf(mesh)).toHaveLength(2);
     deploy(mesh, h1, jobSpec(EVERY_20, 'job:1'));
     until(mesh, 35);
     expect(idsOf(mesh)).toEqual([]);
-    until(mesh, 70);
-    commandOk(mesh, h1, { command: 'setAvailability', host: 'h1', availability: 'drain' });
-    until(mesh, 90);
-    expect([ticksOn([h1]), h2.engine.started.length]).toEqual([[40, 60], 1]);
-    // Hosts of 0.2 meet the need of jobs, unlike this one, so a schedule has a need of its own.
-    expect([...stateOf(h2).services.values()][0]?.constraints).toContain('node.labels.shoal.needs==schedule');
-    expect(stateOf(h2).table.digest).toEqual(stateOf(h1).table.digest);
   });
 
   test('the state is as large after 60 runs as after 20, while one host is away', () => {

@@ -36,7 +36,7 @@ describe('a bid that nobody opposes', () => {
   it.each([
     ['all do', [7], 0],
     ['one names only another bid', [8], 90],
-    ['one runs an older agent', undefined, 90],
+    ['one names none', undefined, 90],
   ])('is held longer unless every rival calls it unopposed: %s', (_case, unopposed, moreMs) => {
     const mesh = readyMesh(3);
     const [state, b, c] = [stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id, hostOf(mesh, 3).id];

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import type { NewUser } from '../../../protocol/contract/users.ts';
 import { domainsOf } from '../../../protocol/domains/routes.ts';
 import type { Command } from '../../../protocol/input.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
 import { admittedUsers } from '../../../protocol/users/admitted.ts';
 import { keepSnapshot, restoreSnapshot } from '../../../sim/machine/disk.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
@@ -142,8 +141,8 @@ it('the notes name the services that a deployer cannot change, and what it share
   ]);
 });
 
-it('a wildcard under a zone is a domain without a service, unless a host is too old for that', () => {
-  const { mesh, tell, state } = withUsers();
+it('a wildcard under a zone is a domain without a service', () => {
+  const { tell, state } = withUsers();
   const zone = {
     provider: 'rfc2136',
     server: '192.0.2.1:53',
@@ -156,6 +155,4 @@ it('a wildcard under a zone is a domain without a service, unless a host is too 
   const domains = ['*.preview.z.test', '*.other.test', 'one.z.test'];
   tell(adding({ domains }));
   expect(domainsOf(state(3)).map(({ name }) => name)).toEqual(['*.preview.z.test']);
-  Object.assign(hostBody(state(), hostOf(mesh, 2).id)!, { level: 8 });
-  expect([tell(adding({ domains })), tell(adding())]).toEqual([expect.stringContaining('needs level 9'), '']);
 });

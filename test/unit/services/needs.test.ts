@@ -1,14 +1,15 @@
-/** Hosts of 0.1.0 ignore container options that are new to them, so a service with one runs on newer hosts (rule D10). */
+/** A service is stored with a constraint for each of its needs, and runs only on hosts that meet them (rule D10). */
+
 import { expect, it } from 'vitest';
-import { oneOffSpec } from '../../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { publishHost } from '../../../protocol/membership/self.ts';
 import { serviceDetail } from '../../../protocol/queries/services.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { latest } from '../../../protocol/records/table.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import { withNeeds, withoutNeeds } from '../../../protocol/services/needs.ts';
 import { GROUPS } from '../../../protocol/services/read.ts';
-import { commandOk, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
 
 const limited = (Pids: number, Placement?: ServiceSpec['TaskTemplate']['Placement']): ServiceSpec =>
@@ -28,7 +29,12 @@ const storedConstraints = (mesh: Mesh): unknown => {
 };
 
 it('a service with a new option runs only on hosts that know it: a stored constraint keeps older ones away', () => {
-  const mesh = readyMesh(3, { older: ['h1', 'h3'] });
+  const mesh = readyMesh(3);
+  for (const state of [1, 3].map((index) => stateOf(hostOf(mesh, index)))) {
+    state.facts.meets = state.facts.meets?.filter((need) => need !== 'pids');
+    publishHost(state);
+  }
+  runFor(mesh, 2_000);
   deploy(mesh, hostOf(mesh, 2), limited(100));
   atRest(mesh, 20_000);
   expect(mesh.hosts.map((host) => runningOn(host).length)).toEqual([0, 3, 0]);
@@ -91,29 +97,10 @@ it('the constraint that keeps older hosts away comes and goes with the option, a
   expect(storedConstraints(mesh)).toBeUndefined();
 });
 
-it('a service that must not reach out of the mesh runs only on hosts that see to it', () => {
-  const mesh = readyMesh(3, { older: ['h1', 'h3'] });
-  const DriverOpts = { 'shoal.internal': 'true' };
-  const Networks = [{ Target: 'back', DriverOpts }];
-  deploy(mesh, hostOf(mesh, 2), serviceSpec('web', 2, { Networks }));
-  atRest(mesh, 20_000);
-  expect(mesh.hosts.map((host) => runningOn(host).length)).toEqual([0, 2, 0]);
-  deploy(mesh, hostOf(mesh, 2), serviceSpec('web', 2, { Networks: [...Networks, { Target: 'front' }] }));
-  expect(storedConstraints(mesh)).toBeUndefined();
-});
-
 it('leaves alone what only a later version knows, so that no older host takes the service', () => {
   const ContainerSpec = { Image: 'web:1', ReadOnly: true };
   const Constraints = ['node.labels.shoal.needs==later', 'node.labels.shoal.needs==read_only'];
   const shown = withoutNeeds({ ContainerSpec, Placement: { Constraints } });
   expect(shown.Placement).toEqual({ Constraints: ['node.labels.shoal.needs==later'] });
   expect(withNeeds(shown).Placement).toEqual({ Constraints });
-});
-
-it('a command of `shoal run` runs only on hosts that begin it once', () => {
-  const mesh = readyMesh(3, { older: ['h1', 'h3'] });
-  const spec = oneOffSpec(serviceSpec('web', 3), { command: ['migrate'], env: [] }, '1');
-  deploy(mesh, hostOf(mesh, 2), spec);
-  atRest(mesh, 20_000);
-  expect(mesh.hosts.map((host) => host.engine.started.length)).toEqual([0, 1, 0]);
 });

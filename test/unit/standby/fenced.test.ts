@@ -20,7 +20,6 @@ import {
 import { cutBothWays, cutOneWay } from '../../../sim/network/paths.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
-import { readyMesh } from '../mesh/scenario.ts';
 import { AUTO, asideOn, database, FENCED, story, taskAt, troublesAt, writerNames, writers } from './story.ts';
 
 /** Lets the time pass, and returns the writers in their order. Fails if there are two, or if a container writes again after another host has. */
@@ -178,15 +177,11 @@ describe('a deploy', () => {
     expect(watch(mesh, 60_000)).toEqual([owner.name]);
   });
 
-  it('is refused below the level, and leaves older hosts a label without `failover`', () => {
-    const mesh = readyMesh(1);
-    stateOf(mesh.hosts[0]!).facts.level = 2;
+  it('is stored in a label of its own', () => {
     expect(database(FENCED).Labels).toEqual({
       [STANDBY_LABEL]: 'data:copies=1,every=2s,after=10s',
       [FENCED_LABEL]: 'data',
     });
-    commandOk(mesh, mesh.hosts[0]!, { command: 'goodbye' });
-    expect(plan(mesh, database(FENCED))).toMatchObject({ message: expect.stringContaining('needs level 3') });
   });
 
   it('lets `fenced` outrank `auto` in one set', () => {

@@ -7,10 +7,8 @@ import { PauseTooLong, whileFrozen } from '../../../agent/data/mirror/pause.ts';
 import { restAfter } from '../../../agent/data/standby/send.ts';
 import { lastPauseOf } from '../../../agent/data/volumes/last-pause.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import { readStandbyLabels } from '../../../protocol/shared/standby.ts';
 import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
-import { readyMesh } from '../mesh/scenario.ts';
 import { database, story, troublesAt } from './story.ts';
 
 const LONG = { copies: 1, everyMs: 2_000, maxPauseMs: 10_000 };
@@ -71,16 +69,11 @@ it('passes `max_pause` to the agent, and makes a warning a trouble on each host 
   expect(troublesAt(keeper, 'long-pause')).toEqual([]);
 });
 
-it('keeps `max_pause` out of the label that older hosts read, and refuses it beside them', () => {
+it('keeps `max_pause` in a label of its own', () => {
   const spec = database(LONG, ['data']);
   expect(spec.Labels).toEqual({ 'shoal.copies': 'data:copies=1,every=2s', 'shoal.max-pause': 'data=10s' });
   for (const wrong of ['data', 'data=0s', 'data=1h', 'other=5s'])
     expect(readStandbyLabels({ ...spec.Labels, 'shoal.max-pause': wrong })).toMatch(
       /^label shoal.max-pause: /,
     );
-  const mesh = readyMesh(1);
-  stateOf(mesh.hosts[0]!).facts.level = 3;
-  commandOk(mesh, mesh.hosts[0]!, { command: 'goodbye' });
-  const plan = planDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services: [spec] });
-  expect(plan).toMatchObject({ message: expect.stringContaining('needs level 4') });
 });

@@ -1,9 +1,8 @@
 /** The troubles of removals that do not hold everywhere. */
 import { expect, it } from 'vitest';
-import { hostState } from '../../../protocol/membership/view.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
-import { cutPower, type Host } from '../../../sim/machine/host.ts';
-import { commandOk, heal, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { commandOk, heal, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { dial } from '../../../sim/network/connections.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
@@ -22,14 +21,4 @@ it('both sides of a dispute tell the way out', () => {
   runFor(mesh, 3_000);
   expect([h1, h2].map(troublesAt)).toEqual([['dispute h1'], ['dispute h2']]);
   expect(listTroubles(stateOf(h1))[0]?.cause).toContain('`shoal leave --force`');
-});
-
-it('an older host is named once a host was removed', () => {
-  const mesh = readyMesh(3, { older: ['h3'] });
-  const [h1, h2] = [hostOf(mesh, 1), hostOf(mesh, 2)];
-  expect(troublesAt(h1)).toEqual([]);
-  cutPower(h2);
-  runUntilTrue(mesh, 30_000, () => hostState(stateOf(h1), h2.id) === 'failed');
-  commandOk(mesh, h1, { command: 'removeHost', host: 'h2' });
-  expect(troublesAt(h1)).toEqual(['revocation-ignored h3']);
 });

@@ -105,28 +105,25 @@ describe('a secret', () => {
     expect(cases.map(reaches)).toEqual([true, true, true, false, false]);
   });
 
-  it.each([{ older: ['h1', 'h2'] }, { older: ['h3', 'h2'] }])(
-    'reaches the workers of an upgrade by the labels that they had, beside $older',
-    ({ older }) => {
-      const labels = (index: number) => (index % 2 === 0 ? { vault: 'yes' } : {}) as Record<string, string>;
-      const mesh = readyMesh(2, { workers: ['h2', 'h4'], older, labels });
-      const [operator, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
-      addHost(mesh);
-      runFor(mesh, 5_000);
-      for (const host of mesh.hosts) if (host.isOlder) renew(host);
-      runFor(mesh, 5_000);
-      const later = addHost(mesh);
-      restartWith(worker, { vault: 'yes', bank: 'yes' });
-      runFor(mesh, 5_000);
-      restartWith(operator, {});
-      runFor(mesh, 5_000);
-      setSecret(mesh);
-      deploy(mesh, vault('node.labels.vault==yes', 'node.hostname!=h1'));
-      runUntilTrue(mesh, 15_000, () => runningOn(worker).length === 1);
-      expect(canRead(later)).toBe(false);
-      expect(confirmedOf(stateOf(operator), worker.id)).not.toHaveProperty(['node.labels.bank']);
-    },
-  );
+  it('reaches the workers of an upgrade by the labels that they had', () => {
+    const labels = (index: number) => (index % 2 === 0 ? { vault: 'yes' } : {}) as Record<string, string>;
+    const mesh = readyMesh(2, { workers: ['h2', 'h4'], tooOld: ['h1', 'h2'], labels });
+    const [operator, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+    addHost(mesh);
+    runFor(mesh, 5_000);
+    for (const host of mesh.hosts) if (host.isTooOld) renew(host);
+    runFor(mesh, 5_000);
+    const later = addHost(mesh);
+    restartWith(worker, { vault: 'yes', bank: 'yes' });
+    runFor(mesh, 5_000);
+    restartWith(operator, {});
+    runFor(mesh, 5_000);
+    setSecret(mesh);
+    deploy(mesh, vault('node.labels.vault==yes', 'node.hostname!=h1'));
+    runUntilTrue(mesh, 15_000, () => runningOn(worker).length === 1);
+    expect(canRead(later)).toBe(false);
+    expect(confirmedOf(stateOf(operator), worker.id)).not.toHaveProperty(['node.labels.bank']);
+  });
 
   it('stays on the operator host when a worker calls itself a manager', () => {
     const mesh = readyMesh(2, { workers: ['h2'] });
@@ -148,7 +145,7 @@ describe('a secret', () => {
 
   it('of a certificate does not reach a worker that drops the label which kept it out at the upgrade', () => {
     const labels = () => ({ 'shoal.ingress': 'false' });
-    const mesh = readyMesh(2, { workers: ['h2'], older: ['h1'], labels });
+    const mesh = readyMesh(2, { workers: ['h2'], tooOld: ['h1'], labels });
     const [operator, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
     renew(operator);
     runFor(mesh, 5_000);
@@ -160,7 +157,7 @@ describe('a secret', () => {
   });
 
   it('is not confirmed by a worker that states an older version', () => {
-    const mesh = readyMesh(2, { workers: ['h2'], older: ['h2'], labels: () => ({ vault: 'yes' }) });
+    const mesh = readyMesh(2, { workers: ['h2'], tooOld: ['h2'], labels: () => ({ vault: 'yes' }) });
     renew(hostOf(mesh, 2));
     runFor(mesh, 5_000);
     expect(confirmedOf(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id)).toEqual({});
@@ -282,7 +279,7 @@ describe('a rollback', () => {
     const [oldest] = deployAll(mesh, web(1), web(2), web(3));
     sendBack(mesh, hostOf(mesh, 2), oldest);
     killAgent(first);
-    first.isOlder = true;
+    first.isTooOld = true;
     startAgent(first);
     runFor(mesh, 3_000);
     renew(first);

@@ -2,10 +2,8 @@
 
 import type { Failure } from '../../../../protocol/contract/errors.ts';
 import { certificateOf, type Order, settingsOf } from '../../../../protocol/domains/documents.ts';
-import { isOrdered, orderedName, ordererOf, orderOf } from '../../../../protocol/domains/orders.ts';
+import { isOrdered, orderedName } from '../../../../protocol/domains/orders.ts';
 import { domainsOf } from '../../../../protocol/domains/routes.ts';
-import { knowsTrustedProxies } from '../../../../protocol/membership/proxies.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
 import { faultText, minuteText } from '../../../../protocol/queries/domains.ts';
 import { AUTHORITIES } from '../../../../protocol/shared/domains.ts';
 import { failure } from '../../../../protocol/shared/errors.ts';
@@ -36,8 +34,5 @@ function whyNotOrdered(state: State, name: string): string | null {
   const { staging } = AUTHORITIES;
   if (settingsOf(state).authority === staging && certificate.authority !== staging)
     return `browsers would refuse a certificate of the staging CA for ${name}: run \`shoal domains set --authority letsencrypt\` first`;
-  const orderer = ordererOf(state, name);
-  return orderer !== undefined && !knowsTrustedProxies(state, orderer) && orderOf(state, name) === null
-    ? `${hostName(state, orderer)} orders certificates, and its agent is too old to renew on request: upgrade it`
-    : null;
+  return null;
 }

@@ -31,7 +31,7 @@ export interface ProxyStatus {
   fault: string | null;
   /** account whose challenges the proxy answers */
   thumbprint: string | null;
-  /** image that the proxy runs or is about to run; hosts of 0.2 tell neither this nor `serial` */
+  /** image that the proxy runs or is about to run */
   image: string | undefined;
   /** domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that certificate */
   sites: { name: string; isServed: boolean; serial: string | undefined }[];

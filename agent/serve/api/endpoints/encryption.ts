@@ -1,7 +1,7 @@
 /** Endpoints that list the networks, and turn encryption between hosts on or off. */
 import { z } from 'zod';
 import type { ListedNetwork } from '../../../../protocol/contract/encryption.ts';
-import { hostsWithout } from '../../../../protocol/membership/level.ts';
+import { hasTooOldHost } from '../../../../protocol/membership/level.ts';
 import { changeoverOf } from '../../../../protocol/network/changeover.ts';
 import { networksNeedingEncryption } from '../../../../protocol/network/needs-encryption.ts';
 import { OVERLAY, encryption as setting } from '../../../../protocol/objects/types/encryption.ts';
@@ -19,9 +19,7 @@ const LOOK_MS = 200;
 const body = z.strictObject({ isOn: z.boolean() });
 
 const lacksPrograms = (state: State): boolean =>
-  state.config.network !== null &&
-  changeoverOf(state).unable.length > 0 &&
-  hostsWithout(state, 'encryption').length === 0;
+  state.config.network !== null && changeoverOf(state).unable.length > 0 && !hasTooOldHost(state);
 
 export const encryption = {
   'GET /networks': async (request) => ({ data: read(request, listNetworks) }),

@@ -1,6 +1,5 @@
 /** Has all hosts test the published ports and domains of services. A fault that several hosts find is reported once. */
 
-import { knowsDomains } from '../../../../protocol/membership/proxies.ts';
 import { hostName, liveHosts } from '../../../../protocol/membership/view.ts';
 import { countAddresses } from '../../../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../../../protocol/queries/entry.ts';
@@ -18,9 +17,8 @@ export const entry = {
     const member = memberOf(request);
     const { loop, domains } = member;
     const { names, ports } = loop.read(entryTargets);
-    const able = loop.read((state) => liveHosts(state).filter((host) => knowsDomains(state, host)));
     const addresses = loop.read(countAddresses);
-    const hosts = names.length + ports.length + addresses > 0 ? able : [];
+    const hosts = names.length + ports.length + addresses > 0 ? [...loop.read(liveHosts)] : [];
     const [reported, asked] = await Promise.all([
       reportDomains(member),
       askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteEntry }),

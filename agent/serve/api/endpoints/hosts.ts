@@ -1,7 +1,7 @@
 /** Endpoints for hosts: state, availability, labels, removal. */
 import { z } from 'zod';
 import { demotionTexts } from '../../../../protocol/membership/demoted.ts';
-import { levelAdvice } from '../../../../protocol/membership/level.ts';
+import { tooOldNotes } from '../../../../protocol/membership/level.ts';
 import { hostInfo, listHosts } from '../../../../protocol/queries/hosts.ts';
 import { findHost } from '../../../../protocol/services/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -18,7 +18,7 @@ export const hosts = {
   'GET /hosts': async (request) =>
     read(request, (state) => ({
       data: listHosts(state),
-      warnings: [...levelAdvice(state, ['revocation']), ...demotionTexts(state)],
+      warnings: [...tooOldNotes(state), ...demotionTexts(state)],
     })),
   'GET /hosts/:host': async (request) => ({
     data: read(request, (state) => hostInfo(state, orFail(findHost(state, request.params['host'] ?? '')))),

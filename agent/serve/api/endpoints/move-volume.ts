@@ -76,7 +76,7 @@ async function beginMove(request: Request<MoveParts>, options: MoveRequest): Pro
   const asker = { by: member.identity.host, caller: request.caller.name };
   if (hostId !== asker.by)
     return beginThere(member, place, (stream, peer) =>
-      remoteMove(member, { host: hostId, stream, peer }, { ...options, caller: asker.caller }),
+      remoteMove(stream, peer, { ...options, caller: asker.caller }),
     );
   return moveVolume(member, options, asker).catch((error) => {
     throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));

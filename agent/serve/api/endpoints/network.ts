@@ -8,7 +8,7 @@ import type { HostId } from '../../../../protocol/identity.ts';
 import { overuseTexts } from '../../../../protocol/invites/list.ts';
 import { demotionTexts } from '../../../../protocol/membership/demoted.ts';
 import { discoveryText } from '../../../../protocol/membership/discovery.ts';
-import { levelAdvice } from '../../../../protocol/membership/level.ts';
+import { tooOldNotes } from '../../../../protocol/membership/level.ts';
 import { unheardText } from '../../../../protocol/membership/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../../protocol/membership/view.ts';
 import { changeoverOf, hostEncryption, unableText } from '../../../../protocol/network/changeover.ts';
@@ -129,7 +129,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
       slowHostsText(state),
       oldProxyText(state),
       ...overuseTexts(state),
-      ...levelAdvice(state),
+      ...tooOldNotes(state),
       ...parts.map((part) => slowPathText(state, part)),
     ].filter((text) => text !== null),
   };

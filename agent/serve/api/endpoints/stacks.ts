@@ -1,7 +1,6 @@
 /** Endpoints for stacks: stop, start, deploys, rollback, the compose file, and removal. */
 import { z } from 'zod';
 import { planRollback } from '../../../../protocol/commands/stack-rollback.ts';
-import { allObey } from '../../../../protocol/membership/level.ts';
 import { isStopping, stopAllowanceMs } from '../../../../protocol/placement/stopping.ts';
 import { membersOf, stackConfig, stackHistory } from '../../../../protocol/queries/stacks.ts';
 import { findStack } from '../../../../protocol/services/find.ts';
@@ -62,7 +61,7 @@ export const stacks = {
 async function endDependants(request: Request, stack: string): Promise<void> {
   const members = () => read(request, (state) => membersOf(state, stack));
   const dependants = () => members().filter(({ dependsOn }) => dependsOn.length > 0);
-  if (dependants().length === 0 || !read(request, (state) => allObey(state, 'stops'))) return;
+  if (dependants().length === 0) return;
   await command(request, { command: 'stop', names: [`stack:${stack}`] });
   const forMs = read(request, (state) => stopAllowanceMs(state, dependants()));
   const hasEnded = () => !dependants().some((one) => read(request, (state) => isStopping(state, one)));

@@ -1,7 +1,6 @@
 /** Endpoints for DNS zones. No answer contains a key. */
 import { z } from 'zod';
 import { zoneOf } from '../../../../protocol/domains/zones/zone.ts';
-import { refuseBelowLevel } from '../../../../protocol/membership/level.ts';
 import { exposedObjects } from '../../../../protocol/objects/exposed.ts';
 import { read as readObject } from '../../../../protocol/objects/store.ts';
 import { dnsZone, zoneCheck } from '../../../../protocol/objects/types/dns-zone.ts';
@@ -39,8 +38,6 @@ export const zones = {
     const name = cleanName(given.zone);
     if (nameFault(name) !== null || isWildcard(name))
       refuse('write the name of the zone, such as example.com, with xn-- for non-ASCII characters');
-    const low = read(request, (state) => refuseBelowLevel(state, 'zones'));
-    if (low) throw new ApiError(low.code, low.message);
     const { triedZone } = await import('../../../features/domains/zones/add.ts');
     const value = await triedZone(name, given).catch(refuse);
     // A new object has a new seal, so the old key in it would no longer count as exposed (rule S2).

@@ -1,0 +1,14 @@
+/** Refuses to deploy to an agent before the previous release. It would ignore access rules, schedules and backups in silence. */
+import { isOlder, PREVIOUS_RELEASE } from '../../protocol/shared/releases.ts';
+import type { Context } from '../context.ts';
+import { CommandError } from '../failure.ts';
+import { versionText } from '../process/own-version.ts';
+
+export async function refuseOldAgent(context: Context): Promise<void> {
+  const { data: agent } = await context.call('GET /ping', {});
+  if (!isOlder(agent.version, PREVIOUS_RELEASE)) return;
+  const message =
+    `the agent of ${agent.host} runs ${versionText(agent)}, and this program deploys only to ${PREVIOUS_RELEASE} or later: ` +
+    'upgrade it with `shoal host upgrade`, or ask another host with -H';
+  throw new CommandError({ code: 'NOT_ALLOWED', message });
+}

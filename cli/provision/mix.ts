@@ -1,0 +1,58 @@
+/** Refuses to install a release that does not work in one mesh with the other hosts (rule K6). */
+import type { HostInfo } from '../../protocol/contract/api.ts';
+import { isOlder, oldestPartnerOf } from '../../protocol/shared/releases.ts';
+import { shellWord } from '../../protocol/shared/shell-word.ts';
+import { badRequest } from '../failure.ts';
+import type { Processor } from '../install/archive.ts';
+import { versionText } from '../process/own-version.ts';
+
+type Host = Pick<HostInfo, 'id' | 'name' | 'version' | 'build'>;
+
+/** A host that is about to get a version. One that is no member yet has no id. */
+export interface Installation {
+  id?: string | undefined;
+  name: string;
+  version: string;
+  processor?: Processor | undefined;
+}
+
+function isTooOldFor(version: string, newer: string): boolean {
+  const oldest = oldestPartnerOf(newer);
+  return oldest !== null && isOlder(version, oldest);
+}
+
+/** Throws CommandError if the mesh would have such a mix after any of the installations, which happen in this order. */
+export function checkMix(hosts: readonly Host[], installations: readonly Installation[]): void {
+  let others = hosts;
+  for (const installation of installations) {
+    const { id = '', name, version } = installation;
+    others = others.filter((host) => host.id !== id);
+    const newer = others.find((host) => isTooOldFor(version, host.version));
+    if (newer) throw badRequest(oldPackageText(newer, installation));
+    // A mesh that has the mix already gets out of it by upgrades, one host after the other.
+    const older = others.filter((host) => isTooOldFor(host.version, version));
+    const isMixed = (old: Host) => hosts.some((host) => isTooOldFor(old.version, host.version));
+    if (!older.every(isMixed)) throw badRequest(oldHostsText(hosts, installation));
+    others = [...others, { id, name, version }];
+  }
+}
+
+function oldPackageText(newer: Host, { name, version }: Installation): string {
+  const oldest = oldestPartnerOf(newer.version);
+  return (
+    `${newer.name} runs ${newer.version}, which works in one mesh only with ${oldest} or later, and ${name} would run ${version}: ` +
+    `use a package of ${oldest} or later`
+  );
+}
+
+function oldHostsText(hosts: readonly Host[], { version, processor = 'x64' }: Installation): string {
+  const oldest = oldestPartnerOf(version);
+  const old = hosts.filter((host) => isTooOldFor(host.version, version));
+  const names = old.map(({ name }) => name).sort();
+  const versions = [...new Set(old.map(versionText))].join(' and ');
+  const command = `shoal host upgrade ${names.map(shellWord).join(' ')} --package shoal-${oldest}.0-linux-${processor}.tgz`;
+  return (
+    `${names.join(', ')} ${old.length > 1 ? 'run' : 'runs'} ${versions}, and ${version} works in one mesh only with ${oldest} or later: ` +
+    `install ${oldest} first, with \`${command}\``
+  );
+}

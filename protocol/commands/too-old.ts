@@ -1,0 +1,36 @@
+/** Refuses changes to services while a member is too old to obey them (rule K6). */
+import type { Failure } from '../contract/errors.ts';
+import type { Command } from '../input.ts';
+import { refuseWhileTooOld } from '../membership/level.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { findService, isFailure } from '../services/find.ts';
+import type { State } from '../state.ts';
+
+/** A new value of a config or secret replaces the containers that use it. */
+const CHANGES: ReadonlySet<Command['command']> = new Set([
+  'deploy',
+  'update',
+  'scale',
+  'rollback',
+  'rollbackStack',
+  'stop',
+  'start',
+  'removeServices',
+  'removeStack',
+  'expose',
+  'unexpose',
+  'setFile',
+  'editFile',
+]);
+
+export function refuseBesideTooOld(state: State, command: Command): Failure | null {
+  if (!CHANGES.has(command.command) || endsRun(state, command)) return null;
+  return refuseWhileTooOld(state, 'services cannot be changed');
+}
+
+/** A `shoal run` that has begun may remove its service. */
+function endsRun(state: State, command: Command): boolean {
+  if (command.command !== 'removeServices') return false;
+  const services = command.services.map((name) => findService(state, name));
+  return services.every((service) => !isFailure(service) && isOneOff(service));
+}

@@ -1,0 +1,28 @@
+/** Tells by their version numbers which releases work in one mesh (rule K6). */
+
+export const RELEASE = '0.5';
+export const PREVIOUS_RELEASE = '0.4';
+
+/** Releases before this one work with all earlier releases. */
+const FIRST_STRICT_RELEASE = '0.5';
+
+const numbersOf = (version: string): number[] =>
+  version.split('.').map((part) => Number.parseInt(part, 10) || 0);
+
+/** Compares versions number by number. A missing number counts as 0. */
+export function isOlder(version: string, than: string): boolean {
+  const own = numbersOf(version);
+  const differences = numbersOf(than).map((number, at) => (own[at] ?? 0) - number);
+  const first = differences.find((difference) => difference !== 0) ?? 0;
+  return first < 0;
+}
+
+/**
+ * Returns the oldest release that works in one mesh with this version, such as `0.4` for `0.5.1`. Null: there is no limit, or
+ * the number does not tell it, as for `1.0.0`.
+ */
+export function oldestPartnerOf(version: string): string | null {
+  const [major, minor = 0] = numbersOf(version);
+  const hasLimit = minor > 0 && !isOlder(version, FIRST_STRICT_RELEASE);
+  return hasLimit ? `${major}.${minor - 1}` : null;
+}

@@ -1,0 +1,112 @@
+/** The command line creates no mix of releases that cannot work in one mesh (rule K6). */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { checkMix } from '../../cli/provision/mix.ts';
+import { host, startFakeAgent } from './fake-agent.ts';
+import { shoal } from './run.ts';
+
+const hostsWith = (versions: string[]) =>
+  versions.map((version, at) => host({ id: `h${at + 1}`, name: `h${at + 1}`, version, self: at === 0 }));
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'shoal-releases-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function startMesh(versions: string[]) {
+  const agent = await startFakeAgent({
+    'GET /ping': () => ({ host: 'h1', mesh: 'm', version: versions[0] }),
+    'GET /hosts': () => hostsWith(versions),
+  });
+  onTestFinished(() => agent.close());
+  return agent;
+}
+
+/** Puts an `ssh` on the path that connects to nothing. It answers the login and the examination, and notes every other script. */
+function fakeSsh(agent: object | null) {
+  const folder = newFolder();
+  const others = join(folder, 'others');
+  const version = JSON.stringify({ data: { agent } });
+  const script = `#!/bin/sh
+echo 'shoal: begin'
+case "$*" in
+  *'-O exit'*) ;;
+  *'id -un'*) printf 'root\\n0\\n' ;;
+  *'uname -sm'*) printf '%s\\n' 'machine=Linux aarch64' 'hostname=new' 'version=${version}' ;;
+  *) echo "$*" >>${others} ;;
+esac
+`;
+  writeFileSync(join(folder, 'ssh'), script, { mode: 0o755 });
+  writeFileSync(others, '');
+  return { env: { PATH: folder, HOME: folder }, otherScripts: () => readFileSync(others, 'utf8') };
+}
+
+const INSTALL_FIRST =
+  'shoal: h1, h2 run 0.3.0, and 0.5.0 works in one mesh only with 0.4 or later: install 0.4 first, ' +
+  'with `shoal host upgrade h1 h2 --package shoal-0.4.0-linux-arm64.tgz`\n';
+
+it('host upgrade names the release to install first, and changes nothing', async () => {
+  const { socket } = await startMesh(['0.3.0', '0.3.0']);
+  const { env, otherScripts } = fakeSsh({ id: 'h2', host: 'h2', mesh: 'm', version: '0.3.0' });
+  const ran = await shoal(['host', 'upgrade', 'root@127.0.0.1'], { socket, env });
+  expect(ran).toEqual({ code: 1, out: '', err: INSTALL_FIRST });
+  expect(otherScripts()).toBe('');
+});
+
+it('host add does the same', async () => {
+  const { socket } = await startMesh(['0.3.0', '0.3.0']);
+  const { env, otherScripts } = fakeSsh(null);
+  const ran = await shoal(['host', 'add', 'root@127.0.0.1'], { socket, env });
+  expect(ran).toEqual({ code: 1, out: '', err: INSTALL_FIRST });
+  expect(otherScripts()).toBe('');
+});
+
+it('host add lets no old agent join that it has not installed', async () => {
+  const { socket } = await startMesh(['0.5.0']);
+  const { env } = fakeSsh({ id: 'new', host: 'new', mesh: null, version: '0.3.0' });
+  const { code, err } = await shoal(['host', 'add', 'root@127.0.0.1'], { socket, env });
+  expect(code).toBe(1);
+  expect(err).toMatch(
+    /^shoal: h1 runs 0\.5\.0, which works in one mesh only with 0\.4 or later, and \S+ would run 0\.3\.0/,
+  );
+});
+
+it('deploy sends nothing to an agent before 0.4, which would ignore an access rule', async () => {
+  const agent = await startMesh(['0.3.0']);
+  const cwd = newFolder();
+  writeFileSync(join(cwd, 'compose.yaml'), 'services: {web: {image: nginx, labels: {shoal.access: staff}}}');
+  const { code, err } = await shoal(['deploy', 'shop'], { socket: agent.socket, cwd });
+  expect(code).toBe(1);
+  expect(err).toContain('the agent of h1 runs 0.3.0, and this program deploys only to 0.4 or later');
+  expect(agent.asked.map(({ path }) => path)).toEqual(['/ping']);
+});
+
+describe('an upgrade of hosts in their order', () => {
+  const upgrade = (versions: string[], names: string[], version: string) => () =>
+    checkMix(
+      hostsWith(versions),
+      names.map((name) => ({ id: name, name, version })),
+    );
+
+  it.each([
+    ['from the previous release', ['0.4.0', '0.4.1'], ['h1', 'h2'], '0.5.0'],
+    ['of a single host that skips releases', ['0.1.0'], ['h1'], '0.5.0'],
+    ['to 0.4, which works with all earlier releases', ['0.1.0', '0.1.0'], ['h1', 'h2'], '0.4.0'],
+    ['of the only old host', ['0.4.0', '0.3.0'], ['h2', 'h1'], '0.5.0'],
+    ['out of a mix that exists', ['0.5.0', '0.3.0', '0.3.0'], ['h2', 'h3'], '0.5.0'],
+    ['back by one release', ['0.5.0', '0.5.0'], ['h1'], '0.4.0'],
+  ])('is allowed %s', (_, versions, names, version) => {
+    expect(upgrade(versions, names, version)).not.toThrow();
+  });
+
+  it.each([
+    ['with an old host that comes later', ['0.4.0', '0.3.0'], ['h1', 'h2'], '0.5.0', 'h2 runs 0.3.0, and'],
+    ['to a later release', ['0.4.0', '0.4.0'], ['h1'], '0.6.0', 'install 0.5 first'],
+    ['back by two releases', ['0.5.0', '0.5.0'], ['h1', 'h2'], '0.3.0', 'use a package of 0.4 or later'],
+  ])('is refused %s', (_, versions, names, version, words) => {
+    expect(upgrade(versions, names, version)).toThrow(words);
+  });
+});
