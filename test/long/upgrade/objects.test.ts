@@ -188,6 +188,13 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     });
   });
 
+  it('refuses a setting that the agent of 0.4 would ignore', async () => {
+    const client = createClient(hosts.today.socket);
+    const refused = client.call('POST /domain-settings', { body: { keptHeaders: ['api_key'] } });
+    await expect(refused).rejects.toMatchObject({ code: 'NOT_ALLOWED' });
+    expect((await client.call('GET /domain-settings', {})).data.keptHeaders).toEqual([]);
+  });
+
   it("takes the command line of 0.4 on today's agent, and restores the backup of an agent of 0.4", async () => {
     const { today, released } = hosts;
     const backup = join(released.dir, 'backup.json');

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { changingSettings, settingsOf, storing } from '../../../../protocol/domains/documents.ts';
 import { orderedName } from '../../../../protocol/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
+import { refuseUntilUpgraded } from '../../../../protocol/membership/level.ts';
 import { MAX_KEPT_HEADERS, MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
 import { certificateInfo } from '../../../../protocol/queries/domains.ts';
 import { PROXY_OPTIONS } from '../../../../protocol/shared/access.ts';
@@ -79,6 +80,12 @@ function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBo
   return fault ?? (image === undefined ? null : imageFault(image));
 }
 
+/** An agent of the previous release would ignore a new setting, and drop it with its next change. */
+function requireUpgrade(request: Request, setting: string): void {
+  const refusal = read(request, (state) => refuseUntilUpgraded(state, setting));
+  if (refusal) throw new ApiError(refusal.code, refusal.message);
+}
+
 export const domains = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
   'POST /services/:service/expose': (request) => {
@@ -106,6 +113,7 @@ export const domains = {
     const given = readBody(settingsBody, request.body);
     const fault = settingsFault(given);
     if (fault) throw new ApiError('BAD_REQUEST', fault);
+    if (given.keptHeaders?.length) requireUpgrade(request, '--keep-headers');
     const held = read(request, settingsOf);
     // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
     const { root: text = (given.authority ?? held.authority) === held.authority ? held.root : null } = given;
