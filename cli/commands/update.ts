@@ -134,7 +134,7 @@ export async function followAll(
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal update shop_web --image nginx:1.29', 'change the image, one task after the other'],
+  ['shoal update shop_web --image nginx:1.31', 'change the image, one task after the other'],
   ['shoal update shop_web --env LEVEL=debug --env-rm OLD', 'set and remove variables'],
   ['shoal update --force shop_web shop_db', 'replace every task; also works for a stack or host'],
 ];

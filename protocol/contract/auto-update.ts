@@ -11,7 +11,7 @@ export interface UpdateSettings {
 
 /** The services of a stack that get the new images of one tag together. */
 export interface AutoUpdateInfo {
-  /** the tag, `nginx:1.29` */
+  /** the tag, `nginx:1.31` */
   image: string;
   stack: string | null;
   services: string[];

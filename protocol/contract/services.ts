@@ -10,7 +10,7 @@ export interface ServiceInfo {
   name: string;
   stack: string | null;
   mode: 'replicated' | 'global' | 'replicated-job' | 'global-job';
-  /** name that people use, `nginx:1.29` */
+  /** name that people use, `nginx:1.31` */
   image: string;
   /** digest that all tasks run, `sha256:...`; null: each host runs its own image of that name; absent from older agents */
   digest?: string | null;

@@ -13,13 +13,13 @@ export const isImageId = (image: string): boolean => /^(sha256:)?[0-9a-f]{64}$/.
 
 export const digestOf = (image: string): string | null => image.split('@')[1] ?? null;
 
-/** Removes the digest: `nginx:1.29` for `nginx:1.29@sha256:...`. A name without a tag keeps its digest. */
+/** Removes the digest: `nginx:1.31` for `nginx:1.31@sha256:...`. A name without a tag keeps its digest. */
 export function withoutDigest(image: string): string {
   const [tagged = ''] = image.split('@');
   return tagged.lastIndexOf(':') > tagged.lastIndexOf('/') ? tagged : image;
 }
 
-/** Removes tag and digest: `nginx` for `docker.io/library/nginx:1.29`. */
+/** Removes tag and digest: `nginx` for `docker.io/library/nginx:1.31`. */
 export const repositoryOf = (image: string): string =>
   familiarImage(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
 
@@ -89,7 +89,7 @@ function nameFault(name: string): string | null {
 export const imageText = (image: string): string =>
   withoutDigest(image).replace(/(sha\d+:[0-9a-f]{12})[0-9a-f]+$/, '$1');
 
-/** `nginx:1.29 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
+/** `nginx:1.31 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
 export const pinnedText = (image: string): string => {
   const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
   return imageText(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);

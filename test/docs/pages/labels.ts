@@ -31,7 +31,7 @@ const rows = (head: string, meaning: string, labels: Labels): string =>
 
 const EXAMPLE = `services:
   web:
-    image: nginx:1.29
+    image: nginx:1.31
     x-shoal:
       rebalance: false
     deploy:

@@ -12,7 +12,7 @@ export function ChangeImage({ service, onClose }: ActionProps) {
   const { id, name, version } = change.read;
   const [text, setText] = useState(service.image);
   const image = text.trim();
-  const fault = image === '' ? 'Write the name of an image, such as nginx:1.29.' : imageFault(image);
+  const fault = image === '' ? 'Write the name of an image, such as nginx:1.31.' : imageFault(image);
   // An update that leads back to a former version follows `rollback_config`.
   const former = change.history.data?.find(
     ({ details, ...one }) =>
