@@ -65,7 +65,9 @@ const BY_DOCKER: Row[] = [
 
 /** Returns a script that loads an image for another processor. Docker 20.10 ignores the platform of an import. */
 function foreignImage(image: string, architecture: string): string {
-  const config = { os: 'linux', architecture, rootfs: { type: 'layers', diff_ids: ['sha256:LAYER'] } };
+  const rootfs = { type: 'layers', diff_ids: ['sha256:LAYER'] };
+  // Without a history, the registry answers the next push of the containerd store with 400.
+  const config = { os: 'linux', architecture, rootfs, history: [{ created_by: 'test' }] };
   const manifest = [{ Config: 'config.json', RepoTags: [image], Layers: ['layer.tar'] }];
   return `tar -cf layer.tar app
 echo '${JSON.stringify(config)}' | sed "s/LAYER/$(sha256sum layer.tar | cut -c-64)/" >config.json
