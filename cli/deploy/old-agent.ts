@@ -1,5 +1,6 @@
 /** Refuses to deploy to an agent before the previous release. It would ignore access rules, schedules and backups in silence. */
 import { isOlder, PREVIOUS_RELEASE } from '../../protocol/shared/releases.ts';
+import { shellWord } from '../../protocol/shared/shell-word.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { versionText } from '../process/own-version.ts';
@@ -9,6 +10,6 @@ export async function refuseOldAgent(context: Context): Promise<void> {
   if (!isOlder(agent.version, PREVIOUS_RELEASE)) return;
   const message =
     `the agent of ${agent.host} runs ${versionText(agent)}, and this program deploys only to ${PREVIOUS_RELEASE} or later: ` +
-    'upgrade it with `shoal host upgrade`, or ask another host with -H';
+    `upgrade it with \`shoal host upgrade ${shellWord(agent.host)}\`, or ask another host with -H`;
   throw new CommandError({ code: 'NOT_ALLOWED', message });
 }

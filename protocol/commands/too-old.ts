@@ -6,7 +6,6 @@ import { isOneOff } from '../placement/one-off.ts';
 import { findService, isFailure } from '../services/find.ts';
 import type { State } from '../state.ts';
 
-/** A new value of a config or secret replaces the containers that use it. */
 const CHANGES: ReadonlySet<Command['command']> = new Set([
   'deploy',
   'update',
@@ -19,13 +18,18 @@ const CHANGES: ReadonlySet<Command['command']> = new Set([
   'removeStack',
   'expose',
   'unexpose',
-  'setFile',
   'editFile',
 ]);
 
 export function refuseBesideTooOld(state: State, command: Command): Failure | null {
-  if (!CHANGES.has(command.command) || endsRun(state, command)) return null;
+  if (!changesServices(command) || endsRun(state, command)) return null;
   return refuseWhileTooOld(state, 'services cannot be changed');
+}
+
+/** A new value of a config or secret replaces the containers that use it. No container uses the other files, such as logins. */
+function changesServices(command: Command): boolean {
+  if (command.command === 'setFile') return ['config', 'secret'].includes(command.file.kind);
+  return CHANGES.has(command.command);
 }
 
 /** A `shoal run` that has begun may remove its service. */

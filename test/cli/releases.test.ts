@@ -81,6 +81,7 @@ it('deploy sends nothing to an agent before 0.4, which would ignore an access ru
   const { code, err } = await shoal(['deploy', 'shop'], { socket: agent.socket, cwd });
   expect(code).toBe(1);
   expect(err).toContain('the agent of h1 runs 0.3.0, and this program deploys only to 0.4 or later');
+  expect(err).toContain('`shoal host upgrade h1`');
   expect(agent.asked.map(({ path }) => path)).toEqual(['/ping']);
 });
 

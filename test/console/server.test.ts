@@ -110,7 +110,7 @@ test('an old agent, another mesh and a port in use each get their line', async (
     await startAgent('c', 'other'),
   ];
   old.answers['GET /ping'] = () => ({ host: 'old', mesh: 'm', version: '0.3.0' });
-  await expect(serve([old])).rejects.toThrow(/^shoal: the agent of old is too old .*host upgrade`\n$/);
+  await expect(serve([old])).rejects.toThrow(/^shoal: the agent of old is too old .*host upgrade old`\n$/);
   const { url, told } = await serve([old, good, foreign]);
   await expect.poll(told).toMatch(/uses b.*too old.*member of another mesh.*no other host/s);
   await expect(serve([good], '--port', new URL(url).port)).rejects.toThrow(

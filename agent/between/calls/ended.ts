@@ -46,7 +46,7 @@ export async function serveEnded(
   await reply(stream, { containers: containers.slice(0, MOST) });
 }
 
-/** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */
+/** Throws CallRefused when the other agent refuses the call, or one line when the stream breaks. */
 export async function remoteEnded(
   stream: CallStream,
   service: string,

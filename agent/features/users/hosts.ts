@@ -1,3 +1,5 @@
+/** Asks the operator hosts whom they admit, by the call `users`. */
+import { isTooOld } from '../../../protocol/membership/level.ts';
 import { hostName, presentHosts } from '../../../protocol/membership/view.ts';
 import { isOperator } from '../../../protocol/objects/readers.ts';
 import { admittedUsers } from '../../../protocol/users/admitted.ts';
@@ -29,7 +31,10 @@ const CONFIRM_MS = 5_000;
 export async function askAccounts(member: Admitting, has: (stamps: Stamps) => boolean = () => true) {
   const { read } = member.loop;
   const nameOf = (host: string): string => read((state) => hostName(state, host));
-  const operators = read((state) => presentHosts(state).filter((host) => isOperator(state, host)));
+  // A host that is too old admits no users, and would never confirm a change.
+  const operators = read((state) =>
+    presentHosts(state).filter((host) => isOperator(state, host) && !isTooOld(state, host)),
+  );
   const ask = () => usersCall.ask(member, operators, ANSWER_MS, {});
   let asked = await ask();
   for (

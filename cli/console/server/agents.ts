@@ -4,6 +4,7 @@ import type { Ping } from '../../../protocol/contract/api.ts';
 import type { Caller } from '../../../protocol/contract/rights.ts';
 import type { StateLine } from '../../../protocol/contract/state.ts';
 import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/shared/releases.ts';
+import { shellWord } from '../../../protocol/shared/shell-word.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { asCaller, bySocket } from '../../client/way.ts';
 import { CommandError } from '../../failure.ts';
@@ -60,7 +61,9 @@ export async function* stateOf(
     throw unfit(`${host} (${agent.name}) is in no mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted) throw unfit(`${host} (${agent.name}) is a member of another mesh`);
   if (isOlder(version, PREVIOUS_RELEASE))
-    throw unfit(`the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade\``);
+    throw unfit(
+      `the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade ${shellWord(host)}\``,
+    );
   for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line, user };
   throw unfit(`the agent of ${host} has closed the connection`);
 }

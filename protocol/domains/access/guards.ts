@@ -14,9 +14,10 @@ import { type ClaimBody, RUN } from '../../records/claim.ts';
 import { entriesOfService } from '../../records/table.ts';
 import { specOf } from '../../services/history.ts';
 import { isOnHostNetwork } from '../../services/options/network-mode.ts';
-import { lockStamp } from '../../services/private.ts';
+import { hasOpenLabels, lockStamp } from '../../services/private.ts';
 import { hostPortsOf, idOfName, portsOf, type Service } from '../../services/read.ts';
 import { type Lock, lockOf } from '../../shared/access.ts';
+import { DOMAINS_LABEL } from '../../shared/labels.ts';
 import { routeKey } from '../../shared/route.ts';
 import type { State } from '../../state.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
@@ -89,10 +90,19 @@ function faultOf(state: State, { rule, value, service }: Guard): string | null {
   return null;
 }
 
+/** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
+function servesNothing(state: State, host: HostId, { service }: Guard): boolean {
+  if (!isTooOld(state, host) || hostState(state, host) !== 'alive') return false;
+  if (!service) return true;
+  const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
+  return !hasOpenLabels(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
+}
+
 export function lockInfo(state: State, guard: Guard): LockInfo {
   const { name, rule, except, service, mark } = guard;
   const open = service ? hostsWithBypass(state, service) : [];
-  const isBehind = (host: HostId): boolean => !hostBody(state, host)?.locks?.includes(mark);
+  const isBehind = (host: HostId): boolean =>
+    !hostBody(state, host)?.locks?.includes(mark) && !servesNothing(state, host, guard);
   const unconfirmed = presentHosts(state)
     .filter((host) => open.includes(host) || (hasProxy(state, host) && isBehind(host)))
     .map((host) => ({ host: hostName(state, host), state: hostState(state, host) }))

@@ -1,6 +1,7 @@
 /** A mesh mixes a release only with the one before it (rule K6). */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneOffSpec } from '../../../agent/features/run/spec.ts';
+import { type Admitting, askAccounts, usersCall } from '../../../agent/features/users/hosts.ts';
 import { OWN } from '../../../cli/process/own-version.ts';
 import { copyOf } from '../../../protocol/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/commands/execute.ts';
@@ -12,6 +13,7 @@ import { hostBody } from '../../../protocol/membership/view.ts';
 import { listHosts } from '../../../protocol/queries/hosts.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
 import { oldestPartnerOf, PREVIOUS_RELEASE, RELEASE } from '../../../protocol/shared/releases.ts';
+import type { State } from '../../../protocol/state.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { MESH } from '../../../protocol/troubles/targets.ts';
 import { running } from '../../../sim/engine/engine.ts';
@@ -130,6 +132,21 @@ describe('a member that is too old', () => {
       expect(refusalOf(mesh, change)).toBe(
         'services cannot be changed while h3 runs a release before 0.4: run `shoal host upgrade h3`',
       );
+  });
+
+  it('lets an operator renew a login, which a drain may need for its pulls', () => {
+    const bytes = new TextEncoder().encode('{"username":"ci","password":"new"}');
+    const file = { kind: 'login', name: 'registry.test', bytes, isFolder: false } as const;
+    expect(refusalOf(downgraded(), { command: 'setFile', file, stack: null })).toBeNull();
+  });
+
+  it('is not waited for by the commands for users, since it admits none', async () => {
+    const mesh = downgraded();
+    const loop = { read: <T>(reader: (state: State) => T) => reader(first(mesh)) };
+    const ask = vi.spyOn(usersCall, 'ask').mockResolvedValue([]);
+    onTestFinished(() => ask.mockRestore());
+    await askAccounts({ loop } as unknown as Admitting);
+    expect(ask.mock.calls[0]?.[1].toSorted()).toEqual([hostOf(mesh, 1).id, hostOf(mesh, 2).id].sort());
   });
 
   it('lets a command of `shoal run` remove its service', () => {
