@@ -13,6 +13,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import Docker from 'dockerode';
+import { defaultDocker, mountCommand, STORE_FLAGS } from '../hosts/docker-choice.ts';
+import { fetchNewerDocker } from '../hosts/newer-docker.ts';
 
 /** Starts a Docker engine for one test, in its own namespaces: mounts, network, names and processes. */
 export interface TestDockerd {
@@ -61,11 +63,13 @@ function pathOf(tool: string): string | undefined {
 }
 
 export async function raiseDockerd(): Promise<TestDockerd> {
+  const choice = defaultDocker();
+  if (choice !== 'old') await fetchNewerDocker();
   const dir = mkdtempSync(join(tmpdir(), 'shoal-dockerd-'));
   const socket = join(dir, 'docker.sock');
   const docker = new Docker({ socketPath: socket });
   const cgroup = `/shoal-test-${process.pid}`;
-  const space = await openSpace();
+  const space = await openSpace(mountCommand(choice));
   let daemon: ChildProcess | null = null;
 
   async function start(flags: string[] = []): Promise<void> {
@@ -80,7 +84,7 @@ export async function raiseDockerd(): Promise<TestDockerd> {
       join(dir, 'docker.pid'),
     ];
     const options = ['-H', `unix://${socket}`, '--cgroup-parent', cgroup, '--log-level', 'error'];
-    const child = spawn('nsenter', [...inside, ...files, ...options, ...flags], {
+    const child = spawn('nsenter', [...inside, ...files, ...options, ...STORE_FLAGS[choice], ...flags], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     let complaints = '';
@@ -153,8 +157,8 @@ export async function raiseDockerd(): Promise<TestDockerd> {
  * Opens namespaces that one process holds, which ends when its input does. Whatever happens to this test, the kernel
  * then kills everything inside and removes mounts and links.
  */
-async function openSpace(): Promise<{ pid: number; close(): Promise<void> }> {
-  const setUp = 'hostname shoal-test && ip link set lo up && mount -t tmpfs tmpfs /run && echo ready';
+async function openSpace(mountDocker: string): Promise<{ pid: number; close(): Promise<void> }> {
+  const setUp = `${mountDocker} && hostname shoal-test && ip link set lo up && mount -t tmpfs tmpfs /run && echo ready`;
   // The shell is process 1 there. It must wait for orphans, or a killed containerd would still seem to live.
   const hold = 'exec 4<&0; cat <&4 >/dev/null & wait $!';
   const flags = [

@@ -5,6 +5,7 @@ import { agentPidOf, findAgent, REPO, startAgent, stopAgent } from './agent.ts';
 import { loadApps } from './apps/images.ts';
 import type { App } from './apps/recipes.ts';
 import { removeCgroups } from './cgroups.ts';
+import { defaultDocker } from './docker-choice.ts';
 import { enginePidOf, findEngine, startEngine, stopEngine } from './engine.ts';
 import { imageArchive, loadImages } from './images.ts';
 import * as network from './network.ts';
@@ -140,10 +141,7 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) 
 function dockerOf({ oldDocker = [], classicStore = [] }: BedOptions, index: number): states.Docker {
   if (oldDocker.includes(index)) return 'old';
   if (classicStore.includes(index)) return 'classic';
-  const chosen = states.DOCKER.safeParse(process.env.SHOAL_TEST_DOCKER || 'containerd');
-  if (!chosen.success)
-    throw new Error(`SHOAL_TEST_DOCKER must be one of ${states.DOCKER.options.join(', ')}`);
-  return chosen.data;
+  return defaultDocker();
 }
 
 /** Raises a bed with all hosts on and their engines answering. */

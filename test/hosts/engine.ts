@@ -3,9 +3,10 @@ import { existsSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { cgroupOf } from './cgroups.ts';
+import { STORE_FLAGS } from './docker-choice.ts';
 import { hasEnded, initPidOf, kill, runsInside, startInside } from './power.ts';
 import { HEAL_MS, until } from './run.ts';
-import { type BedState, type Docker, hostOf, hostStateOf, update } from './state.ts';
+import { type BedState, hostOf, hostStateOf, update } from './state.ts';
 
 // A bed cannot reach any registry. This proxy refuses at once, since a pull without any answer would take minutes;
 // Swarm, which tests compare with, would ask a registry before every task.
@@ -14,12 +15,6 @@ const ENGINE_ENV = {
   HTTPS_PROXY: 'http://127.0.0.1:9',
   NO_PROXY: '10.0.0.0/8,127.0.0.0/8',
   DOCKER_SERVICE_PREFER_OFFLINE_IMAGE: '1',
-};
-
-const STORE_FLAGS: Record<Docker, string[]> = {
-  containerd: ['--feature', 'containerd-snapshotter=true'],
-  classic: ['--feature', 'containerd-snapshotter=false'],
-  old: [],
 };
 
 /** Starts dockerd on a host that has power, and waits until it answers. */

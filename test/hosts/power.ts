@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { thawCgroups } from './cgroups.ts';
-import { NEWER_USR } from './newer-docker.ts';
+import { mountCommand } from './docker-choice.ts';
 import { HEAL_MS, must, PLAIN_ENV, type Result, type RunOptions, run, until } from './run.ts';
 import { type BedState, hostOf, hostStateOf, update } from './state.ts';
 
@@ -17,7 +17,7 @@ export const DNS_ADDRESS = '169.254.20.10';
 const INIT = `
 set -e
 hostname "$1"
-[ -z "$2" ] || mount -t overlay -o "lowerdir=$2:/usr" overlay /usr
+eval "$2"
 mount -t proc proc /proc
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir /run/lock /run/shoal /run/sys
@@ -43,8 +43,8 @@ echo $!`;
 export async function powerOn(state: BedState, index: number): Promise<number> {
   const host = hostOf(state, index);
   const unshare = ['unshare', '--mount', '--uts', '--net', '--pid', '--propagation', 'private'];
-  const usr = hostStateOf(state, index).docker === 'old' ? '' : NEWER_USR;
-  const init = [INIT, marker(state.name, index), host.name, usr];
+  const mountDocker = mountCommand(hostStateOf(state, index).docker ?? 'old');
+  const init = [INIT, marker(state.name, index), host.name, mountDocker];
   // The output ends once the first process has closed it, so the host is complete when this returns.
   const started = await run([...unshare, 'sh', '-c', START_INIT, ...init]);
   const lines = started.stdout.trim().split('\n');
