@@ -81,6 +81,8 @@ const CLASSES: [string, RegExp][] = [
   ['no container name', /is no container name/],
   ['ids cannot be pulled', /ids cannot be pulled/],
   ['registry', /^(the registry |Get ".*(connection refused|no such host|server misbehaving|i\/o timeout))/],
+  // The containerd image store has its own words for a registry that it cannot reach.
+  ['registry', /^failed to resolve reference .*: failed to do request: .*connection refused$/],
   ['no program', /no such file or directory|executable file not found/],
   ['server error', /^server error/],
   ['no answer', /^the engine did not /],
