@@ -13,7 +13,7 @@ import { available } from '../../hosts/setup.ts';
 const manual = readFileSync(join(REPO, 'docs/operate/backup-and-restore.md'), 'utf8');
 const [saving = [], restoring = []] = [
   ...manual.split('## All hosts are lost')[1]!.matchAll(/```sh\n(.*?)```/gs),
-].map(([, block = '']) => block.trim().split('\n'));
+].map(([, block = '']) => block.match(/^[^#\n].*/gm) ?? []);
 
 /** The database notes each start on an empty volume. */
 const DATABASE = ['sh', '-c', '[ -e /data/orders ] || echo empty >>/data/orders; exec sleep 1d'];
