@@ -1,18 +1,25 @@
 /**
  * The data that users have stored with each release opens whole: the disk of a host, a backup and an invite.
  * From 0.3.0 on, the disk also has a standby, an alert target and a revocation. `long/upgrade/repository.test.ts` opens its restic repository.
+ * From 0.4.0 on, it has a user, an access rule, a DNS zone, a stopped stack, a stack that expires, and a mute.
  * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HostInfo, ServiceDetail, TaskInfo, VolumeInfo } from '../../protocol/contract/api.ts';
+import type { HostInfo, TaskInfo, VolumeInfo } from '../../protocol/contract/api.ts';
+import type { Risk } from '../../protocol/contract/status.ts';
 import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
-import { createHost, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
+import { madeUpKey } from '../unit/made-up-key.ts';
+import { createHost, endAgent, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
+import { lasting, missingIn, settings, specOf, tasksOf, without } from './stored/compare.ts';
 import { LEDGER, RECEIVER_PORT, RELEASES } from './stored/releases.ts';
+import { socketOfKey, usersFlags } from './user-socket.ts';
 
 interface Answers {
+  /** ISO time, from release 0.4.0 on */
+  madeAt?: string;
   invite: string;
   /** the invite that admitted the removed host, and one that it made */
   revokedInvites?: string[];
@@ -25,29 +32,6 @@ const json = async (host: Host, command: string): Promise<{ data: unknown }> => 
   expect(code, err).toBe(0);
   return JSON.parse(out);
 };
-
-/** Paths of keys in `before` that `now` lacks. Of lists only the first items are compared. */
-const missingIn = (now: unknown, before: unknown, path = ''): string[] => {
-  if (typeof before !== 'object' || before === null || now === null) return [];
-  if (typeof now !== 'object' || now === undefined) return [path];
-  return Object.entries(Array.isArray(before) ? before.slice(0, 1) : before).flatMap(([key, value]) =>
-    key in now ? missingIn(Reflect.get(now, key), value, `${path}.${key}`) : [`${path}.${key}`],
-  );
-};
-
-const lasting = ({ data }: { data: unknown }): unknown => {
-  const { id, name, version, createdAt, updatedAt, spec } = (data as { object: ServiceDetail }).object;
-  return { id, name, version, createdAt, updatedAt, spec };
-};
-const settings = ({ data }: { data: unknown }): unknown =>
-  (data as HostInfo[]).map(({ id, name, availability, labels }) => ({ id, name, availability, labels }));
-const tasksOf = ({ data }: { data: unknown }): TaskInfo[] => data as TaskInfo[];
-
-/** Returns a service's specification without the ids of its secrets and configs, which a new mesh gives anew. */
-const specOf = ({ data }: { data: unknown }): unknown =>
-  JSON.parse(JSON.stringify((data as { object: ServiceDetail }).object.spec), (key, value) =>
-    key === 'SecretID' || key === 'ConfigID' ? undefined : value,
-  );
 
 /** Waits until blog_db has the content of its two secrets and two configs. The process engine names files by variables. */
 function untilMounted(host: Host, password: string): Promise<void> {
@@ -69,6 +53,7 @@ afterAll(async () => {
 describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, prints }) => {
   const folder = join(import.meta.dirname, 'stored', release);
   const {
+    madeAt = '',
     invite,
     revokedInvites = [],
     answers,
@@ -78,17 +63,38 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   const isRich = 'secret ls' in answers;
   /** Release 0.3.0 added standbys, alert targets and revocations. */
   const hasStandby = 'notify ls' in answers;
+  /** Release 0.4.0 added users, and mixes with today's. The members of earlier ones are too old for it. */
+  const hasUsers = 'user ls' in answers;
   const hostNamed = async (name: string, dir = name): Promise<Host> => ({
     ...(await createHost(`${dir}-${release}`)),
     name,
   });
 
   let ant: Host;
+  /** the answer of `alerts unmute` on the day that the data was made */
+  let unmuted: unknown;
   /** texts of the files, as they were before today's agent started */
   let stored: { identity: string | null; root: string | null };
   let receiver: Receiver;
 
+  /** A mute lasts 30 days at most, so this opens a copy of the disk with an agent whose clock is set back. */
+  async function unmuteOnThatDay(): Promise<unknown> {
+    const copy = await hostNamed('ant', 'then');
+    execFileSync('tar', ['-xzf', join(folder, 'data.tar.gz'), '-C', copy.dir]);
+    const shiftMs = Date.parse(madeAt) + 3_600_000 - Date.now();
+    // The launcher may first bundle the sources, and that step compares the time with that of files.
+    const clock = `const now = Date.now;
+      if (!process.argv[1].endsWith('checkout.ts')) Date.now = () => now() + ${shiftMs};`;
+    const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(clock)}`;
+    const agent = await startAgent(copy, ['--engine', 'none', '--socket', copy.socket], { NODE_OPTIONS });
+    const answer = await on(copy, 'alerts', 'unmute', 'eel');
+    await endAgent(agent, 'SIGTERM');
+    return answer;
+  }
+
   beforeAll(async () => {
+    // The copy has the key of ant, so it must have ended before ant starts.
+    if (hasUsers) unmuted = await unmuteOnThatDay();
     ant = await hostNamed('ant');
     execFileSync('tar', ['-xzf', join(folder, 'data.tar.gz'), '-C', ant.dir]);
     const textOf = (pattern: string): string | null =>
@@ -96,7 +102,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     stored = { identity: textOf('identity.json'), root: textOf('root-*.key') };
     receiver = await startReceiver(`${subnet}.1`, RECEIVER_PORT);
     // The invite names this address, which no other program has.
-    await startAgent(ant, ['--listen', `${subnet}.1:7946`, '--socket', ant.socket]);
+    await startAgent(ant, ['--listen', `${subnet}.1:7946`, '--socket', ant.socket, ...usersFlags(ant.dir)]);
     hostIds.push(...((await json(ant, 'hosts')).data as HostInfo[]).map(({ id }) => id));
   });
 
@@ -111,8 +117,9 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
       'domains set': ['authority', 'email'],
     };
     for (const [command, keys] of Object.entries(kept)) {
+      // The number of a route's tasks depends on the hosts that are up.
       const pick = ({ data }: { data: unknown }): unknown =>
-        [data].flat().map((item) => keys.map((key) => Reflect.get(item as object, key)));
+        [without(data, 'tasks')].flat().map((item) => keys.map((key) => Reflect.get(item as object, key)));
       expect(pick(await json(host, command)), command).toEqual(pick(answers[command]!));
     }
     await untilMounted(host, 'second-password');
@@ -174,25 +181,68 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
       expect(readFileSync(join(volumeFolder(ant, 'blog_data'), 'rows'), 'utf8')).toBe('three rows');
     });
 
-    it.runIf(isRich)('has the history of services, with the former content of a secret', async () => {
+    it.runIf(isRich)('has the history of services', async () => {
       for (const command of commandsOf('history'))
         expect((await json(ant, command)).data).toMatchObject(answers[command]!.data as object);
-      expect(await on(ant, 'rollback', '-d', 'blog_site', '--to', '1')).toMatchObject({ code: 0 });
-      expect((await on(ant, 'inspect', 'blog_site')).out).toContain('site:1');
-      expect(await on(ant, 'rollback', '-d', 'blog_db')).toMatchObject({ code: 0 });
-      await untilMounted(ant, 'first-password');
     });
 
-    it('has the version before the last one, to which a service can go back', async () => {
+    it('has the version before the last one', async () => {
       expect((await on(ant, 'history', 'shop_changed')).out).toContain('image changed:2 -> changed:3');
-      expect(await on(ant, 'rollback', '-d', 'shop_changed')).toMatchObject({ code: 0 });
-      expect((await on(ant, 'inspect', 'shop_changed')).out).toContain('changed:2');
     });
   });
 
   it.each(Object.keys(answers))('--json has every key that it had: %s', async (command) => {
-    // A task has no ports while the rollbacks above replace it.
+    // A task has no ports until it runs again.
     await expect.poll(async () => missingIn(await json(ant, command), answers[command])).toEqual([]);
+  });
+
+  /** Compares the user, the access rule and the zone with the answers of release 0.4.0. */
+  async function expectAccess(host: Host): Promise<void> {
+    const user = { name: 'ci', role: 'deploy', stacks: ['pr-*'], domains: ['ci.test'], mounts: ['/srv/ci'] };
+    expect((await json(host, 'user ls')).data).toMatchObject({ users: [{ ...user, access: 'testers' }] });
+    expect((await json(host, 'access ls')).data).toMatchObject({
+      rules: [{ name: 'testers', allow: ['192.0.2.0/24'], users: ['qa'] }],
+      locks: [
+        { name: 'ops.test', isConsole: true, rule: 'testers' },
+        { name: 'resting_app', rule: 'testers' },
+      ],
+    });
+    // A host that cannot open the zone's key names no provider.
+    const zones = (await json(host, 'domains zone ls')).data;
+    expect(zones).toMatchObject([{ name: 'zone.test', provider: 'cloudflare' }]);
+  }
+
+  describe.runIf(hasUsers)('what release 0.4.0 added', () => {
+    const stackOf = ({ data }: { data: unknown }, name: string) =>
+      (data as { name: string; expiresAt?: string }[]).find((stack) => stack.name === name);
+
+    it('a user, an access rule, the published console and a DNS zone are there', () => expectAccess(ant));
+
+    it("the user's key is admitted, with its limits", async () => {
+      const asUser = { ...ant, socket: await socketOfKey(ant.dir, madeUpKey(1)) };
+      expect(await on(asUser, 'logs', 'pr-7')).toMatchObject({ code: 0 });
+      expect(await on(asUser, 'logs', 'shop')).toMatchObject({ code: 1 });
+    });
+
+    it('a stopped stack stays stopped, and has its compose file', async () => {
+      expect(stackOf(await json(ant, 'stacks'), 'resting')).toMatchObject({ running: 0, stopped: 1 });
+      const { data } = await json(ant, 'stack config resting');
+      expect(data).toMatchObject(answers['stack config resting']!.data as object);
+    });
+
+    // A stack is removed no sooner than a day after its expiry was announced, so this holds on any date.
+    it('a stack keeps the time of its expiry', async () => {
+      const { expiresAt } = stackOf(answers['stacks']!, 'pr-7')!;
+      expect(Date.parse(expiresAt ?? '')).toBeGreaterThan(Date.parse(madeAt));
+      expect(stackOf(await json(ant, 'stacks'), 'pr-7')).toMatchObject({ expiresAt });
+    });
+
+    it('a mute holds, and a risk stays dismissed', async () => {
+      expect(unmuted).toMatchObject({ code: 0 });
+      const { risks } = JSON.parse((await on(ant, 'status', '--all', '--json')).out).data;
+      const dismissed = (risks as Risk[]).filter(({ isDismissed }) => isDismissed);
+      expect(dismissed).toMatchObject([{ kind: 'no-backup', subjects: ['blog_data'] }]);
+    });
   });
 
   describe.runIf(hasStandby)('what release 0.3.0 added', () => {
@@ -266,20 +316,53 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     await until('it holds the services', async () => (await on(dog, 'services')).out.includes('shop_web'));
   });
 
+  describe('changes to services', () => {
+    it.runIf(!hasUsers)('are refused until the members of that release are upgraded or removed', async () => {
+      const refused = await on(ant, 'rollback', '-d', 'shop_changed');
+      expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade bee') });
+      // Where its disk is stored, cat has come back with today's agent.
+      const absent = hasStandby ? ['bee'] : ['bee', 'cat'];
+      await until('the absent members count as failed', async () => {
+        const hosts = (await json(ant, 'hosts')).data as HostInfo[];
+        return hosts.every(({ name, state }) => !absent.includes(name) || state !== 'alive');
+      });
+      const removed = await on(ant, 'host', 'remove', '--force', ...absent);
+      expect(removed, removed.err).toMatchObject({ code: 0 });
+    });
+
+    it('take a service back to the version before the last one', async () => {
+      expect(await on(ant, 'rollback', '-d', 'shop_changed')).toMatchObject({ code: 0 });
+      expect((await on(ant, 'inspect', 'shop_changed')).out).toContain('changed:2');
+    });
+
+    it.runIf(isRich)('bring back a first version, and the former content of a secret', async () => {
+      expect(await on(ant, 'rollback', '-d', 'blog_site', '--to', '1')).toMatchObject({ code: 0 });
+      expect((await on(ant, 'inspect', 'blog_site')).out).toContain('site:1');
+      expect(await on(ant, 'rollback', '-d', 'blog_db')).toMatchObject({ code: 0 });
+      await untilMounted(ant, 'first-password');
+    });
+
+    it.runIf(hasUsers)('start the stopped stack, and take back its last deploy', async () => {
+      expect(await on(ant, 'start', 'resting')).toMatchObject({ code: 0 });
+      expect(await on(ant, 'rollback', '-d', '--yes', 'resting')).toMatchObject({ code: 0 });
+      expect((await on(ant, 'inspect', 'resting_app')).out).toContain('app:1');
+    });
+  });
+
   it('a backup brings everything to a new mesh', async () => {
     // The backup has settings for hosts of this name.
     const fresh = await hostNamed('ant', 'fresh');
-    await startAgent(fresh);
+    await startAgent(fresh, ['--socket', fresh.socket, ...usersFlags(fresh.dir)]);
     expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
     const restore = async () => {
-      const args = ['--json', '--host', 'bee=', '--host', 'cat=', join(folder, 'backup.json')];
+      const args = ['--json', '--users', '--host', 'bee=', '--host', 'cat=', join(folder, 'backup.json')];
       const rows: { name: string; action: string; error: string | null }[] = JSON.parse(
         (await on(fresh, 'restore', ...args)).out,
       ).data;
       return rows.map(({ name, action, error }) => `${name}: ${error ?? action}`);
     };
-    const volumes = [...(isRich ? ['blog_data'] : []), ...(hasStandby ? ['vault_data'] : [])];
-    const lost = volumes.map((name) => `${name}: impossible`);
+    const volumes = (answers['volume ls']?.data ?? []) as VolumeInfo[];
+    const lost = [...new Set(volumes.map(({ name }) => `${name}: impossible`))];
     expect((await restore()).filter((row) => !/: (create|update)$/.test(row))).toEqual(lost);
     expect((await restore()).filter((row) => !row.endsWith(': same'))).toEqual(lost);
     hostIds.push(...((await json(fresh, 'hosts')).data as HostInfo[]).map(({ id }) => id));
@@ -292,5 +375,6 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     if (!hasStandby) return;
     expect(await on(fresh, 'notify', 'test', 'team')).toMatchObject({ code: 0 });
     expect(receiver.hooked('/hook').filter(({ state }) => state === 'test')).toHaveLength(1);
+    if (hasUsers) await expectAccess(fresh);
   });
 });

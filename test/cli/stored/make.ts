@@ -3,16 +3,22 @@
  * release. Check its commit out, run `npm ci` there, and give its folder: `node test/cli/stored/make.ts 0.2 FOLDER`.
  * From 0.2 on it also needs the commands docker and openssl. `test/long/upgrade/make-repository.ts` makes the restic repository.
  */
-import { type ChildProcess, execFileSync } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 import { aboutLossOf, startReceiver } from '../../receivers.ts';
+import { madeUpKey } from '../../unit/made-up-key.ts';
 import { createHost, endAgent, endAll, type Host, startAgent, until, volumeFolder } from '../hosts.ts';
-import { LEDGER, RECEIVER_PORT, RELEASES } from './releases.ts';
+import { usersFlags } from '../user-socket.ts';
+import { LEDGER, RECEIVER_PORT, RELEASES, ZONE_API_PORT } from './releases.ts';
 
 const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (!release) throw new Error(`name a release: ${RELEASES.map(({ name }) => name).join(' or ')}`);
+const isAtLeast = (name: string): boolean =>
+  RELEASES.indexOf(release) >= RELEASES.findIndex((other) => other.name === name);
 const target = join(import.meta.dirname, release.name);
 const launcher = join(resolve(process.argv[3] ?? ''), 'cli', 'shoal');
 /** Containers get these variables of the agent, and the store keeps them. */
@@ -23,8 +29,14 @@ const shoal = (host: Host, ...args: string[]): string =>
   execFileSync(launcher, ['--socket', host.socket, ...args], { encoding: 'utf8' });
 
 /** The store then holds no address or port that anything else may have. */
-const start = (host: Host, number: number): Promise<ChildProcess> =>
-  startAgent(host, ['--listen', `${release.subnet}.${number}:7946`, '--socket', host.socket], PLAIN);
+const start = (host: Host, number: number): Promise<ChildProcess> => {
+  const users = isAtLeast('0.4.0') ? usersFlags(host.dir) : [];
+  return startAgent(
+    host,
+    ['--listen', `${release.subnet}.${number}:7946`, '--socket', host.socket, ...users],
+    PLAIN,
+  );
+};
 
 const saveDisk = (host: Host, file: string): unknown =>
   execFileSync('tar', ['-czf', join(target, file), '-C', host.dir, 'data']);
@@ -81,6 +93,42 @@ async function storeStandby(ant: Host, bee: Host): Promise<void> {
   }
 }
 
+/** Stores a user, an access rule with what it locks, and a DNS zone. Returns the commands that show them. */
+async function storeAccess(ant: Host, apiHost: string): Promise<string[]> {
+  const withInput = (input: string, command: string): unknown =>
+    execFileSync(launcher, ['--socket', ant.socket, ...command.split(' ')], { input });
+  // The console's domain has no certificate, and no test may order one from a real CA.
+  shoal(ant, 'domains', 'set', '--authority', `https://${apiHost}:${ZONE_API_PORT}/directory`);
+  withInput('tester-password', 'access set testers --allow 192.0.2.0/24 --user qa --password-stdin');
+  shoal(ant, 'expose', '-d', 'resting_app', 'blog.test:8080/locked', '--access', 'testers', '--sticky');
+  shoal(ant, 'console', 'publish', '-d', 'ops.test', '--access', 'testers');
+  const rights = '--role deploy --stack pr-* --domain ci.test --access testers --mount /srv/ci';
+  withInput(madeUpKey(1), `user add ci - ${rights}`);
+  // This process answers for Cloudflare, so it must not block.
+  const cloudflare = await startCloudflare('zone.test', [], apiHost, ZONE_API_PORT);
+  const token = join(ant.dir, 'zone-token');
+  writeFileSync(token, TOKENS.edit);
+  const zone = ['zone.test', '--private', '--api-url', cloudflare.url, '--cloudflare', token];
+  const added = promisify(execFile)(launcher, ['--socket', ant.socket, 'domains', 'zone', 'add', ...zone]);
+  await added.finally(cloudflare.close);
+  return ['user ls', 'access ls', 'domains zone ls'];
+}
+
+/** Stores a stopped stack with two deploys, a stack that expires, and a dismissed risk. Returns the commands that show them. */
+function storeStacks(ant: Host): string[] {
+  const file = join(import.meta.dirname, 'compose-0.4.0.yml');
+  const deploy = (TAG: string, ...args: string[]): unknown =>
+    execFileSync(launcher, ['--socket', ant.socket, 'deploy', '-f', file, ...args], {
+      env: { ...PLAIN, TAG },
+    });
+  deploy('1', 'resting');
+  deploy('2', 'resting');
+  shoal(ant, 'stop', 'resting');
+  deploy('1', '--expires', '3650d', 'pr-7');
+  shoal(ant, 'status', '--dismiss', 'no-backup:blog_data');
+  return ['inspect resting_app', 'inspect pr-7_app', 'history resting', 'stack config resting'];
+}
+
 /** Lets eel join and set a config. Then an alert target is told of its loss, and ant removes it while cat is away. Returns its invites. */
 async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Promise<string[]> {
   const agent = await start(eel, 4);
@@ -93,6 +141,7 @@ async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Pr
   shoal(ant, 'notify', 'add', '--name', 'team', `${receiver.url}/hook`);
   await endAgent(agent, 'SIGKILL');
   await until('the loss of eel is told', async () => aboutLossOf('eel', receiver.hooked('/hook')).length > 0);
+  if (isAtLeast('0.4.0')) shoal(ant, 'alerts', 'mute', 'eel', '--for', '30d');
   await endAgent(catAgent, 'SIGTERM');
   shoal(ant, 'host', 'remove', '--force', 'eel');
   return [admitting, own];
@@ -137,9 +186,10 @@ try {
   shoal(ant, 'host', 'drain', 'cat');
   const isAt = (host: Host): boolean => /cat .*drain/.test(shoal(host, 'hosts'));
   await until('all know that cat is drained', async () => hosts.every(isAt));
-  const isFirst = release.name === '0.1.0';
+  const isFirst = !isAtLeast('0.2');
   const more = isFirst ? [] : storeNewerKinds(ant, bee);
-  const eel = isFirst || release.name === '0.2' ? null : { ...(await createHost('eel')), launcher };
+  const eel = isAtLeast('0.3.0') ? { ...(await createHost('eel')), launcher } : null;
+  if (isAtLeast('0.4.0')) more.push(...storeStacks(ant), ...(await storeAccess(ant, `${release.subnet}.1`)));
   if (eel) await storeStandby(ant, bee);
   const revokedInvites = eel ? await storeRevocation(ant, eel, agents.pop()!) : undefined;
   if (eel) more.push('notify ls', 'inspect vault_db');
@@ -154,7 +204,7 @@ try {
   );
   writeFileSync(
     join(target, 'answers.json'),
-    `${JSON.stringify({ invite, revokedInvites, answers }, undefined, 1)}\n`,
+    `${JSON.stringify({ madeAt: new Date(), invite, revokedInvites, answers }, undefined, 1)}\n`,
   );
   for (const agent of agents) await endAgent(agent, 'SIGTERM');
   saveDisk(ant, 'data.tar.gz');

@@ -3,10 +3,14 @@ export const RELEASES = [
   { name: '0.1.0', commit: 'd3e5e5d', subnet: '127.83.7', prints: '0.1 (prints 0.1.0)' },
   { name: '0.2', commit: '3940b113', subnet: '127.83.8', prints: '0.2 (prints 0.1.0)' },
   { name: '0.3.0', commit: '8504f90f', subnet: '127.83.9', prints: '0.3.0 (8504f90f)' },
+  { name: '0.4.0', commit: 'b4f8590a', subnet: '127.83.10', prints: '0.4.0 (b4f8590a)' },
 ];
 
 /** The stored alert target names this port, at the address of the first host. */
 export const RECEIVER_PORT = 7947;
+
+/** The stored DNS zone names this port for Cloudflare's API, at the same address. */
+export const ZONE_API_PORT = 7948;
 
 /** The content of the volume with a standby. It spans several blocks of a copy. */
 export const LEDGER = 'one row\n'.repeat(20_000);

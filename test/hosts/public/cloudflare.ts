@@ -16,7 +16,7 @@ const refusal = (status: number, code: number, message: string): Reply => [
   { success: false, errors: [{ code, message }], result: null },
 ];
 
-export async function startCloudflare(zone: string, given: Held[] = []) {
+export async function startCloudflare(zone: string, given: Held[] = [], host = '127.0.0.1', port = 0) {
   let ids = 0;
   const state = {
     records: given.map((one): Held => ({ ...one, id: `${ids++}` })),
@@ -70,7 +70,7 @@ export async function startCloudflare(zone: string, given: Held[] = []) {
           : list(new URL(request.url ?? '', 'http://api'));
     response.writeHead(status, state.isLimited ? { 'retry-after': '42' } : {}).end(JSON.stringify(body));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await once(server.listen(port, host), 'listening');
+  const url = `http://${host}:${(server.address() as AddressInfo).port}`;
   return Object.assign(state, { url, close: () => server.close().closeAllConnections() });
 }
