@@ -8,9 +8,13 @@ import { readTree } from '../style/tree.ts';
 import { outlinesOf } from './outline.ts';
 
 const QUOTED = /'[^']*'|"[^"]*"/g;
+const SHELL_SYNTAX = /['"`;|&<>()$!\\]/;
 
 function faultOf(line: string): string | undefined {
-  if (line.trimStart().startsWith('#')) return undefined;
+  if (line.trimStart().startsWith('#')) {
+    const syntax = SHELL_SYNTAX.exec(line)?.[0];
+    return syntax && `write the comment without ${syntax}`;
+  }
   return /\s#/.test(line.replace(QUOTED, 'TEXT')) ? 'put the comment on a line of its own' : undefined;
 }
 
@@ -30,6 +34,8 @@ test('no comment in a sh block breaks a paste into zsh', () => {
 test.each([
   ['shoal ps   # all tasks', 'put the comment on a line of its own'],
   ["shoal logs --grep 'a b'  # it's here", 'put the comment on a line of its own'],
+  ["# this host's tasks", "write the comment without '"],
+  ['  # look first; shoal rm web', 'write the comment without ;'],
   ['# all tasks, also ended ones', undefined],
   ["shoal logs --grep ' #1' https://example.com/#top", undefined],
 ])('the check of %s', (line, fault) => {
