@@ -20,6 +20,7 @@ import { VERSION } from '../../base/system/version.ts';
 import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { loginNameOf } from '../../drivers/engine/docker/registry-login.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
+import { isFromRegistry } from '../../features/images/platforms.ts';
 import { backupFileOf } from '../../features/inputs/file-input.ts';
 import type { BackingUp } from './request.ts';
 
@@ -78,7 +79,7 @@ function filesOf(state: State, services: readonly Service[]): Version[] {
 }
 
 /**
- * Lists the built images, and those that no host has from a registry, as after `docker load`. An image that no host has cannot be
+ * Lists the built images, and those that no host is known to have from a registry, as after `docker load`. An image that no host has cannot be
  * saved, and its tasks must pull it anyway.
  */
 async function imagesToSave(member: BackingUp, { services }: Definition): Promise<string[]> {
@@ -93,7 +94,7 @@ async function imagesToSave(member: BackingUp, { services }: Definition): Promis
   const copies = asked.flatMap((one) => ('answer' in one ? one.answer.copies : []));
   const isLocal = (image: string): boolean => {
     const own = copies.filter((copy) => copy.image === image);
-    return own.length > 0 && !own.some(({ hasDigest }) => hasDigest);
+    return own.length > 0 && !own.some(isFromRegistry);
   };
   return [...built, ...unpinned.filter(isLocal)];
 }

@@ -8,6 +8,7 @@ import type { Steps } from '../../../protocol/whatif/place.ts';
 import type { Question } from '../../../protocol/whatif/trial.ts';
 import { MOST_IMAGES, platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
+import { isFromRegistry } from '../../features/images/platforms.ts';
 import { askStandbys } from './ask.ts';
 import type { Keeping } from './open.ts';
 
@@ -59,7 +60,9 @@ async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; not
     });
     for (const { host, ...one } of asked) {
       if ('reason' in one) silent.add(member.loop.read((state) => hostName(state, host)));
-      else for (const { image, hasDigest } of one.answer.copies) copies.get(image)?.push({ host, hasDigest });
+      else
+        for (const copy of one.answer.copies)
+          copies.get(copy.image)?.push({ host, hasDigest: isFromRegistry(copy) });
     }
   }
   const names = [...silent].sort().join(', ');

@@ -1,5 +1,5 @@
 /** The call `platforms`: asks another host for the platforms of its copies of images, and for the processors that it emulates. */
-import { flag, list, object, text } from '../../../protocol/wire/shape.ts';
+import { flag, list, object, optional, text } from '../../../protocol/wire/shape.ts';
 import { question } from '../../between/calls/question.ts';
 import type { Images } from './open.ts';
 
@@ -10,7 +10,10 @@ export const platformsCall = question({
   call: 'platforms',
   wanted: request,
   answer: object({
-    copies: list(object({ image: text(500), platform: text(100), hasDigest: flag }), MOST_IMAGES),
+    copies: list(
+      object({ image: text(500), platform: text(100), hasDigest: flag, isDigestItsId: optional(flag) }),
+      MOST_IMAGES,
+    ),
     emulated: list(text(100), MOST_IMAGES),
   }),
   here: (parts: { images: Pick<Images, 'platforms'> }, { images }) => parts.images.platforms(images),

@@ -1,12 +1,25 @@
 /** Tells the platforms of this host's copies of images, and the processors that it emulates. */
 import { readdir } from 'node:fs/promises';
+import { digestOf } from '../../../protocol/shared/image-name.ts';
 import { type Connection, field, nullIfMissing, text } from '../../drivers/engine/docker/connection.ts';
 import { isImageReference } from '../../drivers/engine/docker/image.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
 
+interface ImageCopy {
+  image: string;
+  platform: string;
+  /** The copy may have come from a registry, which may have the image for other platforms too. */
+  hasDigest: boolean;
+  /** Its only digest is its id, which the containerd image store also gives to loaded images. Hosts of 0.4 do not report this. */
+  isDigestItsId?: boolean;
+}
+
+/** False if in doubt, so that nothing relies on a registry which may not have the image. */
+export const isFromRegistry = ({ hasDigest, isDigestItsId }: ImageCopy): boolean =>
+  hasDigest && !isDigestItsId;
+
 export interface HostPlatforms {
-  /** `hasDigest`: the copy may have come from a registry, which may have the image for other platforms too */
-  copies: { image: string; platform: string; hasDigest: boolean }[];
+  copies: ImageCopy[];
   /** architectures in QEMU's words */
   emulated: string[];
 }
@@ -26,7 +39,11 @@ async function copyOf(connection: Connection, image: string): Promise<HostPlatfo
     .call(`show image ${image}`, TIMING.callMs, (docker) => docker.getImage(image).inspect())
     .catch(nullIfMissing);
   const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => text(found, key));
-  const digests = field(found, 'RepoDigests');
+  if (!os || !arch) return [];
+  const listed = field(found, 'RepoDigests');
+  const digests = Array.isArray(listed) ? listed.map((name) => digestOf(String(name))) : [];
+  const hasDigest = digests.length > 0;
+  const isDigestItsId = hasDigest && digests.every((digest) => digest === text(found, 'Id'));
   const platform = [os, arch, arch === 'arm' && variant].filter(Boolean).join('/');
-  return os && arch ? [{ image, platform, hasDigest: Array.isArray(digests) && digests.length > 0 }] : [];
+  return [{ image, platform, hasDigest, isDigestItsId }];
 }
