@@ -7,6 +7,7 @@ import type { Failure } from '../contract/errors.ts';
 import type { PullChoice, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { runningClaims } from '../placement/slots.ts';
+import { hasRegistryDigest } from '../records/claim.ts';
 import { checkStored } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { isBuilt } from '../services/options/built.ts';
@@ -103,10 +104,7 @@ function needOf(state: State, { held, image, policy }: Use): TagQuery['need'] {
   if (registryIn(former) !== registryIn(next)) return undefined;
   if (digestOf(imageIn(held.spec)) !== null)
     return former === next && policy !== 'missing' ? 'always' : 'unlessLocal';
-  // The containerd image store gives every image its id as a digest, so only another digest proves a registry.
-  const isPulled = runningClaims(state, held).some(({ body }) =>
-    body.digests?.some((digest) => digest !== body.imageId),
-  );
+  const isPulled = runningClaims(state, held).some(({ body }) => hasRegistryDigest(body));
   return isPulled ? 'unlessLocal' : undefined;
 }
 

@@ -207,3 +207,7 @@ const voids = (table: Table, ran: Entry<ClaimBody>, row: Entry<ClaimBody>): bool
   rowKey(ran.row) !== rowKey(row.row) &&
   ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
     (ran.row.group === row.row.group && ranTerm(ran.body) >= row.body.term));
+
+/** True if the task's image is known to come from a registry. The containerd image store gives every image its id as a digest. */
+export const hasRegistryDigest = ({ digests = [], imageId }: ClaimBody): boolean =>
+  digests.some((digest) => digest !== imageId);

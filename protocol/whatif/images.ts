@@ -3,7 +3,7 @@
 import type { HostId } from '../identity.ts';
 import { hostName, liveHosts } from '../membership/view.ts';
 import { pullOf } from '../placement/images.ts';
-import type { ClaimBody } from '../records/claim.ts';
+import { type ClaimBody, hasRegistryDigest } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
 import type { Service } from '../services/read.ts';
 import { digestOf } from '../shared/image-name.ts';
@@ -22,7 +22,7 @@ export function imagesToFind(state: State): string[] {
     if (policy === 'mesh' || policy === 'never') return image;
     const isPulled = entriesOfService(state.table, id).some(
       ({ row, body }) =>
-        row.kind === 'claim' && (body as ClaimBody).image === image && (body as ClaimBody).digests?.length,
+        row.kind === 'claim' && (body as ClaimBody).image === image && hasRegistryDigest(body as ClaimBody),
     );
     return isPulled || digestOf(image) !== null ? [] : image;
   });
