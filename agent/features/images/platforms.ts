@@ -11,7 +11,7 @@ interface ImageCopy {
   /** The copy may have come from a registry, which may have the image for other platforms too. */
   hasDigest: boolean;
   /** Its only digest is its id, which the containerd image store also gives to loaded images. Hosts of 0.4 do not report this. */
-  isDigestItsId?: boolean;
+  isDigestItsId: boolean | undefined;
 }
 
 /** False if in doubt, so that nothing relies on a registry which may not have the image. */

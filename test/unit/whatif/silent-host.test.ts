@@ -14,7 +14,10 @@ it('a host that does not list its images lacks them for the command, with a note
   const spy = vi.spyOn(platformsCall, 'ask').mockResolvedValue([
     {
       host: state.self,
-      answer: { copies: [{ image: 'app:1', hasDigest: false, platform: 'linux/amd64' }], emulated: [] },
+      answer: {
+        copies: [{ image: 'app:1', hasDigest: false, isDigestItsId: false, platform: 'linux/amd64' }],
+        emulated: [],
+      },
     },
     { host: stateOf(mesh.hosts[1]!).self, reason: 'it is busy' },
   ]);
