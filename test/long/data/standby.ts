@@ -5,7 +5,7 @@ import type { VolumeInfo } from '../../../protocol/contract/api.ts';
 import { type Bed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { HEAL_MS } from '../../hosts/scenario.ts';
-import { troublesAt, volumesAt } from './answers.ts';
+import { folderOf, troublesAt, volumesAt } from './answers.ts';
 import { type Load, postgresFile, type Row } from './postgres.ts';
 
 export { volumesAt } from './answers.ts';
@@ -78,5 +78,9 @@ export const untilSetAside = (
     const host = bed.host(index);
     const isMeant = ({ aside, copies }: VolumeInfo): boolean =>
       aside?.of === VOLUME && aside.kind === kind && copies[0]?.host === host.name;
-    return (await volumesAt(host)).find(isMeant)?.name;
+    const name = (await volumesAt(host)).find(isMeant)?.name;
+    if (name === undefined) return undefined;
+    // The volume is listed before its files have been moved there.
+    const { stdout: files } = await bed.exec(index, ['ls', '-A', folderOf(host, name)]);
+    return files === '' ? undefined : name;
   });
