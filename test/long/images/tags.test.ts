@@ -218,7 +218,9 @@ describe.skipIf(!ready.ok)('lookups of tags', () => {
   });
 
   it.skipIf(!hasCompose)('leave a Compose project running while its registry refuses', async () => {
-    writeFileSync(file, JSON.stringify({ name: 'old', services: { a: { image: `${relay.address}/a` } } }));
+    // Only h1 has the image by its tag, since Compose has pulled it there.
+    const a = { image: `${relay.address}/a`, deploy: { placement: { constraints: ['node.hostname==h1'] } } };
+    writeFileSync(file, JSON.stringify({ name: 'old', services: { a } }));
     await compose(bed, 1, bed.host(1).dir, '-f', file, 'up', '--detach');
     const replace = (...flags: string[]) => shoal('deploy', '-f', file, '--replace-compose', ...flags);
     relay.behave({ status: 429 });
