@@ -89,7 +89,8 @@ describe.skipIf(!available().ok)('a removed host', () => {
     await shoal(1, 'host', 'drain', 'h1');
     await shoal(1, 'secret', 'set', 'password', file('opensesame'));
     await scene.deploy(bed, 1, 'shop', SHOP);
-    for (const index of [2, 3]) await expect.poll(() => statusAt(index), { interval: 200 }).toBe(200);
+    for (const index of [2, 3])
+      await until(`h${index} serves the shop`, scene.HEAL_MS, async () => (await statusAt(index)) === 200);
     ownInvite = await shoal(1, 'invite');
     starts = await startsOfShop();
     expect(starts).toHaveLength(2);
