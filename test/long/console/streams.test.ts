@@ -50,7 +50,7 @@ describe.skipIf(why)('streams in the console', () => {
     await expect
       .poll(async () => (await logTexts(page)).at(-1), { timeout: 240_000, interval: 1_000 })
       .toBe('over');
-    await page.getByText(/^10,?000\b/).waitFor();
+    await page.locator('.log-count', { hasText: /^10,?000\b/ }).waitFor();
     expect(await logTexts(page)).toHaveLength(400);
     await page.getByRole('log').press('Home');
     await page.getByText('paused').waitFor();
