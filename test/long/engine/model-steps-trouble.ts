@@ -282,12 +282,16 @@ export const TROUBLE: Chapter[] = [
       },
       { what: 'another start of an ended container', act: start('c1', 'gentle'), tells: ['started c1|1 #4'] },
       {
-        what: 'an engine with live-restore restarts: it is the same engine, and containers run on',
-        act: async ({ hands }) => {
-          await hands.stopEngine('live-restore');
-          await hands.startEngine('live-restore');
-        },
-        tells: ['down', 'up, same engine', 'inventory: c1|1 #4 running addressed'],
+        // A restart that ends before the agent's next call is no outage, so the test waits until the agent has noticed.
+        what: 'an engine with live-restore ends',
+        act: ({ hands }) => hands.stopEngine('live-restore'),
+        tells: ['down'],
+        isBlind: true,
+      },
+      {
+        what: 'it restarts as the same engine, and containers run on',
+        act: ({ hands }) => hands.startEngine('live-restore'),
+        tells: ['up, same engine', 'inventory: c1|1 #4 running addressed'],
       },
       {
         what: 'the death of a container is reported',
