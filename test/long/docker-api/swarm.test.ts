@@ -3,7 +3,7 @@
 
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, it, onTestFinished } from 'vitest';
 import type { Bed } from '../../hosts/bed.ts';
 import { NEWER_USR } from '../../hosts/newer-docker.ts';
 import { registryAvailable, registryOf } from '../../hosts/registry.ts';
@@ -41,9 +41,6 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
 
   it('answers captured requests with the statuses and fields of Swarm', () => replay(bed, 'captured.jsonl'));
 
-  it('answers captured requests about containers, images and events as an engine does', () =>
-    replay(bed, 'captured-engine.jsonl'));
-
   it('waits until a stack is deployed, and until it is removed', () => play(bed, 'waiting', NEWEST));
 
   it('says why tasks and updates fail', () => play(bed, 'failures', debian));
@@ -60,3 +57,13 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
 
   it('works on both sides of a partition, and on the last host', () => play(bed, 'faults', NEWEST));
 });
+
+// These answers come from the engines, so the hosts get the Docker whose answers were captured.
+it.skipIf(!available().ok)(
+  'answers captured requests about containers, images and events as an engine does',
+  async () => {
+    const bed = await mesh('e2e-captured', 2, { oldDocker: [1, 2] });
+    onTestFinished(() => bed.down());
+    await replay(bed, 'captured-engine.jsonl');
+  },
+);
