@@ -107,10 +107,11 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
   });
 
   it.each(WAYS)('the standby on h$to takes over, and h$from sets its data aside', async ({ from, to }) => {
-    // The moves and restores have left older copies, which would be set aside too.
+    // The moves and restores have left older copies, which would be set aside too. On the way back, the other copy is the standby.
     for (const { name, aside, copies } of await volumesAt(bed.host(1)))
       if (aside) await tell(bed.host(1), 'volume', 'rm', name);
-      else if (copies.length > 1) await tell(bed.host(1), 'volume', 'rm', name, '--host', `h${to}`);
+      else if (from === 1 && copies.length > 1)
+        await tell(bed.host(1), 'volume', 'rm', name, '--host', `h${to}`);
     await deploy({ copies: 1, every: '2s' });
     const rows = write(from);
     await untilCopied(bed, from, Date.now());
