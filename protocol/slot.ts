@@ -15,7 +15,7 @@ export const slotOf = (service: string, index: number | string): Slot => `${serv
 export function slotService(slot: Slot): string {
   const known = services.get(slot);
   if (known !== undefined) return known;
-  if (services.size >= MOST) services.clear();
+  if (services.size >= MAX_CACHED) services.clear();
   // A slice only refers to the whole string, and maps compare it three times as slowly. Joining its
   // characters makes a string of its own.
   const service = [...slot.slice(0, slot.indexOf('.'))].join('');
@@ -24,7 +24,7 @@ export function slotService(slot: Slot): string {
 }
 
 const services = new Map<Slot, string>();
-const MOST = 10_000;
+const MAX_CACHED = 10_000;
 
 export const slotIndex = (slot: Slot): string => slot.slice(slot.indexOf('.') + 1);
 

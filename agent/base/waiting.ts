@@ -1,5 +1,5 @@
 /** Node's timers run for at most 24 days. A longer timer would fire at once. */
-export const LONGEST_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Resolves after `ms`, or at once if `signal` aborts. The caller must check the signal afterwards. Without `ref` the
@@ -13,7 +13,7 @@ export function delay(ms: number, signal?: AbortSignal, ref = true): Promise<voi
       signal?.removeEventListener('abort', done);
       resolve();
     };
-    const timer = setTimeout(done, Math.min(ms, LONGEST_TIMER_MS));
+    const timer = setTimeout(done, Math.min(ms, MAX_TIMER_MS));
     if (!ref) timer.unref();
     signal?.addEventListener('abort', done, { once: true });
   });
@@ -63,7 +63,7 @@ export function within<T>(
   const first = Promise.race([promise, late.promise]);
   if (typeof limit === 'number') {
     const giveUp = () => late.reject(error?.() ?? noAnswer(limit));
-    const timer = setTimeout(giveUp, Math.min(limit, LONGEST_TIMER_MS));
+    const timer = setTimeout(giveUp, Math.min(limit, MAX_TIMER_MS));
     return first.finally(() => clearTimeout(timer));
   }
   const giveUp = () => late.reject(error?.() ?? limit.reason);

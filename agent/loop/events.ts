@@ -29,7 +29,7 @@ export interface RingBounds {
 }
 
 const BOUNDS: RingBounds = { events: 5_000, fileBytes: 2 * 1024 * 1024 };
-const LONGEST = 2_000;
+const MAX_CHARACTERS = 2_000;
 
 const name = nullable(text(500));
 const shape = object({
@@ -46,9 +46,9 @@ const shape = object({
   by: name,
   caller: name,
   user: name,
-  detail: nullable(text(LONGEST)),
-  cause: nullable(text(LONGEST)),
-  text: text(2 * LONGEST),
+  detail: nullable(text(MAX_CHARACTERS)),
+  cause: nullable(text(MAX_CHARACTERS)),
+  text: text(2 * MAX_CHARACTERS),
 });
 
 /** Checks one event from a file or from another host, which may be of a later version. Throws ShapeError. */

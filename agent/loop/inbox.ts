@@ -21,7 +21,7 @@ const SHARE_BYTES = 128 * 1024;
 const SHARE_MESSAGES = 64;
 /** queue limits for one sender: above the first limit, stop reading; above the second, drop messages */
 const WAITING_BYTES = 1024 * 1024;
-const WAITING_BYTES_MAX = 8 * 1024 * 1024;
+const MAX_WAITING_BYTES = 8 * 1024 * 1024;
 /** memory that a waiting message takes besides its bytes */
 const OVERHEAD_BYTES = 200;
 
@@ -81,7 +81,7 @@ export function createInbox(give: (from: HostId, bytes: Uint8Array) => void): In
     },
     offer(from, bytes) {
       const sender = senderOf(from);
-      if (sender.bytes > WAITING_BYTES_MAX) return false;
+      if (sender.bytes > MAX_WAITING_BYTES) return false;
       take(from, sender, bytes);
       return true;
     },

@@ -55,7 +55,7 @@ const AWAY_MS = 30_000;
  * Longest `stop_grace_period` that a leaving host honours. The engine must kill and remove containers after it; the
  * command's help names the limit.
  */
-const LONGEST_GRACE_MS = 100_000;
+const MAX_GRACE_MS = 100_000;
 
 interface Leaving {
   engine: Pick<RetirableEngine, 'retire' | 'perform'>;
@@ -68,7 +68,7 @@ export async function stopOwnContainers({ engine, loop }: Leaving, log: Log): Pr
   const stopped = new Set<string>();
   const stop = (name: string, claim: ClaimId, graceMs: number): void => {
     if (!stopped.has(name))
-      engine.perform({ op: 'stop', name, claim, graceMs: Math.min(LONGEST_GRACE_MS, graceMs) });
+      engine.perform({ op: 'stop', name, claim, graceMs: Math.min(MAX_GRACE_MS, graceMs) });
     stopped.add(name);
   };
   const stopNew = (state: State): void => {

@@ -1,5 +1,5 @@
 /** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known troubles. */
-import { LONGEST_PAUSE_MS } from '../../protocol/contract/notify.ts';
+import { MAX_PAUSE_MS } from '../../protocol/contract/notify.ts';
 import type { Trouble } from '../../protocol/contract/troubles.ts';
 import { type Context, show } from '../context.ts';
 import { oneLine, type Style, span } from '../output/output.ts';
@@ -38,7 +38,7 @@ export const define: CommandModule['define'] = (command, act) => {
       .description(description)
       .argument('<name>', 'the host, service, domain or kind of a trouble');
   named('mute', 'tell no target of a known trouble for a while')
-    .option('--for <duration>', 'how long; by default 1d', duration(LONGEST_PAUSE_MS, '30d'))
+    .option('--for <duration>', 'how long; by default 1d', duration(MAX_PAUSE_MS, '30d'))
     .action((name: string, options: { for?: number }) =>
       act((context) => mute(context, name, options.for ?? MUTE_MS)),
     );

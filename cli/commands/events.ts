@@ -25,7 +25,7 @@ const DEFAULT_MS = 3_600_000;
 const isGap = (line: EventInfo | EventGap): line is EventGap => line.kind === 'gap';
 
 /** `service.rolled-back`, the longest kind so far. */
-const WIDEST = 19;
+const MAX_KIND_WIDTH = 19;
 
 const paintOf = (kind: string, style: Style): ((text: string) => string) => {
   const tone = toneOfEvent(kind);
@@ -34,7 +34,7 @@ const paintOf = (kind: string, style: Style): ((text: string) => string) => {
 
 /** Formats an event for programs and files: full time, kind and text in one line. */
 const wholeLine = ({ at, kind, text }: EventInfo, style: Style): string =>
-  `${style.dim(at)}  ${paintOf(kind, style)(kind.padEnd(WIDEST))}  ${oneLine(text)}`;
+  `${style.dim(at)}  ${paintOf(kind, style)(kind.padEnd(MAX_KIND_WIDTH))}  ${oneLine(text)}`;
 
 /** `12:00:05  ` */
 const TIME_LETTERS = 10;

@@ -3,7 +3,7 @@ import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import {
   type ListedTarget,
-  LONGEST_PAUSE_MS,
+  MAX_PAUSE_MS,
   TARGET_KINDS,
   type TargetKind,
 } from '../../protocol/contract/notify.ts';
@@ -180,7 +180,7 @@ export const define: CommandModule['define'] = (command, act) => {
     act((context) => test(context, names)),
   );
   ofSome('pause', 'send no alerts for a while')
-    .option('--for <duration>', 'how long; by default 1h', duration(LONGEST_PAUSE_MS, '30d'))
+    .option('--for <duration>', 'how long; by default 1h', duration(MAX_PAUSE_MS, '30d'))
     .action((names: string[], options: { for?: number }) =>
       act((context) => pause(context, names, options.for ?? PAUSE_MS)),
     );

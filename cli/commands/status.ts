@@ -10,7 +10,7 @@ import { describe } from './alerts.ts';
 import type { CommandModule } from './command.ts';
 
 /** More troubles than this would not fit on one screen with their causes. */
-const MOST_TROUBLES = 4;
+const MAX_TROUBLES = 4;
 
 interface Options {
   all?: boolean;
@@ -35,7 +35,7 @@ const riskLines = ({ kind, text, fix, isDismissed }: Risk): string =>
   `${isDismissed ? 'dismissed ' : ''}risk ${kind}: ${oneLine(text)}\n  fix:   ${fix}`;
 
 function draw(status: StatusInfo, isAll: boolean, style: Style): string {
-  const troubles = isAll ? status.troubles : status.troubles.slice(0, MOST_TROUBLES);
+  const troubles = isAll ? status.troubles : status.troubles.slice(0, MAX_TROUBLES);
   const risks = status.risks.filter(({ isDismissed }) => isAll || !isDismissed);
   const [more, dismissed] = [status.troubles.length - troubles.length, status.risks.length - risks.length];
   const rest = [

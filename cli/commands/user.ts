@@ -18,7 +18,7 @@ type Flags = Partial<Record<'stack' | 'domain' | 'mount', string[]>> & {
   expires?: number;
 };
 
-const MOST_BYTES = 1024 * 1024;
+const MAX_BYTES = 1024 * 1024;
 const HEAD = ['user', 'role', 'stacks', 'may add', 'keys', 'expires', 'admitted on'];
 
 const rowOf = ({
@@ -59,7 +59,7 @@ function keysIn(context: Context, file: string): string[] {
   if (/^(?:ssh|ecdsa|sk)-\S+ AAAA/.test(file))
     throw badRequest('give the file of the key, or - and the key on standard input');
   try {
-    const text = readTextFile(file === '-' ? STDIN : resolve(context.io.cwd, file), MOST_BYTES);
+    const text = readTextFile(file === '-' ? STDIN : resolve(context.io.cwd, file), MAX_BYTES);
     const keys = readKeys(text);
     if ('why' in keys) throw badRequest(`${name}: ${keys.why}`);
     if (/^[^#\n]*\b(?:from|expiry-time)=|^[^#\n]*\b(?:cert-authority|verify-required)\b/im.test(text))

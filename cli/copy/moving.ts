@@ -1,14 +1,14 @@
 /** The parts that `volume move` and `host drain --with-data` share. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Copied } from '../../protocol/contract/moves.ts';
-import { keptText, LEAST_BYTES_PER_SECOND } from '../../protocol/shared/moves.ts';
+import { keptText, MIN_BYTES_PER_SECOND } from '../../protocol/shared/moves.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import type { Context } from '../context.ts';
 
 /** A number without a unit is refused, since rsync would read it as KiB and Docker as bytes. */
 function parseRate(text: string): number {
   const rate = /[kmg]/i.test(text) ? parseBytes(text.replace(/\/s$/, '')) : undefined;
-  if (rate === undefined || rate < LEAST_BYTES_PER_SECOND)
+  if (rate === undefined || rate < MIN_BYTES_PER_SECOND)
     throw new InvalidArgumentError('Expected bytes a second with a unit, such as 500k or 20M; at least 64k.');
   return rate;
 }

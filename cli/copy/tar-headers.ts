@@ -2,7 +2,7 @@
 
 export const BLOCK = 512;
 /** Limit for long names and extended attributes, as in Docker's reader. */
-const MOST_EXTENDED_BYTES = 1024 * 1024;
+const MAX_EXTENDED_BYTES = 1024 * 1024;
 
 /** Reads at least one byte and at most `most`. */
 export type Take = (most: number) => Promise<Buffer>;
@@ -83,7 +83,7 @@ export async function readEntry(take: Take): Promise<Entry | null> {
     if (block.every((byte) => byte === 0)) return null;
     const [type, size] = [read(block, 'type'), sizeIn(block)];
     if (![PAX, GLOBAL_PAX, LONG_NAME, LONG_LINK].includes(type)) return entryOf(block, extended);
-    if (!(size >= 0 && size <= MOST_EXTENDED_BYTES)) throw damaged();
+    if (!(size >= 0 && size <= MAX_EXTENDED_BYTES)) throw damaged();
     extended.set(type, (await exactly(take, padded(size))).toString('latin1', 0, size));
   }
 }

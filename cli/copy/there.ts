@@ -8,7 +8,7 @@ import { joinExec } from '../process/exec-session.ts';
 import { isContents, type Target } from './place.ts';
 
 /** longest chain of links to follow, as in Linux */
-const MOST_LINKS = 40;
+const MAX_LINKS = 40;
 
 /** Absolute path in a container. Relative paths begin at its root. */
 export const pathThere = (text: string): string => posix.resolve('/', text);
@@ -58,7 +58,7 @@ export const lookThere = async (context: Context, target: string, path: string):
 export const targetThere = async (context: Context, target: string, text: string): Promise<Target> => {
   let path = pathThere(text);
   let found = await lookThere(context, target, path);
-  for (let links = 0; found?.linkTarget && links < MOST_LINKS; links += 1) {
+  for (let links = 0; found?.linkTarget && links < MAX_LINKS; links += 1) {
     path = found.linkTarget;
     found = await lookThere(context, target, path);
   }

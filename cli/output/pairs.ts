@@ -4,7 +4,7 @@ import type { Style } from './output.ts';
 import { table } from './table.ts';
 
 /** The pairs of eight hosts. Beyond that only those that are not encrypted are listed. */
-const MOST_LISTED = 28;
+const MAX_LISTED = 28;
 
 const WORDS = { encrypted: 'encrypted', changing: 'changing over', down: 'down', 'cut-off': 'cut off' };
 
@@ -21,7 +21,7 @@ export function encryptionLines({ hosts, pairs }: NetworkInfo, style: Style): st
   const kindOf = (name: string): string => hosts.find(({ host }) => host === name)?.wireGuard ?? 'none';
   const all = [...found].sort(([a], [b]) => (a < b ? -1 : 1));
   const open = all.filter(([, { word }]) => word !== WORDS.encrypted);
-  const rows = (all.length > MOST_LISTED ? open : all).map(([key, { ends, word }]) => [
+  const rows = (all.length > MAX_LISTED ? open : all).map(([key, { ends, word }]) => [
     key,
     { text: word, paint: word === WORDS.encrypted ? style.good : style.bad },
     ends.map(kindOf).join(', '),

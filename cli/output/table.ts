@@ -6,7 +6,7 @@ export type Cell = string | { text: string; paint: (text: string) => string };
 
 const GAP = 2;
 /** A longer sentence moves out of its column, below the row. */
-const MOST_LINES = 2;
+const MAX_LINES = 2;
 const BELOW = '    ';
 
 const textOf = (cell: Cell | undefined): string =>
@@ -33,7 +33,7 @@ const lastCell = (cell: Cell | undefined, start: number, width: number | undefin
   const text = textOf(cell) || '-';
   if (width === undefined || start + text.length <= width) return paintedAs(cell, text);
   const beside = wrap(text, width - start);
-  const isBelow = beside.length > MOST_LINES;
+  const isBelow = beside.length > MAX_LINES;
   const lines = isBelow ? ['', ...wrap(text, width - BELOW.length)] : beside;
   return lines.map((line) => paintedAs(cell, line)).join(`\n${isBelow ? BELOW : ' '.repeat(start)}`);
 };

@@ -9,7 +9,7 @@ import { reasonOf } from './shell.ts';
 /** The overlay network of a new host takes some seconds, and so do the other hosts' routes to it. */
 const PATHS_MS = 30_000;
 /** One check may take that long on a slow host, so the number of checks counts too. */
-const LEAST_CHECKS = 6;
+const MIN_CHECKS = 6;
 
 /** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */
 function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkInfo): string[] {
@@ -48,7 +48,7 @@ export async function tryPaths(
     const found = await check();
     const [faults, advice] =
       typeof found === 'string' ? [[found], []] : [faultsOf(name, others, found), found.advice];
-    if (isEnough(faults) || (checks >= LEAST_CHECKS && performance.now() > end))
+    if (isEnough(faults) || (checks >= MIN_CHECKS && performance.now() > end))
       return { faults, advice: advice ?? [] };
     await sleep(2_000);
   }

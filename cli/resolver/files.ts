@@ -34,7 +34,7 @@ export interface Edit {
   after: string | null;
 }
 
-const LINKS_MAX = 8;
+const MAX_LINKS = 8;
 
 const isLink = (path: string): boolean =>
   lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ?? false;
@@ -46,7 +46,7 @@ export function filesBelow(root: string): Files {
     let at = '/';
     for (let links = 0; left.length > 0; ) {
       const next = resolve(at, left.shift() ?? '');
-      if (!isLink(join(root, next)) || ++links > LINKS_MAX) {
+      if (!isLink(join(root, next)) || ++links > MAX_LINKS) {
         at = next;
         continue;
       }

@@ -14,7 +14,7 @@ const headOf = (line: string): string =>
 /** Marks a file that shoal has created, so that removing our lines removes the file too. */
 const MADE = '# The file was made for it.';
 /** number of servers that programs read */
-const SERVERS_MAX = 3;
+const MAX_SERVERS = 3;
 
 /** Finds the program that overwrites the file, by the comment it leaves there. */
 const WRITERS = /^[#;].*\b(NetworkManager|resolvconf|dhclient|dhcpcd|cloud-init|connman|netconfig)\b/im;
@@ -78,9 +78,9 @@ export const resolvConf: Resolver = {
             `${PATH} has the option rotate, so programs also ask other servers for ${domain}: remove the option`,
           ]
         : []),
-      ...(serversIn(theirs).length >= SERVERS_MAX
+      ...(serversIn(theirs).length >= MAX_SERVERS
         ? [
-            `${PATH} has ${SERVERS_MAX} other servers, but programs read only ${SERVERS_MAX} in all: they now ignore the last one`,
+            `${PATH} has ${MAX_SERVERS} other servers, but programs read only ${MAX_SERVERS} in all: they now ignore the last one`,
           ]
         : []),
     ];

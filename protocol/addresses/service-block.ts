@@ -12,9 +12,9 @@ const BLOCKS = 14 << 16;
 export const SERVICE_RANGE = `${addressIn(FIRST_BLOCK, 0)}-${addressIn(FIRST_BLOCK + BLOCKS - 1, 255)}`;
 
 /** Most replicas that have an address each. */
-export const MOST_SLOT_ADDRESSES = 253;
+export const MAX_SLOT_ADDRESSES = 253;
 
-export const serviceAddressIn = (block: Block): string => addressIn(block, MOST_SLOT_ADDRESSES + 1);
+export const serviceAddressIn = (block: Block): string => addressIn(block, MAX_SLOT_ADDRESSES + 1);
 
 export const isServiceBlock = (block: unknown): block is Block =>
   Number.isInteger(block) && Number(block) >= FIRST_BLOCK && Number(block) < FIRST_BLOCK + BLOCKS;

@@ -1,14 +1,14 @@
 /** What the mesh knows of a tag from its checks of the registry. One duty for each tag holds it, for all stacks. */
 import { hash32 } from '../random.ts';
 import { readDuty } from '../records/duty.ts';
-import { MOST_PLATFORMS } from '../services/platforms.ts';
+import { MAX_PLATFORMS } from '../services/platforms.ts';
 import type { State } from '../state.ts';
 import { LAST_DATE_MS } from '../time.ts';
 import { integer, list, object, text } from '../wire/shape.ts';
 
-export const MOST_LEFT = 100;
-export const MOST_UNFIT = 20;
-export const MOST_CHARACTERS = 500;
+export const MAX_LEFT = 100;
+export const MAX_UNFIT = 20;
+export const MAX_CHARACTERS = 500;
 
 const shape = object({
   at: integer(0, LAST_DATE_MS),
@@ -18,11 +18,11 @@ const shape = object({
   /** when a check first found this digest */
   since: integer(0, LAST_DATE_MS),
   /** none: not known */
-  platforms: list(text(40), MOST_PLATFORMS),
+  platforms: list(text(40), MAX_PLATFORMS),
   /** ids of the services that have left this digest; their history forgets that after ten versions */
-  left: list(text(30), MOST_LEFT),
+  left: list(text(30), MAX_LEFT),
   /** services whose hosts cannot run this digest */
-  unfit: list(object({ id: text(30), why: text(MOST_CHARACTERS) }), MOST_UNFIT),
+  unfit: list(object({ id: text(30), why: text(MAX_CHARACTERS) }), MAX_UNFIT),
 });
 export type LastCheck = ReturnType<typeof shape>;
 

@@ -1,6 +1,6 @@
 /** Tells why a service never gets a digest automatically: it has had that digest before (rule I4). */
 
-import { MOST_REFUSED, refusedInBackup } from '../services/auto-release.ts';
+import { MAX_REFUSED, refusedInBackup } from '../services/auto-release.ts';
 import { versionsOf } from '../services/history.ts';
 import { droppedImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
@@ -51,5 +51,5 @@ export function refusedDigests(state: State, { tag }: UpdateSet, service: Servic
   ]);
   return [...known]
     .flatMap((digest) => (digest && refusalOf(state, service, digest, last) ? digest : []))
-    .slice(0, MOST_REFUSED);
+    .slice(0, MAX_REFUSED);
 }

@@ -3,18 +3,18 @@ import { dependenciesAmong, followersOf } from '../autoupdate/followers.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { HOST_PORTS_GROUP, TASK_GROUP } from '../records/generation.ts';
 import { writingAsOf } from '../records/write.ts';
-import { AUTO_GROUP, type AutoValue, ENDED_GROUP, MOST_TRIED } from '../services/auto-release.ts';
+import { AUTO_GROUP, type AutoValue, ENDED_GROUP, MAX_TRIED } from '../services/auto-release.ts';
 import { NEXT_GROUP } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
-import { beginCommand, misfitOf, writeGroup } from '../services/write.ts';
+import { beginCommand, specSizeFault, writeGroup } from '../services/write.ts';
 import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import type { Hlc } from '../time.ts';
 import { forced } from './followers.ts';
 import { withImage } from './pin.ts';
 import { type PlatformFindings, processorFault, storePlatforms } from './platforms.ts';
-import { misfitOfRelease, writeRelease } from './release.ts';
+import { releaseSizeFault, writeRelease } from './release.ts';
 
 /** An image with tag and digest. No platforms: they are not known. */
 interface NewImage {
@@ -44,8 +44,8 @@ export function whyUnfit(state: State, service: Service, found: NewImage): strin
   const wanted = wantedOf(service, found.image);
   return (
     processorFault(state, wanted, findingsOf(found)) ??
-    misfitOf(state, wanted.spec) ??
-    misfitOfRelease(state, wanted)
+    specSizeFault(state, wanted.spec) ??
+    releaseSizeFault(state, wanted)
   );
 }
 
@@ -64,7 +64,7 @@ export function releaseImage(state: State, services: readonly Service[], found: 
       ({ service, condition, required }) => ({ service, condition, required, since: stampOf(service) }),
     );
     const own = services.includes(held) ? [digestOf(image) ?? ''] : [];
-    const tried = [...own, ...(held.auto?.tried ?? [])].slice(0, MOST_TRIED);
+    const tried = [...own, ...(held.auto?.tried ?? [])].slice(0, MAX_TRIED);
     writingAsOf(state, stampOf(held.name), () => {
       writeGroup(state, held.id, AUTO_GROUP, {
         image,

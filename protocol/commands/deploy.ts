@@ -25,9 +25,9 @@ import { isJob, otherKeysOf, type Service } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
 import {
   createService,
-  misfitOf,
   removeService,
   resumeUpdate,
+  specSizeFault,
   writeGroup,
   writePin,
 } from '../services/write.ts';
@@ -53,7 +53,7 @@ import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
 import { refuseProcessors, storePlatforms } from './platforms.ts';
 import { refusePorts, settlePorts } from './ports.ts';
-import { awaitedBy, DROPPED, dropRelease, misfitOfRelease, type Renewal, writeRelease } from './release.ts';
+import { awaitedBy, DROPPED, dropRelease, type Renewal, releaseSizeFault, writeRelease } from './release.ts';
 import { pruneNotes, renewalOf, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
@@ -140,8 +140,8 @@ function checkAll(state: State, command: Deploy, ids: Prepared['ids']): Checked[
       checkImage(given) ??
       scheduleFault(state.calendar, given) ??
       (exact ? bypassOf(wanted.spec) : socketFault(given)) ??
-      misfitOf(state, wanted.spec) ??
-      misfitOfRelease(state, wanted);
+      specSizeFault(state, wanted.spec) ??
+      releaseSizeFault(state, wanted);
     if (misfit) return failure('BAD_SPEC', misfit);
     checked.push(wanted);
   }
@@ -244,7 +244,11 @@ function deployOne(
   }
   if (changed.length === 0) return { ...about, id: held.id, result: 'unchanged', changed, changes: [] };
   return {
-    ...{ ...about, id: held.id, result: 'updated', changed, changes },
+    ...about,
+    id: held.id,
+    result: 'updated',
+    changed,
+    changes,
     notes: [...notes, ...ofVolumes],
   };
 }

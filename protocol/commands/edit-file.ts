@@ -3,7 +3,7 @@ import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
 import { changedAt, detailsOf, writeDetails } from '../objects/files/details.ts';
 import { newestOf } from '../objects/files/versions.ts';
-import { rowMisfit } from '../records/write.ts';
+import { rowSizeFault } from '../records/write.ts';
 import { isFailure } from '../services/find.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
@@ -19,7 +19,7 @@ export function editFile(
   const held = newestOf(table, kind, name);
   if (version === null && held) return nameTaken(kind, name);
   if (version !== null && (!held || changedAt(table, held.id) !== version)) return STALE;
-  const misfit = rowMisfit(state.config.tunables, 'Labels', {
+  const misfit = rowSizeFault(state.config.tunables, 'Labels', {
     writes: 1,
     value: { labels, createdAt: state.wall },
   });

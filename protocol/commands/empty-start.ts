@@ -128,11 +128,11 @@ function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: reado
     : shortName(other) === shortName({ name: spec.Name, stack });
 }
 
-const MOST_NAMED = 3;
+const MAX_NAMED = 3;
 
 function listed(former: readonly Former[]): string {
   const names = former.map(({ name, host }) => `${name} on ${host}`);
-  return fewOf(names, MOST_NAMED);
+  return fewOf(names, MAX_NAMED);
 }
 
 /** Names the hosts that have files in a folder for which the command has chosen another host. */

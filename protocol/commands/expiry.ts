@@ -8,7 +8,7 @@ import { isOfSource, madeOf } from '../data/volumes/of-slot.ts';
 import { specsAfter } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
 import { list, put, read, remove } from '../objects/store.ts';
-import { MOST_VOLUMES, type StackVolumes, stackVolumes } from '../objects/types/stack-volumes.ts';
+import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../objects/types/stack-volumes.ts';
 import { minuteText } from '../queries/domains.ts';
 import { membersOf } from '../queries/stacks.ts';
 import { jobTime } from '../schedules/ticks.ts';
@@ -70,7 +70,7 @@ function lifetimeOf(state: State, command: Command, stack: string, { expiry }: S
 
 /** A volume that the record has no room for is never deleted. */
 export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: StackVolumes): void {
-  const value = { volumes: volumes.slice(0, MOST_VOLUMES), expiry };
+  const value = { volumes: volumes.slice(0, MAX_VOLUMES), expiry };
   if (value.volumes.length === 0 && !value.expiry) remove(state, stackVolumes, stack);
   else put(state, stackVolumes, stack, value);
 }

@@ -3,7 +3,7 @@ import type { Failure } from '../contract/errors.ts';
 import { guestOwner, takeAddress } from '../network/address-owners.ts';
 import { blockOf, leasesOf } from '../network/lease.ts';
 import { type GuestBody, lease } from '../records/lease.ts';
-import { rowMisfit, writeRow } from '../records/write.ts';
+import { rowSizeFault, writeRow } from '../records/write.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { readStored } from '../wire/shape.ts';
@@ -29,7 +29,7 @@ export function setGuest(state: State, change: GuestChange): { address: string }
   const { host, guests = [], ...rest } = own;
   const others = guests.filter((guest) => guest.number !== number);
   const body = { ...rest, guests: change.guest ? [...others, { ...change.guest, number }] : others };
-  if (!readStored(lease.parse, body, '') || rowMisfit(state.config.tunables, 'block', body))
+  if (!readStored(lease.parse, body, '') || rowSizeFault(state.config.tunables, 'block', body))
     return failure(
       'BAD_REQUEST',
       'the container has too many networks, aliases or resolvers, or too long ones',

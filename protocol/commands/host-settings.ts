@@ -4,13 +4,13 @@ import type { Failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { availabilityOf, hostName, labelsOf, presentHosts } from '../membership/view.ts';
-import { misfitsOf } from '../placement/misfits.ts';
+import { misplacedTasks } from '../placement/misfits.ts';
 import { taskName } from '../placement/task-name.ts';
 import { hostInfo } from '../queries/hosts.ts';
 import { labelGroup } from '../records/label.ts';
 import { isWorker } from '../records/member.ts';
 import { MAX_LABEL_LENGTH } from '../records/node.ts';
-import { rowMisfit, writeAt } from '../records/write.ts';
+import { rowSizeFault, writeAt } from '../records/write.ts';
 import { findHost, isFailure } from '../services/find.ts';
 import { failure } from '../shared/errors.ts';
 import { NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../shared/labels.ts';
@@ -45,13 +45,13 @@ export function labelHost(
     writeLabels(state, id, changes);
     if (changes.length > 0) happened(state, { kind: 'host.labelled', host: id, by: state.self });
   });
-  return isFailure(labelled) ? labelled : { ...Object(labelled), notes: misfitNotes(state) };
+  return isFailure(labelled) ? labelled : { ...Object(labelled), notes: misplacedNotes(state) };
 }
 
 /** Says which tasks will move, and which stay on a host that their constraints rule out (rule C47). */
-const misfitNotes = (state: State): string[] =>
+const misplacedNotes = (state: State): string[] =>
   [...state.services.values()]
-    .flatMap((service) => misfitsOf(state, service))
+    .flatMap((service) => misplacedTasks(state, service))
     .map(({ claim: { row }, unmet, stays }) => {
       const [task, host] = [taskName(state, row.id), `${hostName(state, row.origin)}, which is ${unmet}`];
       return stays === null ? `${task} will move from ${host}` : `${task} stays on ${host}: ${stays}`;
@@ -63,7 +63,7 @@ type LabelChanges = [group: string, value: string | undefined][];
 function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges | Failure {
   const changes = [...Object.entries(set), ...remove.map((key): [string, undefined] => [key, undefined])];
   for (const [key, value] of changes) {
-    const misfit = rowMisfit(state.config.tunables, labelGroup(key), { value });
+    const misfit = rowSizeFault(state.config.tunables, labelGroup(key), { value });
     if (misfit) return failure('BAD_REQUEST', misfit);
     if (key === PUBLIC_ADDRESS_LABEL && !addressesIn(value ?? ''))
       return failure(

@@ -2,7 +2,7 @@
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { bypassOf } from '../domains/access/guards.ts';
-import { findRule, misfitOfRule } from '../domains/access/rules.ts';
+import { accessRuleFault, findRule } from '../domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf, writtenLabels } from '../domains/routes.ts';
 import { maintainerOf } from '../objects/readers.ts';
 import { hasOpenLabels } from '../services/private.ts';
@@ -75,7 +75,7 @@ function lockFault(state: State, spec: ServiceSpec, text: string): string | null
   const lock = readLock(text);
   if ('why' in lock) return `label ${ACCESS_LABEL}: ${lock.why}`;
   const rule = findRule(state, lock.rule);
-  return typeof rule === 'string' ? rule : (misfitOfRule(rule, spec) ?? bypassOf(spec));
+  return typeof rule === 'string' ? rule : (accessRuleFault(rule, spec) ?? bypassOf(spec));
 }
 
 /** Finds a route that has a rule now, in this service or another, and would have none. */

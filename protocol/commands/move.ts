@@ -26,7 +26,7 @@ export interface Move {
 }
 
 /** Most hosts whose reasons one error names. */
-const MOST_REASONS = 3;
+const MAX_REASONS = 3;
 
 /** Says what has to be copied from this host, or why the tasks could not run on the other one. */
 export function planMove(state: State, volume: string, to: HostId): Move | Failure {
@@ -77,7 +77,7 @@ export function bestHostFor(state: State, volume: string): HostId | Failure {
   const refusals = others.map((host) => planMove(state, volume, host)).filter(isFailure);
   const [first] = refusals;
   if (!first) return failure('UNREACHABLE', `there is no other host for ${volume}`);
-  const reasons = [...new Set(refusals.map(({ message }) => message))].slice(0, MOST_REASONS);
+  const reasons = [...new Set(refusals.map(({ message }) => message))].slice(0, MAX_REASONS);
   return failure(first.code, `no other host can take ${volume}, so it stays: ${reasons.join('; ')}`);
 }
 

@@ -7,7 +7,7 @@ import { newestOf, type Version, versions } from '../objects/files/versions.ts';
 import { FILE_TYPES } from '../objects/index.ts';
 import { newId, removeService } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
-import { MOST_BYTES, MOST_STACK_BYTES } from '../shared/files.ts';
+import { MAX_BYTES, MAX_STACK_BYTES } from '../shared/files.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 
@@ -15,7 +15,7 @@ import { sameValue } from '../wire/same.ts';
  * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
  * (`config.ts`), so one host could write all files.
  */
-const MOST_MESH_BYTES = 16 * 1024 * 1024;
+const MAX_MESH_BYTES = 16 * 1024 * 1024;
 
 /** Versions for new content, which are not written yet. */
 export interface Prepared {
@@ -56,7 +56,7 @@ export function prepareFiles(
   };
 }
 
-const MESH_FULL = `configs and secrets of all stacks together have ${inMb(MOST_MESH_BYTES)} at most: remove some, or put large files into an image or a volume`;
+const MESH_FULL = `configs and secrets of all stacks together have ${inMb(MAX_MESH_BYTES)} at most: remove some, or put large files into an image or a volume`;
 
 const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
@@ -64,9 +64,9 @@ const sizeOf = (all: readonly { length: number }[]): number =>
 function faultOf({ kind, name, bytes }: Content): string | null {
   const { pattern, advice: rule } = FILE_TYPES[kind].names;
   if (!pattern.test(name)) return `'${name}' is no name of a ${kind}: ${rule}`;
-  if (bytes.length <= MOST_BYTES[kind]) return null;
+  if (bytes.length <= MAX_BYTES[kind]) return null;
   const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
-  return `${kind} ${name} has ${bytes.length} bytes, at most ${MOST_BYTES[kind]} are possible: ${advice}`;
+  return `${kind} ${name} has ${bytes.length} bytes, at most ${MAX_BYTES[kind]} are possible: ${advice}`;
 }
 
 /**
@@ -76,15 +76,15 @@ function faultOf({ kind, name, bytes }: Content): string | null {
 function versionsInTheWay({ table }: State, unneeded: ReadonlySet<Version>, added: number): Version[] | null {
   const total = (found: readonly Version[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
   const all = total(versions(table)) + added;
-  if (all <= MOST_MESH_BYTES) return [];
-  return all - total([...unneeded]) <= MOST_MESH_BYTES ? [...unneeded] : null;
+  if (all <= MAX_MESH_BYTES) return [];
+  return all - total([...unneeded]) <= MAX_MESH_BYTES ? [...unneeded] : null;
 }
 
 /** Returns why the files that a stack is deployed with are too large together, or null. */
 function stackFault(contents: readonly Content[], stack: string | null): string | null {
   const total = sizeOf(contents.map(({ bytes }) => bytes));
-  if (stack === null || total <= MOST_STACK_BYTES) return null;
-  return `the files of stack ${stack} have ${total} bytes together, at most ${MOST_STACK_BYTES} are possible: put large ones into an image or a volume`;
+  if (stack === null || total <= MAX_STACK_BYTES) return null;
+  return `the files of stack ${stack} have ${total} bytes together, at most ${MAX_STACK_BYTES} are possible: put large ones into an image or a volume`;
 }
 
 function inMb(bytes: number): string {

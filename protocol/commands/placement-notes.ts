@@ -37,7 +37,7 @@ function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): str
 }
 
 /** A deploy names at most this many workers for each service. `shoal why` names all. */
-const MOST_WORKERS = 3;
+const MAX_WORKERS = 3;
 
 /** Names the workers that meet the constraints only by their own word, and so get no secret (rule S3). */
 function workerNotes(state: State, spec: ServiceSpec): string[] {
@@ -55,10 +55,8 @@ function workerNotes(state: State, spec: ServiceSpec): string[] {
     if (!secret || missing.every(({ subject }) => hasManager && subject === 'node.role')) return [];
     return `${spec.Name}: the worker ${hostName(state, host)} gets no key for secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
   });
-  const rest = notes.length - MOST_WORKERS;
-  return rest > 0
-    ? [...notes.slice(0, MOST_WORKERS), `${spec.Name}: the same holds for ${rest} more`]
-    : notes;
+  const rest = notes.length - MAX_WORKERS;
+  return rest > 0 ? [...notes.slice(0, MAX_WORKERS), `${spec.Name}: the same holds for ${rest} more`] : notes;
 }
 
 const orderNotes = (spec: ServiceSpec): string[] =>

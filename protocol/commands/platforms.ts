@@ -7,7 +7,7 @@ import { RUN } from '../records/claim.ts';
 import { describeHost } from '../services/constraints/describe.ts';
 import { type Described, isMet, parseConstraint } from '../services/constraints/parse.ts';
 import { containerOptions } from '../services/options/index.ts';
-import { MOST_IMAGES, MOST_PLATFORMS, PLATFORMS_GROUP, storedPlatforms } from '../services/platforms.ts';
+import { MAX_IMAGES, MAX_PLATFORMS, PLATFORMS_GROUP, storedPlatforms } from '../services/platforms.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
@@ -60,7 +60,7 @@ function learnt(state: State, wanted: Wanted, findings: PlatformFindings | undef
   if (platforms === undefined || platforms.length === 0) return platforms;
   const proven = provenHosts(state, wanted).filter((host) => !fits(platforms, host));
   const all = [...new Set([...platforms, ...proven.map(platformOf)])];
-  return all.length <= MOST_PLATFORMS && all.every((one) => PLATFORM.test(one)) ? all : [];
+  return all.length <= MAX_PLATFORMS && all.every((one) => PLATFORM.test(one)) ? all : [];
 }
 
 /** A client that repeats the list means it for a new image too. An emptied list lifts its limit. */
@@ -157,7 +157,7 @@ export function storePlatforms(
   const before = stored.find((one) => one.image === image)?.platforms;
   const platforms = learnt(state, wanted, findings) ?? before;
   if (platforms === undefined || (platforms.length === 0 && before === undefined)) return [];
-  const all = [{ image, platforms }, ...stored.filter((one) => one.image !== image)].slice(0, MOST_IMAGES);
+  const all = [{ image, platforms }, ...stored.filter((one) => one.image !== image)].slice(0, MAX_IMAGES);
   if (!sameValue(all, stored)) writeGroup(state, id, PLATFORMS_GROUP, all);
   if (!isGlobal(spec) || containerOptions(spec).platform !== undefined) return [];
   const unfit = hostsFor(state, spec).filter((host) => !fits(platforms, host));

@@ -13,7 +13,7 @@ import { liveHosts } from '../membership/view.ts';
 import { unmetOf } from '../placement/awaited.ts';
 import { hasRun, waitFor } from '../placement/order.ts';
 import type { ReasonOf } from '../reasons/reason.ts';
-import { rowMisfit, writingAsOf } from '../records/write.ts';
+import { rowSizeFault, writingAsOf } from '../records/write.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease, type NextValue } from '../services/next-release.ts';
 import { modeOf } from '../services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
@@ -119,14 +119,14 @@ export function amendRelease(state: State, { id, spec: held, next }: Service, sp
 }
 
 /** A release that waits stands in one row. Returns why it would not fit, or null. */
-export function misfitOfRelease(
+export function releaseSizeFault(
   state: State,
   { held, spec }: { held?: Service; spec: ServiceSpec },
 ): string | null {
   const order = spec.Labels?.[DEPENDS_ON_LABEL];
   if (!held || order === undefined) return null;
   const room = { spec, awaits: ' '.repeat(4 * order.length + FOUND_BYTES) };
-  const misfit = rowMisfit(state.config.tunables, NEXT_GROUP, room);
+  const misfit = rowSizeFault(state.config.tunables, NEXT_GROUP, room);
   return (
     misfit && `service ${spec.Name} is too large for depends_on (${misfit}): move long values into a config`
   );

@@ -124,7 +124,8 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
   });
   steps.sort((a, b) => dependantsOf(a.service, all) - dependantsOf(b.service, all));
   const returns = steps.map(({ service, to, spec }) => ({
-    ...{ service: service.name, to },
+    service: service.name,
+    to,
     changes: spec ? changesOf(service.spec, spec) : [DROPPED],
   }));
   const asks = steps.flatMap((step) => (isRisky(state, step) ? step.service.name : []));
@@ -146,8 +147,10 @@ function awaitedBy(state: State, { service }: Step, steps: readonly Step[]): Awa
     .filter(({ service: other, spec }) => spec !== null && runs(service) && runs(other))
     .filter((step) => step.service.dependsOn.some((one) => one.service === service.ownName && !one.restart))
     .map(({ service: { ownName } }) => ({
-      ...{ service: ownName, condition: 'service_started' as const },
-      ...{ required: false, since: state.meta.hlc },
+      service: ownName,
+      condition: 'service_started' as const,
+      required: false,
+      since: state.meta.hlc,
     }));
 }
 

@@ -15,7 +15,7 @@ import { historyOf, previousVersion, versionNumbered, withMade } from '../servic
 import { NEXT_GROUP } from '../services/next-release.ts';
 import { isGlobal, type Service, scaledTo } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
-import { misfitOf, writeChanges, writePin } from '../services/write.ts';
+import { specSizeFault, writeChanges, writePin } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
 import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
@@ -107,7 +107,7 @@ function missing(state: State, { id }: Service, to: number | undefined): string 
 function write(state: State, service: Service, spec: ServiceSpec): DeployResult | Failure {
   const checked = checkStored({ ...spec, Name: service.ownName });
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
-  const misfit = scheduleFault(state.calendar, spec) ?? misfitOf(state, spec) ?? bypassOf(spec);
+  const misfit = scheduleFault(state.calendar, spec) ?? specSizeFault(state, spec) ?? bypassOf(spec);
   if (misfit) return failure('BAD_SPEC', misfit);
   const changes = changesOf(service.spec, spec);
   const changed = writeChanges(state, service.id, spec);

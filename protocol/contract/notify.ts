@@ -37,7 +37,7 @@ export interface AlertMessage {
 }
 
 /** The longest pause. Each pause ends by itself, so that nobody forgets one. */
-export const LONGEST_PAUSE_MS = 30 * 86_400_000;
+export const MAX_PAUSE_MS = 30 * 86_400_000;
 
 export interface ListedTarget {
   name: string;

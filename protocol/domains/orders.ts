@@ -34,7 +34,7 @@ const DAY = 24 * HOUR;
 /** Pauses after the first refusals. Let's Encrypt allows five failed challenges an hour for a name. */
 const REFUSAL_PAUSES = [2 * MINUTE, 10 * MINUTE, 30 * MINUTE, HOUR, 2 * HOUR, 4 * HOUR];
 /** Let's Encrypt blocks a name after 1,152 failures in a row. At three tries a day, that takes over a year. */
-const LONGEST_PAUSE = 8 * HOUR;
+const MAX_PAUSE = 8 * HOUR;
 /** First pause after an interrupted try. It doubles with each further try. */
 const BREAK_PAUSE = 2_000;
 /**
@@ -142,15 +142,15 @@ function renewalAt(state: State, certificate: Certificate, areHostsMissing: bool
 
 function pauseAfter({ fault, tries, refusals }: Order, areHostsMissing: boolean): Millis {
   if (fault?.isRefusal)
-    return Math.max(areHostsMissing ? HOUR : 0, REFUSAL_PAUSES[refusals - 1] ?? LONGEST_PAUSE);
+    return Math.max(areHostsMissing ? HOUR : 0, REFUSAL_PAUSES[refusals - 1] ?? MAX_PAUSE);
   return tries === 0 ? 0 : BREAK_PAUSE * 2 ** (tries - refusals - 1);
 }
 
 /** A short-lived certificate gets about ten tries in the last third of its lifetime, but at most one an hour. */
 const longestPause = (certificate: Certificate | null): Millis =>
   certificate
-    ? Math.min(LONGEST_PAUSE, Math.max(HOUR, (certificate.notAfter - certificate.notBefore) / 30))
-    : LONGEST_PAUSE;
+    ? Math.min(MAX_PAUSE, Math.max(HOUR, (certificate.notAfter - certificate.notBefore) / 30))
+    : MAX_PAUSE;
 
 /** True if a document exists, and another host is about to send its missing pieces or its key. */
 function isOnItsWay(state: State, kind: DomainKind, name: string): boolean {

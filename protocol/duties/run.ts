@@ -20,7 +20,7 @@ const CATCH_UP_MS = 3_000;
 const UNHEARD_MS = 30_000;
 const FIRST_PAUSE_MS = 2_000;
 /** limit on the pause that a receiver may ask for */
-const LONGEST_ASKED_MS = 3_600_000;
+const MAX_ASKED_MS = 3_600_000;
 
 /** Called once a second. Without any subject it costs a few lookups. */
 export function runDuties(state: State): void {
@@ -90,7 +90,7 @@ export function onOutcome(state: State, token: number, outcome: Outcome): void {
   }
   const tries = Math.min(MAX_TURN, (failure?.tries ?? 0) + 1);
   const usualMs = Math.min(duty.longestPauseMs, FIRST_PAUSE_MS * 2 ** (tries - 1));
-  const pauseMs = Math.ceil(Math.max(usualMs, Math.min(LONGEST_ASKED_MS, outcome.retryAfterMs || 0)));
+  const pauseMs = Math.ceil(Math.max(usualMs, Math.min(MAX_ASKED_MS, outcome.retryAfterMs || 0)));
   const error = shorten(outcome.error, ERROR_LENGTH);
   log(state, 'warn', 'a duty has failed', { duty: dutyId(duty.type, subject), error, tries });
   writeTurn(state, held, memory, { tries, error, at: Math.max(0, Math.floor(state.wall)), pauseMs });

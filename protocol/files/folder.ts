@@ -3,7 +3,7 @@ import { decode, encode } from '../wire/codec.ts';
 import { bytes, type Check, integer, list, object, optional, ShapeError, text } from '../wire/shape.ts';
 
 /** Maximum number of files and folders in one packed folder. */
-const MOST_FILES = 500;
+const MAX_FILES = 500;
 
 const LAST_ID = 2 ** 32 - 2;
 
@@ -25,7 +25,7 @@ const file = object({
 });
 type PackedFile = ReturnType<typeof file>;
 
-const files = list(file, MOST_FILES);
+const files = list(file, MAX_FILES);
 
 /** Throws a ShapeError for a wrong path. The same files always give the same bytes. */
 export const packFolder = (given: readonly unknown[]): Uint8Array =>

@@ -133,14 +133,14 @@ export function noteRepaired(state: State, from: HostId, fresh: Row[]): void {
     peer.pauseMs = 0;
     peer.nextRepairAt = state.now + state.config.tunables.repairAfterMs;
   }
-  if (fresh.length <= FLOOD_LIMIT) for (const row of fresh) state.gossip.outbox.set(rowKey(row), row);
+  if (fresh.length <= MAX_FLOODED) for (const row of fresh) state.gossip.outbox.set(rowKey(row), row);
 }
 
 /**
  * Above this number repaired rows are not flooded on: a new host gets its whole state by repair, and the
  * other hosts have it already.
  */
-const FLOOD_LIMIT = 200;
+const MAX_FLOODED = 200;
 
 function sendRows(state: State, to: HostId, rows: Row[]): void {
   for (const part of inParts(inOrderOfTrust(rows), state.config.tunables.batchBytes)) {

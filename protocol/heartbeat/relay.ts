@@ -14,7 +14,7 @@ const RELAYS_PER_BEAT = 3;
  * change on idle hosts
  */
 const RELAY_CYCLE = 15;
-const RELAY_MAX_AGE_MS = 60_000;
+const MAX_RELAY_AGE_MS = 60_000;
 
 /** Picks the next loads for one receiver, in turn, and moves its cursor on. */
 export function pickRelays(links: Links, receiver: Link, now: Millis): RelayedLoad[] {
@@ -25,7 +25,7 @@ export function pickRelays(links: Links, receiver: Link, now: Millis): RelayedLo
     const link = links.active[(receiver.relayCursor + i) % cycle];
     if (link?.load === undefined || link === receiver) continue;
     const ageMs = now - link.loadAt;
-    if (ageMs <= RELAY_MAX_AGE_MS) picked.push({ short: idShort(link.peer.host), load: link.load, ageMs });
+    if (ageMs <= MAX_RELAY_AGE_MS) picked.push({ short: idShort(link.peer.host), load: link.load, ageMs });
   }
   receiver.relayCursor = (receiver.relayCursor + RELAYS_PER_BEAT) % cycle;
   return picked;
@@ -42,7 +42,7 @@ export function readRelays(
 ): { host: HostId; load: Load; ageMs: Millis }[] {
   return relayed.flatMap(({ short, load, ageMs }) => {
     const link = links.byShort.get(short);
-    if (!link || ageMs > RELAY_MAX_AGE_MS || link.peer.watch) return [];
+    if (!link || ageMs > MAX_RELAY_AGE_MS || link.peer.watch) return [];
     if (link.load !== undefined && now - link.loadAt <= ageMs) return [];
     return [{ host: link.peer.host, load, ageMs }];
   });

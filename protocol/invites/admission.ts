@@ -8,7 +8,7 @@ import { encode } from '../wire/codec.ts';
 const KEY_BYTES = 32;
 export const ADMISSION_BYTES = KEY_BYTES + 64;
 /** Most admissions that a host keeps and shows. */
-export const MOST_ADMISSIONS = 16;
+export const MAX_ADMISSIONS = 16;
 
 const signedBytes = ({ identity }: State, host: HostId): Uint8Array =>
   encode(['shoal pass 1', identity.mesh, host]);

@@ -73,8 +73,8 @@ export function surplusText(state: State): string | null {
     .slice(0, invite.uses)
     .map(({ host }) => host);
   if (first.includes(state.self)) return null;
-  const names = sortedNames(state, first).slice(0, MOST_NAMED).join(', ');
+  const names = sortedNames(state, first).slice(0, MAX_NAMED).join(', ');
   return `the invite was for ${hostsText(invite.uses)}, and is used up by ${names}: ask for a new one (shoal invite)`;
 }
 
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;

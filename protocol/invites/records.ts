@@ -5,7 +5,7 @@ import type { HostId } from '../identity.ts';
 import { agreedWall } from '../membership/clocks.ts';
 import { hostState, isOnlyMember, knownHosts } from '../membership/view.ts';
 import { list, namesakesOf, put, read, remove } from '../objects/store.ts';
-import { type InviteNote, MOST_INVITES, madeInvites, removedInvite } from '../objects/types/invite.ts';
+import { type InviteNote, MAX_INVITES, madeInvites, removedInvite } from '../objects/types/invite.ts';
 import { beginCommand } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
@@ -24,10 +24,10 @@ export const isCurrent = (state: State, invite: InviteNote): boolean =>
 
 export function recordInvite(state: State, invite: InviteNote): Failure | null {
   const others = (read(state, madeInvites, state.self) ?? []).filter((other) => isCurrent(state, other));
-  if (others.length < MOST_INVITES) return put(state, madeInvites, state.self, [...others, invite]);
+  if (others.length < MAX_INVITES) return put(state, madeInvites, state.self, [...others, invite]);
   return failure(
     'BAD_REQUEST',
-    `this host has made ${MOST_INVITES} invites that have not expired: end some with \`shoal invite rm\`, or use one for several hosts`,
+    `this host has made ${MAX_INVITES} invites that have not expired: end some with \`shoal invite rm\`, or use one for several hosts`,
   );
 }
 

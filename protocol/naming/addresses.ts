@@ -1,5 +1,5 @@
 /** Derives the addresses of a service from the state, for DNS and for the kernel (rule L3). */
-import { MOST_SLOT_ADDRESSES } from '../addresses/service-block.ts';
+import { MAX_SLOT_ADDRESSES } from '../addresses/service-block.ts';
 import { claimStatus } from '../claims/status.ts';
 import { volumesOf, writesVolumes } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
@@ -35,9 +35,9 @@ export function addressesOf(
     : desired.length > 0
       ? desired
       : ['1'];
-  const isLarge = wanted.length > MOST_SLOT_ADDRESSES;
+  const isLarge = wanted.length > MAX_SLOT_ADDRESSES;
   const isSharded = !isLarge && hasVolumePerReplica(state, service);
-  const slots = wanted.slice(0, MOST_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
+  const slots = wanted.slice(0, MAX_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
     const number = isGlobal(spec) ? hostNumbers(leasesOf(state)).get(index) : Number(index);
     const slot = isGlobal(spec) ? hostName(state, index) : index;
     const isAway = isSharded && isOnLostHost(state, slotOf(service.id, index));
@@ -66,9 +66,9 @@ function hostNumbers(leases: Leases): ReadonlyMap<HostId, number> {
   const known = numbered.get(leases);
   if (known) return known;
   const hosts = new Map<number, HostId>();
-  for (const host of [...leases.of.keys()].slice(0, MOST_SLOT_ADDRESSES)) {
-    let number = 1 + (hash32(host) % MOST_SLOT_ADDRESSES);
-    while (hosts.has(number)) number = 1 + (number % MOST_SLOT_ADDRESSES);
+  for (const host of [...leases.of.keys()].slice(0, MAX_SLOT_ADDRESSES)) {
+    let number = 1 + (hash32(host) % MAX_SLOT_ADDRESSES);
+    while (hosts.has(number)) number = 1 + (number % MAX_SLOT_ADDRESSES);
     hosts.set(number, host);
   }
   const numbers = new Map([...hosts].map(([number, host]) => [host, number]));

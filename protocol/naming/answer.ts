@@ -14,14 +14,14 @@ import {
   CLASS_IN,
   type Edns,
   FLAG,
+  MAX_TCP_BYTES,
+  MAX_UDP_BYTES,
   OPCODE_MASK,
   parseQuery,
   QTYPE,
   type Query,
   RCODE,
   type Rcode,
-  TCP_BYTES_MAX,
-  UDP_BYTES_MAX,
   UDP_BYTES_MIN,
 } from './wire.ts';
 import type { Zone } from './zone.ts';
@@ -45,7 +45,7 @@ interface Answer {
 }
 
 /** A stranger's answer over UDP has at most this many times the bytes of its query, since its address may be forged (BCP 140). */
-const AMPLIFICATION_MAX = 4;
+const MAX_AMPLIFICATION = 4;
 
 const VERDICTS = { world: 'forward', site: 'forwardToSite', nobody: 'reply' } as const;
 
@@ -72,7 +72,7 @@ export function answer(
   const client = clientAt(zone, address);
   const { isOfMesh, resolvers } = client;
   const recursive = (zone.recursive || resolvers !== undefined) && isOfMesh;
-  const most = isOfMesh || transport === 'tcp' ? out.length : AMPLIFICATION_MAX * packet.length;
+  const most = isOfMesh || transport === 'tcp' ? out.length : MAX_AMPLIFICATION * packet.length;
   const plain = readPlainQuery(packet);
   if (plain !== undefined) {
     const limit = Math.min(most, limitOf(transport, plain.edns, out));
@@ -92,9 +92,9 @@ export function answer(
 }
 
 const limitOf = (transport: Transport, edns: Edns | undefined, out: Uint8Array): number =>
-  Math.min(out.length, transport === 'tcp' ? TCP_BYTES_MAX : udpLimit(edns?.udpBytes ?? 0));
+  Math.min(out.length, transport === 'tcp' ? MAX_TCP_BYTES : udpLimit(edns?.udpBytes ?? 0));
 
-const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, UDP_BYTES_MIN), UDP_BYTES_MAX);
+const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, UDP_BYTES_MIN), MAX_UDP_BYTES);
 
 function resolve(query: Query, zone: Zone, client: Client, recursive: boolean): Outcome {
   const fault = faultOf(query);

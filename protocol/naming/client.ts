@@ -10,7 +10,7 @@ import type { KnownTask, Zone } from './zone.ts';
 /** First byte of `127.x.y.z`. */
 const LOOPBACK = 127;
 /** Most addresses that are remembered. Strangers may come from any address, so all are forgotten above this number. */
-const ADDRESSES_MAX = 4_096;
+const MAX_ADDRESSES = 4_096;
 
 /**
  * The place of a client, which decides how it reaches a task (rule N2): outside, in a container on Docker's own
@@ -91,7 +91,7 @@ export function clientAt(zone: Zone, address: string): Client {
     replies: new Map(),
   };
   byStanding.set(standing, client);
-  if (byAddress.size >= ADDRESSES_MAX) byAddress.clear();
+  if (byAddress.size >= MAX_ADDRESSES) byAddress.clear();
   byAddress.set(address, client);
   return client;
 }

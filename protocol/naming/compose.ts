@@ -1,6 +1,6 @@
 /** Writes an outcome as a DNS message: as many records as the client accepts, with names compressed where that is allowed. */
 import { FROM, RELATION } from './client.ts';
-import { RECORDS_MAX, type RecordSet, TTL_SECONDS } from './record.ts';
+import { MAX_RECORDS, type RecordSet, TTL_SECONDS } from './record.ts';
 import { recordSet } from './sets.ts';
 import { a } from './types/a.ts';
 import { soa } from './types/soa.ts';
@@ -97,7 +97,7 @@ function writeAnswers(writer: Writer, { set, type }: Outcome, rotation: number) 
   if (set === undefined || type === undefined) return written;
   const { records, rings } = set;
   const glueOwners: { ownerAt: number; addresses: Uint8Array[] }[] = [];
-  const count = Math.min(records.length, RECORDS_MAX);
+  const count = Math.min(records.length, MAX_RECORDS);
   for (let i = 0; i < count; i++) {
     const { parts, glue } = records[positionOf(rings, i, rotation)]!;
     const dataAt = writeRecord(writer, { ownerAt: HEADER_BYTES, type, ttlSeconds: TTL_SECONDS, parts });

@@ -58,7 +58,9 @@ export function backendsIn(state: State, { name, spec, slots }: Service, zone: Z
       return [slot, task ? endpointOf(task) : []];
     };
     return {
-      ...{ port, isFlat, to: tasks.flatMap(endpointOf).sort() },
+      port,
+      isFlat,
+      to: tasks.flatMap(endpointOf).sort(),
       ...(isSticky && {
         slots: Object.fromEntries([...slots.map(slotIndex), ...tasks.map(({ slot }) => slot)].map(bySlot)),
       }),

@@ -17,8 +17,8 @@ import {
 
 const SOA = 6;
 /** Longest time to keep a finding, since names move. "No such name" is kept for less (RFC 2308). */
-const KEPT_SECONDS_MAX = 3_600;
-const NONE_KEPT_SECONDS_MAX = 300;
+const MAX_KEPT_SECONDS = 3_600;
+const MAX_NONE_KEPT_SECONDS = 300;
 
 export interface Finding {
   rcode: number;
@@ -44,7 +44,7 @@ export function readFinding(reply: Uint8Array, questionEnd: number): Finding | u
   const isNone = rcode === RCODE.NXDOMAIN || counts[0] === 0;
   const isSure = rcode === RCODE.NXDOMAIN || rcode === RCODE.NOERROR;
   const isKept = isSure && (!isNone || read.hasSoa);
-  const keepSeconds = Math.min(read.lowestTtl, isNone ? NONE_KEPT_SECONDS_MAX : KEPT_SECONDS_MAX);
+  const keepSeconds = Math.min(read.lowestTtl, isNone ? MAX_NONE_KEPT_SECONDS : MAX_KEPT_SECONDS);
   return {
     rcode,
     counts,

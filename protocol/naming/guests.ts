@@ -17,7 +17,11 @@ export function zoneGuest(state: State, id: string): ZoneService | null {
     hostAddress: listedAddress(state, host)?.address ?? '',
   };
   return {
-    ...{ id, name, fullName: name, networks, aliases },
+    id,
+    name,
+    fullName: name,
+    networks,
+    aliases,
     ...(host === state.self && resolvers.length > 0 && { resolvers }),
     tasks: [{ slot: '1', ...place, containerAddress: address, flat: true, ports: [], suspect: false }],
   };

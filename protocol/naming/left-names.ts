@@ -9,7 +9,7 @@ import type { State } from '../state.ts';
 import { lowerCase } from './name.ts';
 
 /** Most names: each is a line in the engine's description of the container. */
-const MOST = 1_000;
+const MAX_NAMES = 1_000;
 
 /**
  * Lists host names, and names and aliases of services, which are often host names too. Those of the service's own
@@ -29,5 +29,5 @@ export function leftNames(state: State, { stack }: Pick<Service, 'stack'>): stri
   // A stored specification may have any value as its host name, and Docker starts no container whose link has a colon.
   return [
     ...new Set(names.filter((name) => typeof name === 'string' && !name.includes(':')).map(lowerCase)),
-  ].slice(0, MOST);
+  ].slice(0, MAX_NAMES);
 }

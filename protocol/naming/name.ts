@@ -8,8 +8,8 @@ const DOT = 0x2e;
 /** Stands for a dot inside a label, so that one label cannot look like two. */
 const DOT_IN_LABEL = String.fromCharCode(0x100 + DOT);
 
-const LABEL_BYTES_MAX = 63;
-const NAME_BYTES_MAX = 255;
+const MAX_LABEL_BYTES = 63;
+const MAX_NAME_BYTES = 255;
 
 const LOWER: readonly string[] = Array.from({ length: 256 }, (_, byte) =>
   byte === DOT
@@ -23,16 +23,16 @@ export const lowerCase = (text: string): string => text.replace(/[A-Z]+/g, (run)
 
 /** True if the text can be a name: labels of 1 to 63 bytes, 255 bytes in all. */
 export function isName(text: string): boolean {
-  if (text.length + 2 > NAME_BYTES_MAX) return false;
+  if (text.length + 2 > MAX_NAME_BYTES) return false;
   let label = 0;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    if (code > 0xff || label > LABEL_BYTES_MAX) return false;
+    if (code > 0xff || label > MAX_LABEL_BYTES) return false;
     if (code !== DOT) label++;
     else if (label === 0) return false;
     else label = 0;
   }
-  return text === '' || (label > 0 && label <= LABEL_BYTES_MAX);
+  return text === '' || (label > 0 && label <= MAX_LABEL_BYTES);
 }
 
 /** Encodes a name with its final zero. Undefined: the text is not a name (empty or long label, over 255 bytes). */
@@ -57,10 +57,10 @@ export function encodeName(text: string): Uint8Array | undefined {
  */
 export function readName(packet: Uint8Array, start: number): { name: string; end: number } | undefined {
   let name = '';
-  for (let at = start; at < packet.length && at - start < NAME_BYTES_MAX; ) {
+  for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES; ) {
     const length = packet[at++]!;
     if (length === 0) return { name, end: at };
-    if (length > LABEL_BYTES_MAX || at + length > packet.length) return undefined;
+    if (length > MAX_LABEL_BYTES || at + length > packet.length) return undefined;
     if (name !== '') name += '.';
     for (const stop = at + length; at < stop; at++) name += LOWER[packet[at]!]!;
   }
@@ -69,11 +69,11 @@ export function readName(packet: Uint8Array, start: number): { name: string; end
 
 /** Returns the position after a name that may be compressed, or undefined. Pointers are skipped, never followed. */
 export function skipName(packet: Uint8Array, start: number): number | undefined {
-  for (let at = start; at < packet.length && at - start < NAME_BYTES_MAX; ) {
+  for (let at = start; at < packet.length && at - start < MAX_NAME_BYTES; ) {
     const length = packet[at]!;
     if (length === 0) return at + 1;
     if (length >= 0xc0) return at + 2 <= packet.length ? at + 2 : undefined;
-    if (length > LABEL_BYTES_MAX) return undefined;
+    if (length > MAX_LABEL_BYTES) return undefined;
     at += 1 + length;
   }
   return undefined;

@@ -4,7 +4,7 @@ import type { Part } from './wire.ts';
 /** Time to live of our records: at most the time that the mesh takes to notice a dead host. */
 export const TTL_SECONDS = 1;
 /** Most records in an answer, since resolvers refuse larger ones. Of a larger set, a random part is sent. */
-export const RECORDS_MAX = 100;
+export const MAX_RECORDS = 100;
 
 /** Distance of a record from the client: on its host, in its zone (hosts with the same label `zone`), elsewhere, not running yet. */
 export const DISTANCE = { host: 0, zone: 1, elsewhere: 2, absent: 3 } as const;

@@ -20,11 +20,11 @@ import {
 } from './wire.ts';
 
 /** Most memory for kept messages. Above it, all are forgotten. */
-const KEPT_BYTES_MAX = 16 * 1024 * 1024;
+const MAX_KEPT_BYTES = 16 * 1024 * 1024;
 /** Bytes before the messages of a question: their number and their common length. */
 const COUNTS_BYTES = 3;
 /** Most orders of records that are kept for a question. Near and far records rotate apart, so there may be many more. */
-const ORDERS_MAX = 64;
+const MAX_ORDERS = 64;
 
 /** Positions in the header: the low byte of the last count, and the flags. */
 const ADDITIONAL_AT = 11;
@@ -113,7 +113,7 @@ export function remember(
   { out, rotation }: Frame,
   { length, orders }: Composed,
 ): void {
-  if (orders === 0 || orders > ORDERS_MAX) return;
+  if (orders === 0 || orders > MAX_ORDERS) return;
   const messageLength = edns === undefined ? length : length - OPT_BYTES;
   const at = placeFor(clients, replies.get(hash), orders, messageLength);
   if (at === undefined) return forgetClients(clients);
@@ -135,9 +135,9 @@ function placeFor(clients: Clients, known: number | undefined, orders: number, l
   const { kept, keptBytes: at } = clients;
   if (known !== undefined && kept[known] === orders && readUint16(kept, known + 1) === length) return known;
   const end = at + COUNTS_BYTES + orders * length;
-  if (end > KEPT_BYTES_MAX) return undefined;
+  if (end > MAX_KEPT_BYTES) return undefined;
   if (end > kept.length) {
-    clients.kept = new Uint8Array(Math.min(KEPT_BYTES_MAX, 2 * end));
+    clients.kept = new Uint8Array(Math.min(MAX_KEPT_BYTES, 2 * end));
     clients.kept.set(kept);
   }
   clients.kept.fill(0, at, end);

@@ -8,8 +8,8 @@ export const HEADER_BYTES = 12;
 export const OPT_BYTES = 11;
 /** Sizes over UDP: what every resolver accepts without EDNS, and what passes every path in one piece (RFC 9715). */
 export const UDP_BYTES_MIN = 512;
-export const UDP_BYTES_MAX = 1232;
-export const TCP_BYTES_MAX = 65_535;
+export const MAX_UDP_BYTES = 1232;
+export const MAX_TCP_BYTES = 65_535;
 
 export const FLAG = {
   response: 0x8000,
@@ -230,7 +230,7 @@ function writeBytes(writer: Writer, bytes: Uint8Array): boolean {
 export function writeOpt(bytes: Uint8Array, at: number, rcode: Rcode, dnssecOk: boolean): void {
   bytes.fill(0, at, at + OPT_BYTES);
   writeUint16(bytes, at + 1, QTYPE.OPT);
-  writeUint16(bytes, at + 3, UDP_BYTES_MAX);
+  writeUint16(bytes, at + 3, MAX_UDP_BYTES);
   bytes[at + 5] = rcode >>> 4;
   if (dnssecOk) bytes[at + 7] = 0x80;
 }

@@ -18,7 +18,7 @@ import type { HostId } from '../identity.ts';
 import { publishHost } from '../membership/self.ts';
 import { addressOf, hostBody, knownHosts, liveHosts } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
-import { MOST_OBSTACLE_CHARACTERS } from '../records/lease.ts';
+import { MAX_OBSTACLE_CHARACTERS } from '../records/lease.ts';
 import { entriesOf, idsOf } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import { shorten } from '../shared/shorten.ts';
@@ -149,7 +149,7 @@ function writeLease(state: State, { host, ...body }: Lease): void {
 /** Returns why this host cannot encrypt, unless it only lacks the programs. */
 function ownObstacle({ network: { up, failure } }: State): string | undefined {
   const why = up ? up.wireGuardFault : (failure ?? undefined) && `no overlay network: ${failure}`;
-  return why && shorten(why, MOST_OBSTACLE_CHARACTERS);
+  return why && shorten(why, MAX_OBSTACLE_CHARACTERS);
 }
 
 function freeBlock(state: State, config: NetworkConfig, range: Range): Block | undefined {

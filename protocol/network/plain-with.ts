@@ -2,7 +2,7 @@
 import type { Block } from '../addresses/range.ts';
 import type { HostId } from '../identity.ts';
 import { hostState } from '../membership/view.ts';
-import { type LeaseBody, MOST_PLAIN } from '../records/lease.ts';
+import { type LeaseBody, MAX_PLAIN } from '../records/lease.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';
 import type { Lease, Leases } from './state.ts';
@@ -29,7 +29,7 @@ export function encryptionFields(
     return peer?.wireGuard !== undefined && isPresent(state, peer.host) && !up?.encryptedTo?.includes(block);
   };
   const plain = (lease: Lease): Block[] => (lease.settled && allowsPlain(lease, own) ? [lease.block] : []);
-  const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MOST_PLAIN);
+  const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MAX_PLAIN);
   return { wireGuard, plainWith: before.filter(isWaitedFor) };
 }
 

@@ -135,7 +135,11 @@ function networkPlan(state: State): NetworkPlan | null {
   const ports = portsPlan(state, [block, ...peers.map((peer) => peer.block)]);
   const readers = [...placed.values()].filter((one) => one.readsMetrics);
   return {
-    ...{ range: rangeText(range), leased, block, mac: macOf(state.self), peers },
+    range: rangeText(range),
+    leased,
+    block,
+    mac: macOf(state.self),
+    peers,
     ...(own.plainWith && { isEncrypted: true }),
     ...drawn,
     leaving: [...leaving.keys()].filter((one) => drawn.circles.some(({ members }) => members.includes(one))),

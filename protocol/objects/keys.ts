@@ -17,11 +17,11 @@ import { sameValue } from '../wire/same.ts';
 import { bytes, dictionary } from '../wire/shape.ts';
 
 /** A row fits the keys of this many hosts. */
-const MOST_HOSTS = 600;
+const MAX_HOSTS = 600;
 /** Replaces the key of a removed host, to record that the host could read the content (rule S2). */
 const MARK = new Uint8Array(1);
-const MOST_MARKS = 20;
-const shape = dictionary(bytes(1, 100), MOST_HOSTS);
+const MAX_MARKS = 20;
+const shape = dictionary(bytes(1, 100), MAX_HOSTS);
 
 interface Locked {
   by: HostId;
@@ -84,7 +84,7 @@ export function writeKeys(
   const own = lockedKeys(state, id).find(({ by }) => by === state.self)?.boxes ?? {};
   const known = new Set(knownHosts(state));
   const boxes = Object.fromEntries(Object.entries(own).filter(([host]) => known.has(host)));
-  for (const host of [...new Set(exposedTo)].sort().slice(0, MOST_MARKS)) boxes[host] = MARK;
+  for (const host of [...new Set(exposedTo)].sort().slice(0, MAX_MARKS)) boxes[host] = MARK;
   for (const host of hosts) {
     const lock = lockOf(state, id, state.self, host, host);
     if (lock) boxes[host] = state.crypto.encrypt(lock, 0, key);

@@ -10,7 +10,7 @@ import { firstRefusal } from './constraints/index.ts';
 import { isOneOff } from './one-off.ts';
 import { viewSlot } from './slots.ts';
 
-interface Misfit {
+interface MisplacedTask {
   claim: ClaimEntry;
   /** the constraint, such as `without the label tier=web` */
   unmet: string;
@@ -22,7 +22,7 @@ export const constraintsOf = ({ spec }: Service): readonly string[] =>
   isGlobal(spec) ? [] : (spec.TaskTemplate.Placement?.Constraints ?? []);
 
 /** Lists the misplaced tasks of a service, in the order in which they move. */
-export function misfitsOf(state: State, service: Service): Misfit[] {
+export function misplacedTasks(state: State, service: Service): MisplacedTask[] {
   const constraints = constraintsOf(service);
   if (constraints.length === 0) return [];
   return service.slots.flatMap((slot) => {

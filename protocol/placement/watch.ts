@@ -49,7 +49,7 @@ interface NewTask {
 }
 
 /** A task that has failed must run twice as long as it did before, up to this time. */
-const MOST_RECOVERY_MS = 60_000;
+const MAX_RECOVERY_MS = 60_000;
 
 /** Notes how the new tasks fare by now. */
 export function watchUpdate(state: State, service: Service, views: readonly SlotView[]): Watch {
@@ -99,7 +99,7 @@ function watchSlot(state: State, service: Service, watch: Watch, { slot, holder 
   if (attempts > task.attempts || (!isUp && triesOf(state, service, slot).failed)) {
     const ranMs = task.upAt === null ? 0 : state.now - task.upAt;
     const leastMs = Math.max(task.recoveryMs, watch.firstMs, state.config.tunables.steadyMs);
-    task.recoveryMs = Math.max(leastMs, Math.min(MOST_RECOVERY_MS, 2 * ranMs));
+    task.recoveryMs = Math.max(leastMs, Math.min(MAX_RECOVERY_MS, 2 * ranMs));
     task.upAt = null;
   }
   task.attempts = attempts;

@@ -15,7 +15,7 @@ export interface AddressTarget {
   container: string;
 }
 
-const MOST_TASKS = 3;
+const MAX_TASKS = 3;
 
 /** Counts the services of the mesh whose addresses lead to tasks. The hosts of these tasks try them, at least. */
 export const countAddresses = ({ network }: State): number =>
@@ -36,7 +36,7 @@ export function addressTargets(state: State): AddressTarget[] {
     return {
       service: state.services.get(id)?.name ?? id,
       address: serviceAddressIn(translation.block),
-      tasks: translation.to.slice(0, MOST_TASKS),
+      tasks: translation.to.slice(0, MAX_TASKS),
       client: taskName(state, splitClaimId(client.claim).slot),
       container: client.id,
     };

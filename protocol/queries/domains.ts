@@ -24,7 +24,7 @@ import { recordsOf } from './zones.ts';
 const WARN_MS = 14 * 24 * 3_600_000;
 
 /** Each answer carries the warnings, so further domains are only counted. */
-const MOST_WARNINGS = 3;
+const MAX_WARNINGS = 3;
 
 const isoOf = (at: Millis): string => isoText(Math.min(at, LAST_DATE_MS));
 export const minuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;
@@ -159,9 +159,9 @@ export function renewalWarnings(state: State): string[] {
     const what = overdueText(state, domain);
     return what === null ? [] : `${what}: \`shoal domains\` says why it fails`;
   });
-  if (lines.length <= MOST_WARNINGS + 1) return lines;
+  if (lines.length <= MAX_WARNINGS + 1) return lines;
   return [
-    ...lines.slice(0, MOST_WARNINGS),
-    `${lines.length - MOST_WARNINGS} more domains get no new certificate`,
+    ...lines.slice(0, MAX_WARNINGS),
+    `${lines.length - MAX_WARNINGS} more domains get no new certificate`,
   ];
 }

@@ -13,7 +13,7 @@ import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
 import { hlcWall } from '../time.ts';
 
-const MOST_PAIRS = 100;
+const MAX_PAIRS = 100;
 /** Time that a changeover or a new host may take before it counts as a fault. */
 const PATIENCE_MS = 20_000;
 
@@ -36,7 +36,7 @@ export function encryptionInfo(state: State): EncryptionInfo {
       .map((host) => ({ host: nameOf(host), ...hostEncryption(state, host) }))
       .sort((a, b) => (a.host < b.host ? -1 : 1)),
     openPairs: pairs.length,
-    pairs: pairs.slice(0, MOST_PAIRS),
+    pairs: pairs.slice(0, MAX_PAIRS),
   };
 }
 

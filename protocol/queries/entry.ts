@@ -9,7 +9,7 @@ import { EVERY_HOST } from '../services/needs.ts';
 import type { State } from '../state.ts';
 
 /** A host tries itself and the next hosts, so that the work does not grow with the square of their number. */
-const MOST_HOSTS = 5;
+const MAX_HOSTS = 5;
 
 export interface EntryTargets {
   /** this host first */
@@ -30,7 +30,7 @@ export function entryTargets(state: State): EntryTargets {
     ? domains.flatMap((domain) => domain.routes).filter(({ redirect }) => redirect === null)
     : [];
   return {
-    hosts: [...live.slice(own), ...live.slice(0, own)].slice(0, MOST_HOSTS).map((host) => ({
+    hosts: [...live.slice(own), ...live.slice(0, own)].slice(0, MAX_HOSTS).map((host) => ({
       name: hostName(state, host),
       address: listedAddress(state, host)?.address ?? '',
       hasPorts: hostBody(state, host)?.meets?.includes(EVERY_HOST) ?? false,

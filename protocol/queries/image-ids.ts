@@ -12,7 +12,7 @@ import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 
 const SHOWN = 12;
-const MOST_HOSTS = 3;
+const MAX_HOSTS = 3;
 
 /** Returns one line for each host about the image that the service's tasks run there. Empty: all run the same one. */
 export function differingImages(state: State, service: Service): Map<HostId, string> {
@@ -35,5 +35,5 @@ export function differingImages(state: State, service: Service): Map<HostId, str
 const short = (id: string): string => id.replace(/^sha256:/, '').slice(0, SHOWN);
 
 function listed(state: State, hosts: HostId[]): string {
-  return fewOf(sortedNames(state, hosts), MOST_HOSTS);
+  return fewOf(sortedNames(state, hosts), MAX_HOSTS);
 }

@@ -31,7 +31,11 @@ export function jobInfo(state: State, service: Service): JobInfo | null {
   const isPaused = isAtStop(service) || (slots.length === 0 && !isGlobal(service.spec));
   const from = oldestKept(runs);
   return {
-    ...{ id, name, stack, schedule: schedule.expression, timezone: schedule.zone },
+    id,
+    name,
+    stack,
+    schedule: schedule.expression,
+    timezone: schedule.zone,
     timeoutMs: schedule.timeoutMs,
     next: Number.isFinite(next) && !isPaused ? isoText(next) : null,
     isRunning: runs.some(({ result }) => result === 'running') || due.some(({ stage }) => stage === 'queued'),

@@ -147,8 +147,8 @@ function awaitedHost(
 }
 
 /** Maximum number of reasons in one line. `shoal why` shows them all. */
-const MOST_REASONS = 4;
-const MOST_HOSTS = 3;
+const MAX_REASONS = 4;
+const MAX_HOSTS = 3;
 
 /**
  * Explains why no host takes the task: `no host has the label disk=ssd`, or `no host takes it: h1, h3: drained; h2:
@@ -162,9 +162,9 @@ function refusalText(state: State, { item, refused }: Nomination, told: Nominati
   const everywhere =
     common && (unmetEverywhere(item, common[0], isAll) ?? missingEverywhere(item, common[0], isAll));
   if (everywhere) return everywhere;
-  const parts = groups.slice(0, MOST_REASONS).map(([reason, hosts]) => {
+  const parts = groups.slice(0, MAX_REASONS).map(([reason, hosts]) => {
     const names = hosts.map(({ host }) => hostName(state, host));
-    return `${fewOf(names, MOST_HOSTS)}: ${reason}`;
+    return `${fewOf(names, MAX_HOSTS)}: ${reason}`;
   });
   const rest = groups.length - parts.length;
   return `no host takes it: ${[...parts, ...(rest > 0 ? [`${rest} more reasons`] : [])].join('; ')}`;

@@ -126,7 +126,7 @@ function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean
 }
 
 /** Most slots that are explained: each needs an auction, and the first ones speak for the others. */
-const MOST_LOOKED_AT = 3;
+const MAX_LOOKED_AT = 3;
 
 function troubleOf(state: State, service: Service, views: SlotView[]): string | null {
   const lost = lostPortText(state, service);
@@ -138,7 +138,7 @@ function troubleOf(state: State, service: Service, views: SlotView[]): string | 
       ({ slot, holder }) =>
         holder?.body.run !== RUN.healthy || hasEndedBadly(holder.body) || formerInSlot(state, service, slot),
     )
-    .slice(0, MOST_LOOKED_AT);
+    .slice(0, MAX_LOOKED_AT);
   for (const { slot } of troubled) {
     const told = tasksOfSlot(state, service, slot, true).find(({ message }) => message !== null);
     if (told) return `${told.name}: ${told.message}`;

@@ -21,7 +21,10 @@ export const membersOf = ({ services }: State, stack: string): Service[] =>
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
 export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): StackDeploy => ({
-  ...{ number, at: isoText(at), by, caller },
+  number,
+  at: isoText(at),
+  by,
+  caller,
   services: services.map(({ service, result, changes }) => ({ service, result, changes })),
 });
 

@@ -95,7 +95,10 @@ const describeStandby = ({
   isLate,
   why,
   copies: copies.map(({ host, hostId, state, stage, takenAt, fault }) => ({
-    ...{ host, hostId, state, stage },
+    host,
+    hostId,
+    state,
+    stage,
     ...(fault !== null && { fault }),
     takenAt: takenAt === null || stage === 'current' ? null : isoText(takenAt),
   })),

@@ -5,7 +5,7 @@ import type { Pointing, ZoneInfo } from '../contract/zones.ts';
 import { mayName } from '../domains/access/console.ts';
 import { cachedMs, type Fitness, fitnessOf, proxyHosts, publicAddressesOf } from '../domains/zones/hosts.ts';
 import {
-  MOST_NAMES,
+  MAX_NAMES,
   memoryOfZone,
   namesIn,
   standingOfZone,
@@ -71,8 +71,8 @@ function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string
   return [
     error && `the zone ${zone.name} cannot be read or changed: ${error}`,
     memory &&
-      memory.names.length >= MOST_NAMES &&
-      `shoal keeps at most ${MOST_NAMES} names in the zone ${zone.name}: expose a wildcard for further ones`,
+      memory.names.length >= MAX_NAMES &&
+      `shoal keeps at most ${MAX_NAMES} names in the zone ${zone.name}: expose a wildcard for further ones`,
     memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_ADDRESS,
   ].filter((line) => typeof line === 'string');
 }

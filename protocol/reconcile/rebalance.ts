@@ -30,7 +30,7 @@ import { isMovable, isSteady } from './movable.ts';
 import { pull } from './work.ts';
 
 /** Most tasks that one host offers at a time. */
-const MOST_OFFERS = 8;
+const MAX_OFFERS = 8;
 /** The other host has this long to accept an offer, and its healthy container this long to answer this host. */
 const TIMEOUT_MS = 10_000;
 /** Pause after a check that found nothing to offer, or after an offer that was not accepted. */
@@ -151,7 +151,7 @@ function accept(state: State, holder: ClaimEntry): void {
 
 function offerTasks(state: State): void {
   const { rebalancing } = state.local;
-  if (rebalancing.offers.size >= MOST_OFFERS) return;
+  if (rebalancing.offers.size >= MAX_OFFERS) return;
   const due = [...rebalancing.arrivals.newcomers].filter(
     ([host, { from }]) => state.now >= from && takesPart(state, host),
   );
@@ -170,14 +170,14 @@ function offerTasks(state: State): void {
       : [],
   );
   const targets = new Set(due.map(([host]) => host));
-  while (rebalancing.offers.size < MOST_OFFERS) {
+  while (rebalancing.offers.size < MAX_OFFERS) {
     // Offers of other hosts count only once they are accepted. Otherwise two offers could each be made for the sake of the other one.
     const planned = offersOf(state).filter((one) => one.row.origin === state.self || successorOf(state, one));
     const hosts = movable.length > 0 ? hostsAfter(state, planned) : [];
     const emptiest = hosts
       .filter(({ host }) => targets.has(host))
       .sort((a, b) => a.tasks - b.tasks)
-      .slice(0, MOST_TARGETS);
+      .slice(0, MAX_TARGETS);
     const moves = movable.flatMap(({ service, claims }) => {
       // The tasks of one service are alike, so one stands for all.
       const [claim] = claims;
@@ -196,7 +196,7 @@ function offerTasks(state: State): void {
 }
 
 /** With many newcomers, only this number of the emptiest are tried. That limits the work in a large mesh. */
-const MOST_TARGETS = 16;
+const MAX_TARGETS = 16;
 
 function isOnlyClaim(state: State, service: Service, claim: ClaimEntry): boolean {
   const { current } = viewSlot(state, service, claim.row.id);

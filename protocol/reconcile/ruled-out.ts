@@ -4,7 +4,7 @@ import { claimsOfHost } from '../membership/endpoints.ts';
 import { canBid } from '../placement/auction.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint } from '../placement/constraints/expression.ts';
-import { constraintsOf, misfitsOf } from '../placement/misfits.ts';
+import { constraintsOf, misplacedTasks } from '../placement/misfits.ts';
 import { RUN } from '../records/claim.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -22,7 +22,7 @@ export function leaveRuledOut(state: State): void {
       continue;
     }
     if (claim.body.placed === undefined) continue;
-    const moving = misfitsOf(state, service).filter(({ stays }) => stays === null);
+    const moving = misplacedTasks(state, service).filter(({ stays }) => stays === null);
     if (!moving.some((one) => one.claim === claim)) updateClaim(state, claim, { placed: 'fits' });
     else if (moving[0]?.claim === claim && isSteady(state, service))
       updateClaim(state, claim, { placed: 'leaves' });

@@ -16,7 +16,8 @@ export function unnamedPlan(state: State, service: Service, { slot, generation }
   const recorded = unnamedFor(state, slot, generation).filter(({ host }) => host === state.self);
   const candidates: UnnamedVolume[] = [
     ...[...recorded.filter((one) => one.generation === generation), ...recorded].map(({ path, volume }) => ({
-      ...{ path, volume },
+      path,
+      volume,
       isKept: true,
     })),
     ...(last?.unnamed ?? []).filter(({ volume }) => !isFormer(state, volume)),

@@ -14,7 +14,7 @@ import { isWorker } from '../records/member.ts';
 import { MAX_LABEL_LENGTH } from '../records/node.ts';
 import { returnFrom } from '../records/rollout.ts';
 import { hasEntry, ownerBody } from '../records/table.ts';
-import { rowMisfit, writeAt, writeRow, writingAsOf } from '../records/write.ts';
+import { rowSizeFault, writeAt, writeRow, writingAsOf } from '../records/write.ts';
 import { ALWAYS_STATED, statedValue, unconfirmed } from '../services/constraints/confirmed.ts';
 import { describeHost } from '../services/constraints/describe.ts';
 import { ENGINE_LABELS } from '../services/constraints/engine-label.ts';
@@ -56,7 +56,7 @@ export function confirmWorkers(state: State): void {
 function confirmHost(state: State, host: HostId, services: readonly Service[]): void {
   const confirm = (subject: string, value = ''): void => {
     const group = labelGroup(CONFIRMED_PREFIX + subject);
-    if (value && value.length <= MAX_LABEL_LENGTH && !rowMisfit(state.config.tunables, group, { value }))
+    if (value && value.length <= MAX_LABEL_LENGTH && !rowSizeFault(state.config.tunables, group, { value }))
       writeAt(state, 'node', host, group, { value });
   };
   const { labels = {}, engineLabels = {} } = hostBody(state, host) ?? {};

@@ -4,7 +4,7 @@ import { integer, list, object, pair, text } from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 import { isVolumeId } from './volume.ts';
 
-export const MOST_HOSTNAMES = 100;
+export const MAX_HOSTNAMES = 100;
 
 /** pairs of a task without its stack, such as `db.1`, and its hostname */
 export type Hostnames = [task: string, hostname: string][];
@@ -12,7 +12,7 @@ export type Hostnames = [task: string, hostname: string][];
 /** id = volume, group = host; the row with the highest `at` counts for each task */
 const parse = object({
   at: integer(0, LAST_DATE_MS),
-  names: list(pair(text(400), text(64)), MOST_HOSTNAMES),
+  names: list(pair(text(400), text(64)), MAX_HOSTNAMES),
 });
 export type HostnameBody = ReturnType<typeof parse>;
 

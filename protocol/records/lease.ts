@@ -53,8 +53,8 @@ const wireGuard = object({ key: publicKey, isKernel: flag });
 export type WireGuardEnd = ReturnType<typeof wireGuard>;
 
 /** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
-export const MOST_PLAIN = 1_000;
-export const MOST_OBSTACLE_CHARACTERS = 500;
+export const MAX_PLAIN = 1_000;
+export const MAX_OBSTACLE_CHARACTERS = 500;
 
 const parse = object({
   block,
@@ -77,9 +77,9 @@ const parse = object({
   /** absent: the host cannot encrypt */
   wireGuard: optional(wireGuard),
   /** why it cannot, as the end of `h1 has`; absent: it lacks WireGuard's programs */
-  obstacle: optional(text(MOST_OBSTACLE_CHARACTERS)),
+  obstacle: optional(text(MAX_OBSTACLE_CHARACTERS)),
   /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
-  plainWith: optional(list(block, MOST_PLAIN)),
+  plainWith: optional(list(block, MAX_PLAIN)),
 });
 type Parsed = ReturnType<typeof parse>;
 type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith';

@@ -41,7 +41,7 @@ export function writeAt<K extends Kind>(
   body: Bodies[K],
 ): void {
   const encoded = encode(body);
-  const misfit = misfitOf(state.config.tunables, group, encoded.length);
+  const misfit = lengthFault(state.config.tunables, group, encoded.length);
   if (misfit) return log(state, 'error', `own ${kind} row not written: ${misfit}`, { id, group });
   const { asOf } = state.out;
   if (asOf !== undefined && (latest(state.table, kind, id, group)?.row.hlc ?? 0) > asOf) return;
@@ -79,10 +79,10 @@ export function writingAsOf(state: State, stamp: Hlc, write: () => void): void {
 }
 
 /** Returns why other hosts would refuse a row with this body, and every message that contains it; null if it fits. */
-export const rowMisfit = (tunables: Tunables, group: string, body: unknown): string | null =>
-  misfitOf(tunables, group, encode(body).length);
+export const rowSizeFault = (tunables: Tunables, group: string, body: unknown): string | null =>
+  lengthFault(tunables, group, encode(body).length);
 
-function misfitOf({ maxBodyBytes }: Tunables, group: string, length: number): string | null {
+function lengthFault({ maxBodyBytes }: Tunables, group: string, length: number): string | null {
   if (group.length > MAX_NAME) return `the name '${group.slice(0, 40)}…' is over ${MAX_NAME} characters`;
   return length > maxBodyBytes ? `${group} has ${length} bytes, at most ${maxBodyBytes} fit` : null;
 }

@@ -17,7 +17,10 @@ export function listRisks(state: State, stack?: string): Risk[] {
     const found = [...new Set(find(state, services))].sort();
     return [...Map.groupBy(found, (subject) => mutes.has(`${kind}:${subject}`))].map(
       ([isDismissed, subjects]) => ({
-        ...{ kind, subjects, fix, isDismissed },
+        kind,
+        subjects,
+        fix,
+        isDismissed,
         text: text(fewOf(subjects, 5), state),
       }),
     );

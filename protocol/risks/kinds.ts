@@ -8,7 +8,7 @@ import { hostName, listedAddress, presentHosts } from '../membership/view.ts';
 import { isEncrypted } from '../network/encrypted.ts';
 import { list } from '../objects/store.ts';
 import { target } from '../objects/types/target.ts';
-import { misfitsOf } from '../placement/misfits.ts';
+import { misplacedTasks } from '../placement/misfits.ts';
 import { desiredSlots, runningClaims } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { listVolumes } from '../queries/volumes.ts';
@@ -80,7 +80,7 @@ export const RISKS: Record<string, Kind> = {
   misplaced: {
     subjects: (state, services) =>
       services
-        .flatMap((service) => misfitsOf(state, service))
+        .flatMap((service) => misplacedTasks(state, service))
         .flatMap(({ claim: { row }, stays }) =>
           stays === null ? [] : `${taskName(state, row.id)}@${hostName(state, row.origin)}`,
         ),

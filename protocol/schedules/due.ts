@@ -53,7 +53,11 @@ function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly
     { at, isManual, tasks }: Pick<Run, 'at' | 'isManual' | 'tasks'>,
     stage: DueTask['stage'],
   ) => ({
-    ...{ at, isManual, tasks, stage, idleSince },
+    at,
+    isManual,
+    tasks,
+    stage,
+    idleSince,
   });
   const running = runs.filter(({ result }) => result === 'running');
   const [first] = last;

@@ -22,7 +22,7 @@ interface Ticks {
 
 /** The last answer for each schedule, which holds until its next tick. Asking the calendar may take a millisecond. */
 const answers = new WeakMap<Calendar, Map<string, Ticks>>();
-const MOST_ANSWERS = 10_000;
+const MAX_ANSWERS = 10_000;
 
 export function ticksAround(calendar: Calendar, { expression, zone }: Schedule, now: Millis): Ticks {
   const known = answers.get(calendar) ?? new Map<string, Ticks>();
@@ -34,7 +34,7 @@ export function ticksAround(calendar: Calendar, { expression, zone }: Schedule, 
   const next = after(now);
   const isFollowing = held !== undefined && held.next <= now && after(held.next) === next;
   const found = { latest: isFollowing ? held.next : latestTick(after, now), next };
-  if (known.size >= MOST_ANSWERS) known.clear();
+  if (known.size >= MAX_ANSWERS) known.clear();
   known.set(key, found);
   return found;
 }

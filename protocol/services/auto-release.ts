@@ -14,15 +14,15 @@ export const ENDED_GROUP = 'Former.auto-ended';
 /** the digests that a service had refused at the time of the backup from which it was restored */
 export const REFUSED_GROUP = 'Former.auto-refused';
 
-export const MOST_TRIED = 10;
-export const MOST_REFUSED = 30;
+export const MAX_TRIED = 10;
+export const MAX_REFUSED = 30;
 
 const shape = object({
   /** the new image, with tag and digest */
   image: text(600),
   at: integer(0, LAST_DATE_MS),
   /** the digests of this and of earlier automatic updates, the latest first */
-  tried: list(text(140), MOST_TRIED),
+  tried: list(text(140), MAX_TRIED),
 });
 export type AutoValue = ReturnType<typeof shape>;
 
@@ -54,5 +54,5 @@ export function keptDespite(table: Table, id: string, { stamp }: AutoRelease): G
 
 export function refusedInBackup(table: Table, id: string): string[] {
   const entry = latest(table, 'service', id, REFUSED_GROUP);
-  return (entry && readStored(list(text(140), MOST_REFUSED), entry.body.value, REFUSED_GROUP)) ?? [];
+  return (entry && readStored(list(text(140), MAX_REFUSED), entry.body.value, REFUSED_GROUP)) ?? [];
 }

@@ -1,11 +1,11 @@
 /** Reads the label `shoal.backup` of a service: a list of settings, as JSON. */
 import type { BackupSettings } from '../contract/backups.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { MOST_KEPT } from '../shared/backups.ts';
+import { MAX_KEPT } from '../shared/backups.ts';
 import { BACKUP_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
 import { integer, list, object, optional, text } from '../wire/shape.ts';
 
-const count = optional(integer(1, MOST_KEPT));
+const count = optional(integer(1, MAX_KEPT));
 
 const keepShape = object({
   last: count,

@@ -17,7 +17,7 @@ import {
 } from '../records/generation.ts';
 import { type Return, returnFrom } from '../records/rollout.ts';
 import { entriesOf, latest, type Table } from '../records/table.ts';
-import { rowMisfit } from '../records/write.ts';
+import { rowSizeFault } from '../records/write.ts';
 import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { isoText, LAST_DATE_MS } from '../time.ts';
@@ -39,7 +39,7 @@ export const PREVIOUS_GROUP = 'Previous';
 
 export const isOfThePast = (group: string): boolean => group === PREVIOUS_GROUP || group.startsWith(GROUP);
 
-const MOST_GENERATIONS = 40;
+const MAX_GENERATIONS = 40;
 /** stands for the author of an automatic rollback */
 const NOBODY = '';
 
@@ -49,7 +49,7 @@ const shape = object({
   /** name of the host where the operator changed it, or `NOBODY` */
   by: text(253),
   /** stamps of the generations that had this version */
-  generations: list(text(80), MOST_GENERATIONS),
+  generations: list(text(80), MAX_GENERATIONS),
   task: plain,
   hostPorts: list(plain),
   shared: optional(list(plain)),
@@ -215,9 +215,9 @@ export function formerRow(state: State, id: string): { group: string; value: unk
   const same = kept.find(isWantedAgain(state.table, id));
   const free = GROUPS.find((group) => !kept.some((version) => version.group === group));
   const group = same?.group ?? free ?? kept[0]?.group ?? GROUP;
-  const generations = [...alikeGenerations(state.table, id), ...current.generations].slice(-MOST_GENERATIONS);
+  const generations = [...alikeGenerations(state.table, id), ...current.generations].slice(-MAX_GENERATIONS);
   const value = { ...current, task: withNeeds(current.task), generations };
-  return rowMisfit(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value })
+  return rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value })
     ? null
     : { group, value };
 }

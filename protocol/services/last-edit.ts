@@ -5,7 +5,7 @@
 
 import type { ServiceSpec } from '../contract/spec.ts';
 import { entriesOf, latest, type Table } from '../records/table.ts';
-import { rowMisfit } from '../records/write.ts';
+import { rowSizeFault } from '../records/write.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcWall, stampedAt } from '../time.ts';
 import { isReadable } from './check.ts';
@@ -51,6 +51,6 @@ export function writeEdit(
   isRollback: boolean,
 ): void {
   const value = { before: before ?? null, isRollback };
-  const misfit = rowMisfit(state.config.tunables, GROUP, { writes: Number.MAX_SAFE_INTEGER, value });
+  const misfit = rowSizeFault(state.config.tunables, GROUP, { writes: Number.MAX_SAFE_INTEGER, value });
   writeGroup(state, id, GROUP, misfit ? { isRollback } : value);
 }

@@ -3,7 +3,7 @@
  * on (rule C27). It stands in a field group of its own, so the service keeps its present specification meanwhile.
  */
 
-import { MOST_CALLER_CHARACTERS } from '../contract/rights.ts';
+import { MAX_CALLER_CHARACTERS } from '../contract/rights.ts';
 import { CONDITIONS, type Dependency } from '../contract/services.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { HostId } from '../identity.ts';
@@ -71,7 +71,7 @@ export function callerOfRelease(table: Table, id: string, stamp: Hlc) {
   const entry = latest(table, 'service', id, NEXT_GROUP);
   const value = Object(entry?.row.hlc === stamp && entry.body.value);
   const [caller, user] = ['caller', 'user'].map((key) =>
-    readStored(text(MOST_CALLER_CHARACTERS), value[key], key),
+    readStored(text(MAX_CALLER_CHARACTERS), value[key], key),
   );
   return { caller, user };
 }

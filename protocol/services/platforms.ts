@@ -10,8 +10,8 @@ import { containerOptions } from './options/index.ts';
 
 export const PLATFORMS_GROUP = 'Platforms';
 /** The versions of a history, the present one, and one that waits. */
-export const MOST_IMAGES = 12;
-export const MOST_PLATFORMS = 20;
+export const MAX_IMAGES = 12;
+export const MAX_PLATFORMS = 20;
 
 /** No platforms: the image rules out no host. */
 interface ImagePlatforms {
@@ -19,7 +19,7 @@ interface ImagePlatforms {
   platforms: string[];
 }
 
-const shape = list(object({ image: text(500), platforms: list(text(40), MOST_PLATFORMS) }), MOST_IMAGES);
+const shape = list(object({ image: text(500), platforms: list(text(40), MAX_PLATFORMS) }), MAX_IMAGES);
 
 /** The latest image comes first. */
 export function storedPlatforms(table: Table, id: string): ImagePlatforms[] {

@@ -7,7 +7,7 @@ import { isLabelGroup, labelGroup } from '../records/label.ts';
 import { returnFrom } from '../records/rollout.ts';
 import { REMOVED } from '../records/service.ts';
 import { entriesOf, latest } from '../records/table.ts';
-import { rowMisfit, writeAt } from '../records/write.ts';
+import { rowSizeFault, writeAt } from '../records/write.ts';
 import type { State } from '../state.ts';
 import { hlcTick, stampText } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
@@ -152,9 +152,9 @@ export function resumeUpdate(state: State, service: Service): string {
 }
 
 /** Returns why other hosts would refuse the rows of this specification, or null. */
-export function misfitOf(state: State, spec: ServiceSpec): string | null {
+export function specSizeFault(state: State, spec: ServiceSpec): string | null {
   for (const [group, value] of groupsOf(spec)) {
-    const misfit = rowMisfit(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value });
+    const misfit = rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value });
     if (misfit) return `service ${spec.Name}: ${misfit}`;
   }
   return null;

@@ -4,7 +4,7 @@ import { KEEP_RULES, type Keep, type ListedBackup } from '../contract/backups.ts
 export const TESTED_RESTIC = '0.18.1';
 export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
 
-export const MOST_KEPT = 100_000;
+export const MAX_KEPT = 100_000;
 export const kindOfAddress = (to: string): 's3' | 'sftp' | 'folder' =>
   to.startsWith('s3:') ? 's3' : to.startsWith('sftp:') ? 'sftp' : 'folder';
 

@@ -11,7 +11,7 @@ type Open = (path: string) => {
 const PLACEHOLDER =
   /^(\.git(keep|ignore)|\.keep(me)?|\.placeholder|\.empty|\.DS_Store|lost\+found|readme(\.\w+)?)$/i;
 /** A folder with more entries counts as filled, so that the search ends soon. */
-const MOST_ENTRIES = 100;
+const MAX_ENTRIES = 100;
 
 /** True if the folder has only placeholders and empty folders. False for a file, and for a folder that cannot be read. */
 export function isEmptyFolder(path: string, open: Open): boolean {
@@ -20,7 +20,7 @@ export function isEmptyFolder(path: string, open: Open): boolean {
     const dir = open(folder);
     try {
       for (let entry = dir.readSync(); entry; entry = dir.readSync()) {
-        if (++entries > MOST_ENTRIES) return false;
+        if (++entries > MAX_ENTRIES) return false;
         if (PLACEHOLDER.test(entry.name)) continue;
         if (!entry.isDirectory() || !isEmpty(`${folder}/${entry.name}`)) return false;
       }

@@ -25,7 +25,7 @@ export const EXEC_PROTOCOL = 'shoal-exec';
 
 const HEADER_BYTES = 5;
 /** longest accepted frame, which limits the reader's memory */
-const LONGEST_BYTES = 1024 * 1024;
+const MAX_BYTES = 1024 * 1024;
 
 export function execFrame(type: number, payload: Uint8Array = new Uint8Array(0)): Uint8Array {
   const frame = new Uint8Array(HEADER_BYTES + payload.length);
@@ -68,7 +68,7 @@ export function execFrameReader(): (chunk: Uint8Array) => ExecFrame[] {
     let at = 0;
     while (data.length - at >= HEADER_BYTES) {
       const length = new DataView(data.buffer, data.byteOffset + at).getUint32(1);
-      if (length > LONGEST_BYTES)
+      if (length > MAX_BYTES)
         throw new Error(
           `a frame of ${length} bytes is too long: the other side does not speak ${EXEC_PROTOCOL}`,
         );

@@ -5,14 +5,18 @@ export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.s
 
 const SMALL = 64 * 1024;
 /** Size limit of one version, as with Docker. */
-export const MOST_BYTES: Record<FileKind, number> = {
+export const MAX_BYTES: Record<FileKind, number> = {
   config: 1000 * 1024,
   secret: 500 * 1024,
   login: SMALL,
-  ...{ settings: SMALL, account: SMALL, challenge: SMALL, order: SMALL, certificate: SMALL },
+  settings: SMALL,
+  account: SMALL,
+  challenge: SMALL,
+  order: SMALL,
+  certificate: SMALL,
 };
 /** Size limit of all present files of one stack: they must fit into one request. */
-export const MOST_STACK_BYTES = 2000 * 1024;
+export const MAX_STACK_BYTES = 2000 * 1024;
 
 export const FILE_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;
 /** A registry name may have a port. */

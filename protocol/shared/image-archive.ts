@@ -5,7 +5,7 @@
 import { tarSplitter, textOf } from './tar.ts';
 
 /** The most chain keys that a receiver offers. */
-export const MOST_CHAINS = 2_000;
+export const MAX_CHAINS = 2_000;
 
 /** One key for each layer, which also stands for all layers below it. Two chains with one key only cost a second transfer. */
 export function chainKeys(layers: readonly string[]): string[] {
@@ -29,7 +29,7 @@ interface Contents {
   has(file: string): boolean;
 }
 
-const MOST_MANIFEST_BYTES = 1024 * 1024;
+const MAX_MANIFEST_BYTES = 1024 * 1024;
 
 export function readContents(): Contents {
   const split = tarSplitter();
@@ -39,7 +39,7 @@ export function readContents(): Contents {
     add(more) {
       for (const { name, size, bytes, isHeader } of split(more)) {
         files.add(name);
-        if (name === 'manifest.json' && !isHeader && size <= MOST_MANIFEST_BYTES) manifest += textOf(bytes);
+        if (name === 'manifest.json' && !isHeader && size <= MAX_MANIFEST_BYTES) manifest += textOf(bytes);
       }
     },
     layerFiles: () => JSON.parse(manifest || '[]')?.[0]?.Layers ?? [],

@@ -6,7 +6,7 @@ import type { VolumeInfo } from '../contract/volume-info.ts';
 import { bytes } from './bytes.ts';
 import { isFolder } from './folder.ts';
 
-export const LEAST_BYTES_PER_SECOND = 65_536;
+export const MIN_BYTES_PER_SECOND = 65_536;
 /** The target of a broken move keeps what has arrived for this long. */
 export const PARTIAL_HOURS = 24;
 

@@ -25,7 +25,7 @@ const tolerance = (word: string): number => Math.max(1, Math.floor(word.length /
 /**
  * Shortest part of a name that a mistyped word is compared with. Shorter parts are near to every short word.
  */
-const SHORTEST_PART = 3;
+const MIN_PART = 3;
 
 /**
  * Finds the known name nearest to `word`, or undefined if none is near. Parts between `_`, `-` or `.` count too, so that
@@ -38,7 +38,7 @@ export const nearest = (word: string, known: Iterable<string>): string | undefin
   let best: { name: string; edits: number } | undefined;
   for (const name of known) {
     const candidate = name.toLowerCase();
-    const parts = candidate.split(/[_.-]/).filter((part) => part === wanted || part.length >= SHORTEST_PART);
+    const parts = candidate.split(/[_.-]/).filter((part) => part === wanted || part.length >= MIN_PART);
     // If two names are equally near, a match of the whole name wins over a match of a part.
     const edits = Math.min(editsTo(candidate), ...parts.map((part) => editsTo(part) + 0.5));
     if (Math.floor(edits) <= tolerance(wanted) && (!best || edits < best.edits)) best = { name, edits };

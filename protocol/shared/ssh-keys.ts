@@ -1,11 +1,11 @@
 /** Reads public ssh keys, as `ssh-keygen` and `authorized_keys` have them. */
 import { fromBase64url, toBase64url } from '../wire/base64url.ts';
 
-export const MOST_KEYS = 10;
+export const MAX_KEYS = 10;
 /** A key as it is stored. sshd would take anything before or after it for an option or a further key. */
 export const KEY_LINE = /^[a-z][\w@.-]{1,60} [A-Za-z0-9+/]{16,3000}={0,2}$/;
 
-const LEAST_RSA_BITS = 2_048;
+const MIN_RSA_BITS = 2_048;
 /** The number of fields in a key of each type. The first one repeats the type. */
 const FIELDS = new Map([
   ['ssh-ed25519', 2],
@@ -49,9 +49,9 @@ function readKey(line: string): string | { why: string } {
   const fields = bytes && KEY_LINE.test(`${type} ${written}`) ? fieldsOf(bytes) : [];
   if (!bytes || fields.length !== FIELDS.get(type) || String.fromCharCode(...fields[0]!) !== type)
     return { why: 'the key is damaged or cut off: copy it again, as one line' };
-  if (type === 'ssh-rsa' && bitsOf(fields[2]!) < LEAST_RSA_BITS)
+  if (type === 'ssh-rsa' && bitsOf(fields[2]!) < MIN_RSA_BITS)
     return {
-      why: `an RSA key needs ${LEAST_RSA_BITS} bits, and this one has ${bitsOf(fields[2]!)}: ${MAKE}`,
+      why: `an RSA key needs ${MIN_RSA_BITS} bits, and this one has ${bitsOf(fields[2]!)}: ${MAKE}`,
     };
   const text = toBase64url(bytes).replaceAll('-', '+').replaceAll('_', '/');
   return `${type} ${text.padEnd(Math.ceil(text.length / 4) * 4, '=')}`;
@@ -68,8 +68,8 @@ export function readKeys(text: string): string[] | { why: string } {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const key = readKey(line.trim());
     if (typeof key !== 'string') return { why: `line ${at + 1}: ${key.why}` };
-    if (keys.add(key).size > MOST_KEYS)
-      return { why: `a user has at most ${MOST_KEYS} keys: add further users` };
+    if (keys.add(key).size > MAX_KEYS)
+      return { why: `a user has at most ${MAX_KEYS} keys: add further users` };
   }
   return keys.size > 0 ? [...keys] : { why: `there is no key: ${MAKE}` };
 }

@@ -5,16 +5,16 @@ import { timeMs, timeWord } from './auto-update.ts';
 import { FENCED_LABEL, MAX_PAUSE_LABEL, STANDBY_LABEL } from './labels.ts';
 
 export const MAX_COPIES = 3;
-const LEAST_AFTER_MS = 10_000;
-const LONGEST_PAUSE_MS = 600_000;
-const LONGEST_MS = 365 * 86_400_000;
+const MIN_AFTER_MS = 10_000;
+const MAX_PAUSE_MS = 600_000;
+const MAX_MS = 365 * 86_400_000;
 
 function withDefaults({ copies, everyMs = 60_000, ...given }: GivenStandby): StandbySettings {
   const { isAuto = false, afterMs = 120_000, maxAgeMs = Math.max(300_000, 3 * everyMs) } = given;
   return { copies, everyMs, isAuto, afterMs, maxAgeMs };
 }
 
-const isPause = (ms: number): boolean => ms % 1_000 === 0 && ms > 0 && ms <= LONGEST_PAUSE_MS;
+const isPause = (ms: number): boolean => ms % 1_000 === 0 && ms > 0 && ms <= MAX_PAUSE_MS;
 const PAUSES = 'whole seconds, from 1s to 10m';
 
 /** Returns what is wrong with the settings, or null. */
@@ -23,11 +23,11 @@ export function standbyFault(given: GivenStandby): string | null {
   if (!Number.isInteger(copies) || copies < 1 || copies > MAX_COPIES)
     return `copies must be a whole number from 1 to ${MAX_COPIES}`;
   const times = { every: given.everyMs, after: given.afterMs, max_age: given.maxAgeMs };
-  const odd = Object.entries(times).find(([, ms = 0]) => ms % 1_000 !== 0 || ms > LONGEST_MS);
-  if (odd) return `${odd[0]} must be whole seconds, and at most ${timeWord(LONGEST_MS)}`;
+  const odd = Object.entries(times).find(([, ms = 0]) => ms % 1_000 !== 0 || ms > MAX_MS);
+  if (odd) return `${odd[0]} must be whole seconds, and at most ${timeWord(MAX_MS)}`;
   if (everyMs < 1_000) return 'every must be 1s or more';
   if (!isPause(given.maxPauseMs ?? 1_000)) return `max_pause must be ${PAUSES}`;
-  if (afterMs < LEAST_AFTER_MS) return `after must be ${timeWord(LEAST_AFTER_MS)} or more`;
+  if (afterMs < MIN_AFTER_MS) return `after must be ${timeWord(MIN_AFTER_MS)} or more`;
   return maxAgeMs > everyMs ? null : `max_age must be longer than every, which is ${timeWord(everyMs)}`;
 }
 

@@ -12,7 +12,7 @@ interface TarPiece {
 }
 
 const BLOCK = 512;
-const MOST_PAX_BYTES = 1024 * 1024;
+const MAX_PAX_BYTES = 1024 * 1024;
 
 /** Reads ASCII up to the first zero byte. */
 export function textOf(bytes: Uint8Array): string {
@@ -33,7 +33,7 @@ function sizeIn(header: Uint8Array): number {
 /** Returns the length of a file's headers. A PAX header has records and the ordinary header behind it. */
 function headersLength(first: Uint8Array): number {
   if (textOf(first.subarray(156, 157)) !== 'x') return BLOCK;
-  if (sizeIn(first) > MOST_PAX_BYTES) throw new Error('the archive has an oversized header');
+  if (sizeIn(first) > MAX_PAX_BYTES) throw new Error('the archive has an oversized header');
   return padded(sizeIn(first)) + 2 * BLOCK;
 }
 

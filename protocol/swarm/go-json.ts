@@ -20,14 +20,14 @@ const SPELLINGS = new Map(
 );
 
 /** No body of the API is nested deeper. */
-const MOST_LEVELS = 12;
+const MAX_LEVELS = 12;
 
 const spelled = (key: string): string =>
   SPELLINGS.get(key.toLowerCase()) ?? key.charAt(0).toUpperCase() + key.slice(1);
 
 /** Returns a body with the usual spelling of keys, and without keys whose value is null or empty. */
 export function fromGoJson(value: unknown, level = 0): unknown {
-  if (level > MOST_LEVELS) return '...';
+  if (level > MAX_LEVELS) return '...';
   if (Array.isArray(value)) return value.map((item) => fromGoJson(item, level + 1));
   if (!isObject(value)) return value;
   const entries = Object.entries(value).filter(([, inner]) => inner !== null && inner !== '');

@@ -6,7 +6,7 @@ import { list, nullable, object, text } from '../wire/shape.ts';
 import { type Check, shoal } from './finding.ts';
 import { meshWithTargets } from './targets.ts';
 
-export const MOST_SHORTAGES = 50;
+export const MAX_SHORTAGES = 50;
 export const SHORTAGE_LENGTH = 200;
 
 const words = text(SHORTAGE_LENGTH);
@@ -14,7 +14,7 @@ const words = text(SHORTAGE_LENGTH);
 const shortage = object({ service: text(80), task: words, host: words, why: nullable(words) });
 export type Shortage = ReturnType<typeof shortage>;
 
-export const SHORTAGES: Remembered<Shortage[]> = { type: 'room', shape: list(shortage, MOST_SHORTAGES) };
+export const SHORTAGES: Remembered<Shortage[]> = { type: 'room', shape: list(shortage, MAX_SHORTAGES) };
 
 /** Reads the shortages once, and returns the check for all services. */
 export function noRoom(state: State): Check<ServiceReport> {

@@ -51,7 +51,7 @@ type ChainVerdict =
  * make a host verify.
  */
 export const MAX_CHAIN = 16;
-export const MOST_USES = 1_000_000;
+export const MAX_USES = 1_000_000;
 /** A new certificate is accepted if the clocks of the two hosts differ by up to this much. */
 export const CLOCK_SLACK_MS = 5 * 60_000;
 
@@ -109,7 +109,7 @@ const READERS = {
   serial: text(64),
   notBefore: instant,
   notAfter: instant,
-  uses: optional(integer(1, MOST_USES)),
+  uses: optional(integer(1, MAX_USES)),
   signature: bytes(64, 64),
 } as const;
 

@@ -10,9 +10,9 @@ import type { State } from '../state.ts';
 import type { Vacancy } from './place.ts';
 
 /** The tasks of so many hosts each get one order in which they come first. */
-const MOST_FIRSTS = 4;
+const MAX_FIRSTS = 4;
 /** More vacancies get only one other order, since each order takes as long as the usual one. */
-const MOST_VACANCIES = 200;
+const MAX_VACANCIES = 200;
 
 /** Returns no order unless tasks compete for reservations or host ports. */
 export function otherOrders(
@@ -27,9 +27,9 @@ export function otherOrders(
     vacancies.toSorted((a, b) => rank(a) - rank(b));
   // Small tasks that come first leave gaps that are too small for the large ones.
   const smallFirst = by((one) => items.get(one)!.memoryBytes + items.get(one)!.nanoCpus);
-  if (hosts.length < 2 || vacancies.length > MOST_VACANCIES) return [smallFirst];
+  if (hosts.length < 2 || vacancies.length > MAX_VACANCIES) return [smallFirst];
   const ranOn = (host: HostId, { view }: Vacancy): boolean =>
     entriesOf(table, 'claim', view.slot).some(({ row }) => row.origin === host);
-  const firsts = hosts.slice(0, MOST_FIRSTS).map((host) => by((one) => (ranOn(host, one) ? 0 : 1)));
+  const firsts = hosts.slice(0, MAX_FIRSTS).map((host) => by((one) => (ranOn(host, one) ? 0 : 1)));
   return [...firsts, smallFirst, vacancies.toReversed()];
 }

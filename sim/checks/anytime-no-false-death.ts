@@ -7,7 +7,7 @@ import { begun } from './truth.ts';
 const recall = remembering(() => new WeakMap<State, Set<string>>());
 /** An earlier fault may still lead to a verdict for this long. */
 const AFTERMATH_MS = 15_000;
-const MOST_LOSS = 0.1;
+const MAX_LOSS = 0.1;
 
 /** No running and connected host is judged failed, even if up to a tenth of all packets is lost. */
 export const noFalseDeath: Check = {
@@ -15,7 +15,7 @@ export const noFalseDeath: Check = {
   when: 'anytime',
   source: 'rule V2',
   look: (mesh, memory) => {
-    const isCalm = steadyMs(mesh, memory) > AFTERMATH_MS && mesh.net.paths.loss <= MOST_LOSS;
+    const isCalm = steadyMs(mesh, memory) > AFTERMATH_MS && mesh.net.paths.loss <= MAX_LOSS;
     const sides = sidesOf(mesh, memory);
     return begun(mesh).flatMap(({ host, state }) => {
       const before = recall(memory).get(state) ?? new Set<string>();

@@ -26,7 +26,7 @@ export interface PoolOptions {
   onResult(result: SeedResult): void;
 }
 
-const SEED_LIMIT_MS = 10 * 60_000;
+const MAX_SEED_MS = 10 * 60_000;
 const PLAYER = new URL('./pool-process.ts', import.meta.url);
 /** All processes share compiled sources, in the folder that `enableCompileCache` would use. */
 const COMPILED = { NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache') };
@@ -41,7 +41,7 @@ async function runPlayer(queue: Iterator<number>, pool: PoolOptions): Promise<vo
   let player: ChildProcess | null = null;
   for (let next = queue.next(); !next.done; next = queue.next()) {
     player ??= fork(PLAYER, [JSON.stringify(pool.options)], { env: { ...process.env, ...COMPILED } });
-    const result = await playOn(player, next.value, pool.seedLimitMs ?? SEED_LIMIT_MS);
+    const result = await playOn(player, next.value, pool.seedLimitMs ?? MAX_SEED_MS);
     if (typeof result === 'string') {
       player.kill('SIGKILL');
       player = null;

@@ -8,7 +8,7 @@ import { invariantOf, invariantsOf, judgeRecording, type Verdict } from '../run/
 import { say } from './show.ts';
 
 export const BANK = join(import.meta.dirname, '../../test/script/seeds');
-const LIMIT_MS = 3 * 60_000;
+const MAX_SHRINK_MS = 3 * 60_000;
 
 export interface Small {
   recording: Recording;
@@ -35,14 +35,14 @@ function shrinkTo(whole: Recording, invariant: string): Small | null {
   }
   say(`shrink    ${whole.events.length} events on ${whole.options.hosts} hosts break '${invariant}'`);
   const since = performance.now();
-  const isOver = (): boolean => performance.now() - since > LIMIT_MS;
+  const isOver = (): boolean => performance.now() - since > MAX_SHRINK_MS;
   const { recording, runs, isDone } = shrink(whole, {
     stillFails: fails,
     isOver,
     say: (line) => say(`  ${line}`),
   });
   const seconds = Math.round((performance.now() - since) / 1000);
-  const rest = isDone ? '' : `; stopped after ${LIMIT_MS / 60_000} minutes, \`shrink FILE\` goes on`;
+  const rest = isDone ? '' : `; stopped after ${MAX_SHRINK_MS / 60_000} minutes, \`shrink FILE\` goes on`;
   say(`shrink    ${recording.events.length} events left after ${runs} runs in ${seconds} s${rest}`);
   const file = keep(recording, invariant);
   say(`kept      ${relative(process.cwd(), file)}`);

@@ -5,7 +5,7 @@ import { call, inTurn } from './calls.ts';
 import { about, type Driver, type EngineModel, isFailing, SERVER_ERROR } from './model.ts';
 
 const LIST_MS = 8;
-const LIST_RETRY_CEILING_MS = 15_000;
+const MAX_LIST_RETRY_MS = 15_000;
 
 /** Starts the driver of an agent. It reports `up`, then the inventory, then events. */
 export function attach(engine: EngineModel, report: (event: EngineEvent) => void): void {
@@ -105,7 +105,7 @@ function listForSession(engine: EngineModel, driver: Driver): void {
  */
 export function inventory(engine: EngineModel, driver: Driver, retryMs = engine.timing.stopRetryMs): void {
   if (engine.driver !== driver || driver.outage !== null) return;
-  const nextMs = Math.min(LIST_RETRY_CEILING_MS, retryMs * 2);
+  const nextMs = Math.min(MAX_LIST_RETRY_MS, retryMs * 2);
   const again = (): void => inventory(engine, driver, nextMs);
   list(engine, driver, () => engine.world.after(about(engine, retryMs), again));
 }

@@ -20,7 +20,7 @@ interface Stop {
   done: () => void;
 }
 
-const RETRY_CEILING_MS = 15_000;
+const MAX_RETRY_MS = 15_000;
 const LOOK_MS = 2;
 const REMOVE_MS = 5;
 
@@ -57,7 +57,7 @@ function attempt(wanted: Stop): void {
 }
 
 function again(wanted: Stop): void {
-  const next = { ...wanted, retryMs: Math.min(RETRY_CEILING_MS, wanted.retryMs * 2) };
+  const next = { ...wanted, retryMs: Math.min(MAX_RETRY_MS, wanted.retryMs * 2) };
   wanted.engine.world.after(about(wanted.engine, wanted.retryMs), () => attempt(next));
 }
 

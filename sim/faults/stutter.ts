@@ -6,13 +6,13 @@ import { nextBelow } from '../../protocol/random.ts';
 import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
-const MOST_STALLS = 12;
+const MAX_STALLS = 12;
 
 export const stutter: Action = {
   draw: (mesh, random) => {
     const host = pick(random, mesh.hosts).name;
     let afterMs = 0;
-    return Array.from({ length: 2 + nextBelow(random, MOST_STALLS) }, () => {
+    return Array.from({ length: 2 + nextBelow(random, MAX_STALLS) }, () => {
       const ms = wait(random, 300, 3_000);
       const step = { afterMs, what: 'stall', args: { host, ms } };
       afterMs += ms + wait(random, 50, 1_000);

@@ -10,7 +10,7 @@ const PLAYER = join(import.meta.dirname, 'player.ts');
 /** Distance between two first seeds, larger than the number played from one. */
 const APART = 10_000;
 /** An invariant that breaks more often than this without any planted bug proves nothing. */
-const MOST_CHANCE = 0.01;
+const MAX_CHANCE = 0.01;
 
 export interface Catch {
   seed: number;
@@ -37,7 +37,7 @@ export async function noiseOf(clean: string, starts: number, limit: number): Pro
   for (let start = 0; start < starts; start++)
     bad.push(...(await badSeeds(clean, firstSeed(start), firstSeed(start) + limit - 1, SILENCE, 'all')));
   const names = bad.map(({ fault }) => invariantOf(fault));
-  const most = Math.max(1, MOST_CHANCE * starts * limit);
+  const most = Math.max(1, MAX_CHANCE * starts * limit);
   const invariants = [...new Set(names)].filter((name) => names.filter((n) => n === name).length > most);
   return { seeds: bad.map(({ seed }) => seed), invariants };
 }

@@ -57,8 +57,8 @@ const someOf = (random: { seed: number }, names: string[], share: number): strin
  * The longest time that a seed chooses for itself. Longer runs have as many faults and commands, but further
  * apart, so that slow processes finish in between.
  */
-const LONGEST_MS = 300_000;
-const SHORTEST_MS = 20_000;
+const MAX_MS = 300_000;
+const MIN_MS = 20_000;
 
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
@@ -79,7 +79,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const versions = createRandom(hash32(`versions of ${seed}`));
   const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
   const moves = nextBelow(versions, 3) === 0;
-  const spread = Math.max(1, (options.chaosMs ?? 0) / LONGEST_MS);
+  const spread = Math.max(1, (options.chaosMs ?? 0) / MAX_MS);
   const rest = nextBelow(random, 3) === 0 ? someOf(random, names, nextFraction(random) * 0.8) : [];
   return {
     seed,
@@ -87,7 +87,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     loss: nextBelow(random, 3) === 0 ? nextFraction(random) * 0.1 : 0,
     jitterMs: 0.1 + nextFraction(random) ** 4 * 60,
     isCoded: seed % 16 === 0,
-    chaosMs: SHORTEST_MS + Math.round(nextFraction(random) ** 3 * (LONGEST_MS - SHORTEST_MS)),
+    chaosMs: MIN_MS + Math.round(nextFraction(random) ** 3 * (MAX_MS - MIN_MS)),
     commandEveryMs: (1_000 + nextBelow(random, 8_000)) * spread,
     faultEveryMs: (2_000 + nextBelow(random, 15_000)) * spread,
     faults: possible(someOf(random, Object.keys(FAULTS), 0.5), older, moves),

@@ -53,7 +53,7 @@ export interface Outcome {
 
 /** A range of only 32 blocks, so that hosts which join apart often take the same one. */
 const FEW_BLOCKS: Range = { first: 0x0a_d0_00, bits: 19 };
-const SETTLE_LIMIT_MS = 90_000;
+const MAX_SETTLE_MS = 90_000;
 const START_UP_MS = 4_000;
 /** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
 const SPREAD_MS = 3_000;
@@ -248,7 +248,7 @@ function activateAll(mesh: Mesh): void {
 
 function settle(mesh: Mesh, from: Millis): Millis {
   runFor(mesh, LOOK_EVERY_MS);
-  const limitMs = SETTLE_LIMIT_MS + longestPauseMs(mesh) + longestAsideMs(mesh) + longestSeekMs(mesh);
+  const limitMs = MAX_SETTLE_MS + longestPauseMs(mesh) + longestAsideMs(mesh) + longestSeekMs(mesh);
   const isAtRest = createRestWatcher();
   const leastMs = believedMs(mesh);
   const isWaiting = (): boolean =>

@@ -64,14 +64,14 @@ export const tracksOf = (timeline: Timeline, kind: LineKind | 'link'): Track[] =
 
 export const secondsOf = (ms: Millis): string => (ms / 1000).toFixed(2).padStart(8);
 
-const WIDEST = 34;
-const NARROWEST = 14;
+const MAX_COLUMN_WIDTH = 34;
+const MIN_COLUMN_WIDTH = 14;
 const TIME_WIDTH = 10;
 
 /** A line has one entry, so it may run over the columns to its right. */
 export function printTimeline({ hosts, lines }: Timeline, width = 120): string[] {
   const room = Math.floor((width - TIME_WIDTH) / Math.max(1, hosts.length));
-  const column = Math.max(NARROWEST, Math.min(WIDEST, room));
+  const column = Math.max(MIN_COLUMN_WIDTH, Math.min(MAX_COLUMN_WIDTH, room));
   const head = `${'seconds'.padStart(8)}  ${hosts.map((host) => host.padEnd(column)).join('')}`.trimEnd();
   const rule = `${'-'.repeat(8)}  ${hosts.map(() => `${'-'.repeat(column - 1)} `).join('')}`.trimEnd();
   const body = lines.map(({ atMs, host, text }) => {

@@ -6,14 +6,14 @@ import { type Action, pick } from '../run/event.ts';
 import { reachable } from './command.ts';
 
 const TARGETS = 2;
-const LONGEST_DOWN_MS = 20_000;
+const MAX_DOWN_MS = 20_000;
 
 /** `number`: the target; `ms`: how long its receiver is down from now on; absent: the target is removed */
 export const notify: Action = {
   draw: (mesh, random) => {
     const hosts = reachable(mesh);
     if (hosts.length === 0) return [];
-    const down = chance(random, 0.85) && { ms: nextBelow(random, 2) * nextBelow(random, LONGEST_DOWN_MS) };
+    const down = chance(random, 0.85) && { ms: nextBelow(random, 2) * nextBelow(random, MAX_DOWN_MS) };
     const args = { host: pick(random, hosts).name, number: nextBelow(random, TARGETS), ...down };
     return [{ afterMs: 0, what: 'notify', args }];
   },

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { MOST_BYTES } from '../../protocol/shared/files.ts';
+import { MAX_BYTES } from '../../protocol/shared/files.ts';
 import { createHost, endAll, type Host, on, startAgent, twoHosts, until } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 
@@ -78,7 +78,7 @@ it('a file and a folder beside the compose file travel with the service, with th
 
 it('content at the limit reaches all hosts, and above it nothing is stored', async () => {
   for (const kind of ['config', 'secret'] as const) {
-    const text = 'x'.repeat(MOST_BYTES[kind]);
+    const text = 'x'.repeat(MAX_BYTES[kind]);
     const refused = await set(first, kind, 'big', `${text}x`);
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(`at most ${text.length}`) });
     expect((await on(first, kind, 'ls')).out).not.toContain('big');
@@ -90,7 +90,7 @@ it('content at the limit reaches all hosts, and above it nothing is stored', asy
   expect(await deploy('big', script, uses, { configs: external, secrets: external })).toMatchObject({
     code: 0,
   });
-  await printed('big_web', `${MOST_BYTES.config} and ${MOST_BYTES.secret} bytes`);
+  await printed('big_web', `${MAX_BYTES.config} and ${MAX_BYTES.secret} bytes`);
 });
 
 it('a secret is in the open in no file on a disk, no answer and no backup without keys', async () => {

@@ -38,15 +38,15 @@ export const mountOf = (path: string, mounts = presentMounts()): Mount =>
 
 const ANSWER_MS = 1_500;
 /** Each question to a server that hangs takes one of Node's four threads, which the agent needs to store rows. */
-const MOST_QUESTIONS = 2;
-const MOST_LINKS = 40;
+const MAX_QUESTIONS = 2;
+const MAX_LINKS = 40;
 /** by mount point; the answer stays false for as long as the server has not answered */
 const questions = new Map<string, Promise<boolean>>();
 
 /** Returns the mount of a file server that the path leads to, also by symbolic links, without a look at that server. */
 function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
   const names = path.split('/').filter(Boolean);
-  for (let length = 1; length <= names.length && links < MOST_LINKS; length++) {
+  for (let length = 1; length <= names.length && links < MAX_LINKS; length++) {
     const place = `/${names.slice(0, length).join('/')}`;
     const { type } = mountOf(place, mounts);
     if (type === 'autofs' || isServerType(type)) return mountOf(path, mounts);
@@ -61,7 +61,7 @@ function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
 export async function answers(path: string, mounts = presentMounts()): Promise<boolean> {
   const point = serverOf(path, mounts)?.point;
   if (point === undefined) return true;
-  while (!questions.has(point) && questions.size >= MOST_QUESTIONS)
+  while (!questions.has(point) && questions.size >= MAX_QUESTIONS)
     if (!(await Promise.all(questions.values())).includes(true)) return false;
   if (!questions.has(point)) {
     const asked = statfs(point)

@@ -24,7 +24,7 @@ const PACKAGES = {
 export type Tool = keyof typeof PACKAGES;
 
 /** The limit doubles each time that it runs out, since the host may just be slow. */
-const LIMIT_MS = { first: 10_000, longest: 40_000 };
+const TIMEOUT_MS = { first: 10_000, longest: 40_000 };
 let timeouts = 0;
 
 /** The program was ended at its limit, which says nothing about what this host has. */
@@ -33,7 +33,7 @@ export class TimedOut extends Error {}
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
 export function run(tool: Tool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const timeout = doubled(LIMIT_MS.first, LIMIT_MS.longest, timeouts);
+  const timeout = doubled(TIMEOUT_MS.first, TIMEOUT_MS.longest, timeouts);
   // The streams are missing when this process has no free descriptors.
   const child: ChildProcess = spawn(tool, args, { ...options, timeout, killSignal: 'SIGKILL' });
   child.on('error', (error) => reject(new Error(whyNot(tool, error))));

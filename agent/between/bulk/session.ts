@@ -13,7 +13,7 @@ import type { LinkMethods } from './payload.ts';
 import { type Child, startChild } from './process.ts';
 
 /** A carrier takes about 60 MB, and a hundred hosts may ask for one image at once. Further sessions go over their calls. */
-const MOST_CARRIERS = 4;
+const MAX_CARRIERS = 4;
 const ENDED = 'the connection broke';
 
 /** The calls of this agent that may have a carrier. */
@@ -21,7 +21,7 @@ const places = new Set<CallStream>();
 
 function takePlace(stream: CallStream): boolean {
   for (const other of places) if (other.closed.aborted) places.delete(other);
-  if (places.size < MOST_CARRIERS) places.add(stream);
+  if (places.size < MAX_CARRIERS) places.add(stream);
   return places.has(stream);
 }
 

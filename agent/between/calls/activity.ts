@@ -17,10 +17,10 @@ export interface Working {
 export type SlotActivity = Activity & { slot: string };
 
 /** Most tasks in one answer, as a message has a size limit. */
-const MOST = 500;
-const MOST_CHARACTERS = 300;
+const MAX_TASKS = 500;
+const MAX_CHARACTERS = 300;
 /** Each log costs a request to the engine, which is busy with starting containers. */
-const MOST_LOGS = 8;
+const MAX_LOGS = 8;
 const LOG_MS = 1_000;
 
 const line = optional(text(2_000));
@@ -35,23 +35,23 @@ const task = object({
 function ownActivity({ loop, engine, images }: Working): Promise<SlotActivity[]> {
   let logs = 0;
   const activityOf = async ({ slot, text: said, image, container }: Step): Promise<SlotActivity> => {
-    const about = { slot, step: said === null ? undefined : shorten(said, MOST_CHARACTERS) };
+    const about = { slot, step: said === null ? undefined : shorten(said, MAX_CHARACTERS) };
     if (image !== undefined) {
       const transfer = images.transferOf(image);
       return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
     }
-    if (container === undefined || ++logs > MOST_LOGS) return about;
+    if (container === undefined || ++logs > MAX_LOGS) return about;
     const options = { follow: false, tail: LAST_LINES, signal: AbortSignal.timeout(LOG_MS) };
     const last = await lastLineOf(engine.logs(container, options)).catch(() => undefined);
-    return { ...about, detail: last && `last line: ${shorten(last, MOST_CHARACTERS)}` };
+    return { ...about, detail: last && `last line: ${shorten(last, MAX_CHARACTERS)}` };
   };
-  return Promise.all(loop.read(ownSteps).slice(0, MOST).map(activityOf));
+  return Promise.all(loop.read(ownSteps).slice(0, MAX_TASKS).map(activityOf));
 }
 
 export const activityCall = question<Working, object, SlotActivity[]>({
   call: 'activity',
   wanted: NOTHING,
   key: 'tasks',
-  answer: list(task, MOST),
+  answer: list(task, MAX_TASKS),
   here: ownActivity,
 });

@@ -20,7 +20,7 @@ import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import type { Network } from '../../drivers/network/network.ts';
 import { accept, begin, type Peer, receive } from './opening.ts';
 
-const MOST = 500;
+const MAX_TARGETS = 500;
 const port = integer(1, 65_535);
 const echo = nullable(object({ address: text(60), port }));
 /** The first answer of a host. Readers limit `faults` in length, so `whole` has the same faults in full. */
@@ -30,7 +30,9 @@ const opened = object({
   hindrance: optional(text(500)),
   echo,
 });
-const wanted = object({ targets: list(object({ host: text(40), address: text(60), port, echo }), MOST) });
+const wanted = object({
+  targets: list(object({ host: text(40), address: text(60), port, echo }), MAX_TARGETS),
+});
 const micros = integer(0, 60_000_000);
 const reached = object({
   reached: list(
@@ -45,7 +47,7 @@ const reached = object({
         }),
       ),
     }),
-    MOST,
+    MAX_TARGETS,
   ),
 });
 

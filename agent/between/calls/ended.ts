@@ -8,7 +8,7 @@ import { begin, type Peer, receive, reply } from './opening.ts';
 
 const request = object({ service: text(200) });
 /** Most containers in one answer, as a message has a size limit. */
-const MOST = 2_000;
+const MAX_CONTAINERS = 2_000;
 const answer = object({
   containers: list(
     object({
@@ -19,7 +19,7 @@ const answer = object({
       generation: optional(text(80)),
       isStopping: optional(flag),
     }),
-    MOST,
+    MAX_CONTAINERS,
   ),
 });
 
@@ -43,7 +43,7 @@ export async function serveEnded(
 ): Promise<void> {
   const { service } = request(options, 'request');
   const containers = await endedOf(service, stream.closed);
-  await reply(stream, { containers: containers.slice(0, MOST) });
+  await reply(stream, { containers: containers.slice(0, MAX_CONTAINERS) });
 }
 
 /** Throws CallRefused when the other agent refuses the call, or one line when the stream breaks. */

@@ -11,7 +11,7 @@ const eventsRequest = object({ follow: flag, sinceMs: integer() });
 export type EventsRequest = ReturnType<typeof eventsRequest>;
 
 /** A reader this far behind is disconnected. It then asks again from its last event. */
-const MOST_BEHIND = 10_000;
+const MAX_BEHIND = 10_000;
 
 export async function serveEvents(ring: EventRing, request: unknown, stream: CallStream): Promise<void> {
   const query = eventsRequest(request, 'request');
@@ -36,7 +36,7 @@ export async function* eventsOf(
   try {
     yield* ring.since(sinceMs);
     while (follow && !signal.aborted) {
-      if (fresh.length > MOST_BEHIND) throw new Error('the reader is too far behind');
+      if (fresh.length > MAX_BEHIND) throw new Error('the reader is too far behind');
       const next = fresh.shift();
       if (next) yield next;
       else

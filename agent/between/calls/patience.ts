@@ -4,7 +4,7 @@ import { hostState } from '../../../protocol/membership/view.ts';
 import { noAnswer, within } from '../../base/waiting.ts';
 import type { Loop } from '../../loop/loop.ts';
 
-const MOST_FACTOR = 4;
+const MAX_FACTOR = 4;
 const FORGET_MS = 10 * 60_000;
 
 type Asker = { loop: Pick<Loop, 'read'> };
@@ -25,7 +25,7 @@ export async function inTime<T>(
   const factor = known && performance.now() - known.at < FORGET_MS && isAlive() ? known.factor : 1;
   const late = new AbortController();
   return within(ask(late.signal), usualMs * factor, () => {
-    if (isAlive()) slow.set(host, { factor: Math.min(MOST_FACTOR, 2 * factor), at: performance.now() });
+    if (isAlive()) slow.set(host, { factor: Math.min(MAX_FACTOR, 2 * factor), at: performance.now() });
     // The error of the aborted work must not come first.
     queueMicrotask(() => late.abort());
     return noAnswer(usualMs * factor);

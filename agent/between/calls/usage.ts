@@ -4,13 +4,13 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 import { NOTHING, question } from './question.ts';
 
 /** Most containers in one answer, as a message has a size limit and a host may run thousands. */
-const MOST = 2_000;
+const MAX_CONTAINERS = 2_000;
 
 export const usageCall = question({
   call: 'usage',
   wanted: NOTHING,
   key: 'containers',
-  answer: list(object({ container: text(300), cpuMille: integer(), memoryBytes: integer() }), MOST),
+  answer: list(object({ container: text(300), cpuMille: integer(), memoryBytes: integer() }), MAX_CONTAINERS),
   here: async ({ engine }: { engine: Pick<Engine, 'containerUsage'> }) =>
-    (await engine.containerUsage()).slice(0, MOST),
+    (await engine.containerUsage()).slice(0, MAX_CONTAINERS),
 });

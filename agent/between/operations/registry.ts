@@ -38,10 +38,10 @@ export interface Operations {
   close(): void;
 }
 
-const MOST_RUNNING = 256;
-const MOST_ENDED = 50;
+const MAX_RUNNING = 256;
+const MAX_ENDED = 50;
 /** A client that follows an operation later gets this many of its last lines. */
-const MOST_LINES = 1_000;
+const MAX_LINES = 1_000;
 
 interface Entry {
   info: OperationInfo;
@@ -74,12 +74,12 @@ export function openOperations(log: Log): Operations {
     const [running, ended] = [true, false].map((is) =>
       [...entries.values()].filter((one) => isRunning(one) === is),
     );
-    if (running!.length >= MOST_RUNNING)
+    if (running!.length >= MAX_RUNNING)
       throw new ApiError(
         'BUSY',
-        `this host already runs ${MOST_RUNNING} operations: wait until some have ended`,
+        `this host already runs ${MAX_RUNNING} operations: wait until some have ended`,
       );
-    for (const { info } of ended!.slice(0, -MOST_ENDED)) entries.delete(info.id);
+    for (const { info } of ended!.slice(0, -MAX_ENDED)) entries.delete(info.id);
     const id = randomBytes(6).toString('hex');
     const since = new Date().toISOString();
     const entry: Entry = {
@@ -93,7 +93,10 @@ export function openOperations(log: Log): Operations {
         isCancellable,
         error: null,
       },
-      ...{ cancel: new AbortController(), lines: [], progress: null, followers: new Set() },
+      cancel: new AbortController(),
+      lines: [],
+      progress: null,
+      followers: new Set(),
     };
     entries.set(id, entry);
     log('info', `began: ${title}`, { operation: id, ...(caller !== null && { caller }) });
@@ -141,7 +144,7 @@ function take(entry: Entry, written: object, log: Log): void {
   const { info, lines } = entry;
   if ('progress' in line) entry.progress = line;
   else lines.push(line);
-  if (lines.length > MOST_LINES) lines.shift();
+  if (lines.length > MAX_LINES) lines.shift();
   const error = 'error' in line ? line.error : 'result' in line && line.shortfall;
   if (error) {
     entry.info = { ...info, state: error.code === 'CANCELLED' ? 'cancelled' : 'failed', error };

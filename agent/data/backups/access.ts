@@ -52,7 +52,10 @@ function forSftp(credentials: string | null): Access {
     IdentityFile: `${SECRETS}/key`,
     UserKnownHostsFile: `${SECRETS}/known_hosts`,
     StrictHostKeyChecking: lines.length > 0 ? 'yes' : 'accept-new',
-    ...{ BatchMode: 'yes', LogLevel: 'ERROR', ConnectTimeout: '20', ServerAliveInterval: '30' },
+    BatchMode: 'yes',
+    LogLevel: 'ERROR',
+    ConnectTimeout: '20',
+    ServerAliveInterval: '30',
   };
   const words = Object.entries(options).map(([name, value]) => `-o${name}=${value}`);
   return {

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { isFolder } from '../../../protocol/shared/folder.ts';
 import type { WholeMirror } from '../mirror/copies.ts';
 import { whileFrozen } from '../mirror/pause.ts';
-import { openSnapshot, PAUSE_LIMIT_MS, type Snapshot } from '../mirror/snapshot.ts';
+import { MAX_PAUSE_MS, openSnapshot, type Snapshot } from '../mirror/snapshot.ts';
 import { removeFolder, runTool } from '../mirror/store.ts';
 import type { BackingUp } from './request.ts';
 import type { Source } from './snapshot.ts';
@@ -58,7 +58,7 @@ export function fileCopier({ engine }: BackingUp, files: string[]): Copier {
       for (const { source } of copies) mkdirSync(dirname(source), { mode: 0o700 });
       const advice = () =>
         `without reflinks each file is read whole, so put ${files.join(', ')} on xfs or btrfs`;
-      const pause = { volumes: files, limitMs: PAUSE_LIMIT_MS, advice };
+      const pause = { volumes: files, limitMs: MAX_PAUSE_MS, advice };
       const { takenAtMs: takenAt, pauseMs } = await whileFrozen(engine, pause, async () => {
         for (const { real, source } of copies) await runTool('cp', '-a', '--reflink=auto', real, source);
         return true;

@@ -75,7 +75,12 @@ export async function finishBackup(
     );
   }
   const manifest: Manifest = {
-    ...{ format: 1, name: run.name, kind: run.kind, at: run.at, volumes, stack },
+    format: 1,
+    name: run.name,
+    kind: run.kind,
+    at: run.at,
+    volumes,
+    stack,
     images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
   };
   const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };

@@ -76,15 +76,23 @@ function bodyOf({ to, image }: Repository, access: Access, args: string[], optio
     User: '0',
     Env: ['RESTIC_CACHE_DIR=/tmp/cache'],
     Labels: { [RESTIC_LABEL]: options.owner ?? '' },
-    ...{ OpenStdin: true, StdinOnce: true, AttachStdin: true },
+    OpenStdin: true,
+    StdinOnce: true,
+    AttachStdin: true,
     HostConfig: {
-      ...{ NetworkMode: 'host', UsernsMode: 'host', AutoRemove: true, LogConfig: { Type: 'none' } },
+      NetworkMode: 'host',
+      UsernsMode: 'host',
+      AutoRemove: true,
+      LogConfig: { Type: 'none' },
       // Tasks get the processor first.
       CpuShares: 128,
       SecurityOpt: ['no-new-privileges', 'label=disable'],
       Tmpfs: Object.fromEntries(Object.keys(access.files).map((path) => [dirname(path), ''])),
       Mounts: [...own, ...(options.mounts ?? [])].map(({ source, target, isWritable }) => ({
-        ...{ Type: 'bind', Source: source, Target: target, ReadOnly: !isWritable },
+        Type: 'bind',
+        Source: source,
+        Target: target,
+        ReadOnly: !isWritable,
       })),
     },
   };

@@ -50,7 +50,9 @@ export async function strayVolumes(
 }
 
 const cloned = ({ member }: Work, { volume, as, from, host }: Copy, takenAt: number): ClonedVolume => ({
-  ...{ of: volume, name: as, from },
+  of: volume,
+  name: as,
+  from,
   host: peerOf(member, host).name,
   takenAt: isoText(takenAt),
 });

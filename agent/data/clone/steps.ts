@@ -44,7 +44,7 @@ interface Results {
   drills: { stacks: string[] };
 }
 
-const MOST_OUTPUT = 500;
+const MAX_OUTPUT = 500;
 /** the wait for something that ends by itself in a moment */
 export const BRIEFLY = { everyMs: 100, forMs: 10_000 };
 
@@ -76,7 +76,9 @@ async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: 
   const file = volumes.find((name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
   if (file) throw new Error(noFolder(file));
   const snapshot = await openSnapshot(member, {
-    ...{ volumes, purpose: 'clone', signal },
+    volumes,
+    purpose: 'clone',
+    signal,
     onProgress: ({ doneBytes, totalBytes }) =>
       report({ progress: [`${bytes(doneBytes)} of ${bytes(totalBytes)}`] }),
   });
@@ -127,7 +129,7 @@ async function check({ engine }: Cloning, container: string, command: string): P
   });
   let output = '';
   for await (const piece of session.output)
-    output = (output + Buffer.from(piece.bytes).toString()).slice(-MOST_OUTPUT);
+    output = (output + Buffer.from(piece.bytes).toString()).slice(-MAX_OUTPUT);
   return { code: await session.exitCode(), output: oneLine(output) };
 }
 

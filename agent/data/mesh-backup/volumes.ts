@@ -56,7 +56,11 @@ export function savedVolumes({ services, volumes = [] }: StoredBackup): SavedVol
   return [
     ...volumes.filter(({ name }) => !global.has(name)),
     ...[...global].map((name) => ({
-      ...{ name, host: '', hostName: '', isShared: false, stamp: 0 },
+      name,
+      host: '',
+      hostName: '',
+      isShared: false,
+      stamp: 0,
       isGlobal: true,
     })),
   ].filter(({ name }) => !remote.some(({ source }) => isOfSource(source, name)));

@@ -64,14 +64,14 @@ export interface Mirror {
   close(): Promise<void>;
 }
 
-const PAUSE_LIMIT_MS = 2_000;
+const MAX_PAUSE_MS = 2_000;
 /** After a longer running sync, so much may have changed again that another one shortens the pause. */
 const LONG_SYNC_MS = 5_000;
 
 /** Throws one line if a volume is missing, or if the other host has no room. */
 export async function openMirror(context: Mirroring, options: MirrorOptions): Promise<Mirror> {
   const { engine } = context;
-  const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = PAUSE_LIMIT_MS } = options;
+  const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = MAX_PAUSE_MS } = options;
   const host = context.loop.read((state) => hostName(state, state.self));
   if (!(await isAble())) throw new NoMirror(`this host ${UNABLE}`);
   const folders = await foldersOf(engine, volumes);

@@ -8,7 +8,7 @@ import { type Mirroring, type MirrorOptions, openMirror } from './open.ts';
 
 const RETRY_MS = 30_000;
 /** Far above the limit of a standby: a snapshot is rare, and a long pause is better than none. */
-export const PAUSE_LIMIT_MS = 60_000;
+export const MAX_PAUSE_MS = 60_000;
 
 /** The mirrors that live no longer than the command that made them. */
 const SHORT_LIVED = ['export', 'snapshot', 'clone'] as const;
@@ -38,8 +38,8 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
     for (const volume of volumes) snapshots.delete(`${purpose} ${volume}`);
   }
   const host = context.loop.read(({ self }) => self);
-  const mirror = await openMirror(context, { pauseLimitMs: PAUSE_LIMIT_MS, ...options, host }).catch(
-    (error) => remove().then(() => Promise.reject(error)),
+  const mirror = await openMirror(context, { pauseLimitMs: MAX_PAUSE_MS, ...options, host }).catch((error) =>
+    remove().then(() => Promise.reject(error)),
   );
   return {
     prepare: () => mirror.sync('running'),

@@ -25,7 +25,9 @@ const knownNews = z.union([
       stage: z.enum(['first', 'changes', 'stopped']),
       to: z.string().exactOptional(),
       isKept: z.boolean().exactOptional(),
-      ...{ doneBytes: count, totalBytes: count, bytesPerSecond: count },
+      doneBytes: count,
+      totalBytes: count,
+      bytesPerSecond: count,
     }),
   }),
 ]);

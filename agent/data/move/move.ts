@@ -69,7 +69,11 @@ export async function moveVolume(member: Mover, request: MoveRequest, asker: Ask
   const over = new AbortController();
   const told = new PassThrough({ objectMode: true });
   const moving: Moving = {
-    ...{ member, host, bytesPerSecond, over, volumes: plan.filled },
+    member,
+    host,
+    bytesPerSecond,
+    over,
+    volumes: plan.filled,
     name: loop.read((state) => hostName(state, host)),
     services: [...servicesOf(member, volume).keys()].join(', '),
     tell: (news) => void (told.writable && told.write(news)),

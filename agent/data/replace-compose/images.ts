@@ -9,7 +9,7 @@ import { findHost, isFailure } from '../../../protocol/services/find.ts';
 import { withoutDigest } from '../../../protocol/shared/image-name.ts';
 import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/shared/waiting.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
+import { MAX_TIMER_MS } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import { type Image, type Pull, prepareAt } from '../../features/images/prepare.ts';
@@ -56,7 +56,7 @@ function watchPulls(member: Replacing, stallMs: number, report: Report) {
       const message = `no bytes of the images came for ${stallMs / 1000} s, so nothing was stopped (${open.join('; ')})`;
       reject(new ApiError('NOT_RUNNING', message));
     },
-    Math.min(stallMs, LONGEST_TIMER_MS),
+    Math.min(stallMs, MAX_TIMER_MS),
   );
   async function prepare(host: HostId, pull: Pull): Promise<Partial<Image>> {
     const about = { name: withoutDigest(pull.image), host: peerOf(member, host).name, message: null };

@@ -20,7 +20,7 @@ export type Waiting = Logging & Watching & { closing: AbortSignal };
 const LOOK_MS = 250;
 
 /** A message between hosts has a size limit. */
-const MOST_CHARACTERS = 16_000;
+const MAX_CHARACTERS = 16_000;
 
 function look(state: State, wanted: readonly Wanted[]): Look {
   const services = wanted.flatMap(({ result }) => state.services.get(result.id) ?? []);
@@ -56,7 +56,7 @@ export async function untilRunning(
 ): Promise<void> {
   const over = new AbortController();
   const write = async ({ task, line }: LogLine): Promise<void> =>
-    report({ output: `${task} | ${shorten(line, MOST_CHARACTERS)}` });
+    report({ output: `${task} | ${shorten(line, MAX_CHARACTERS)}` });
   const jobs = createJobOutput();
   const follow = (id: string): Promise<void> =>
     followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write).then(
@@ -78,8 +78,14 @@ export async function untilRunning(
 }
 
 const WHOLE_RUN = {
-  ...{ slot: null, hostId: null, tail: undefined, sinceMs: undefined },
-  ...{ follow: true, untilEnd: true, latest: true, previous: false },
+  slot: null,
+  hostId: null,
+  tail: undefined,
+  sinceMs: undefined,
+  follow: true,
+  untilEnd: true,
+  latest: true,
+  previous: false,
 };
 
 async function watch(

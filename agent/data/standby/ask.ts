@@ -7,7 +7,7 @@ import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
 import { integer, list, object } from '../../../protocol/wire/shape.ts';
 import { answersOf } from '../../between/calls/ask-hosts.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
-import { MOST_VOLUMES, volumeName } from '../volumes/call-volumes.ts';
+import { MAX_VOLUMES, volumeName } from '../volumes/call-volumes.ts';
 import { reportHeld } from './held.ts';
 import type { Keeping } from './open.ts';
 
@@ -17,7 +17,7 @@ export const standbysCall = question({
   call: 'standbys',
   wanted: NOTHING,
   key: 'copies',
-  answer: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS) }), MOST_VOLUMES),
+  answer: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS) }), MAX_VOLUMES),
   here: (member: Keeping) => reportHeld(member),
 });
 

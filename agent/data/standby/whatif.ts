@@ -6,7 +6,7 @@ import { whatIf } from '../../../protocol/whatif/answer.ts';
 import { type ImageCopies, imagesToFind } from '../../../protocol/whatif/images.ts';
 import type { Steps } from '../../../protocol/whatif/place.ts';
 import type { Question } from '../../../protocol/whatif/trial.ts';
-import { MOST_IMAGES, platformsCall } from '../../features/images/call-platforms.ts';
+import { MAX_IMAGES, platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';
 import { askStandbys } from './ask.ts';
@@ -53,8 +53,8 @@ async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; not
   const images = member.loop.read(imagesToFind);
   const copies = new Map(images.map((image) => [image, [] as { host: string; hasDigest: boolean }[]]));
   const silent = new Set<string>();
-  for (let at = 0; at < images.length; at += MOST_IMAGES) {
-    const some = images.slice(at, at + MOST_IMAGES);
+  for (let at = 0; at < images.length; at += MAX_IMAGES) {
+    const some = images.slice(at, at + MAX_IMAGES);
     const asked = await platformsCall.ask(member, [...member.loop.read(liveHosts)], HOSTS_MS, {
       images: some,
     });

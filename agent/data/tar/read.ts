@@ -1,5 +1,5 @@
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
+import { MAX_TIMER_MS } from '../../base/waiting.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession, VolumeFreeze } from '../../drivers/engine/engine.ts';
@@ -72,16 +72,16 @@ export interface HeldFiles extends Omit<VolumeFreeze, 'commit'> {
 }
 
 /** Without a snapshot the tasks pause for the whole backup, so a long pause is still the better one. */
-const PAUSE_LIMIT_MS = 10_000;
+const MAX_PAUSE_MS = 10_000;
 /** Rejects with one line, as when the disk has no room for the copy. */
 export async function takeSnapshot(
   context: Snapshotting,
   volume: string,
   signal: AbortSignal,
 ): Promise<HeldFiles> {
-  const options = { volumes: [volume], purpose: 'export', signal, pauseLimitMs: PAUSE_LIMIT_MS } as const;
+  const options = { volumes: [volume], purpose: 'export', signal, pauseLimitMs: MAX_PAUSE_MS } as const;
   const { take, remove: release } = await openSnapshot(context, options);
   const { copies } = await take().catch((error) => release().then(() => Promise.reject(error)));
   const { folder, lost } = copies[0]!;
-  return { folder, timeoutMs: LONGEST_TIMER_MS, check: async () => lost.throwIfAborted(), release };
+  return { folder, timeoutMs: MAX_TIMER_MS, check: async () => lost.throwIfAborted(), release };
 }

@@ -7,19 +7,19 @@ import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { question } from '../../between/calls/question.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { type Looking, MOST_VOLUMES } from './call-volumes.ts';
+import { type Looking, MAX_VOLUMES } from './call-volumes.ts';
 
 const ASK_MS = 10_000;
 const path = text(4_096);
 
-const ofDeploy = object({ paths: list(path, MOST_VOLUMES), services: list(text(), MOST_VOLUMES) });
+const ofDeploy = object({ paths: list(path, MAX_VOLUMES), services: list(text(), MAX_VOLUMES) });
 const onePath = object({ path, isDry: flag });
 
 export const foldersCall = question({
   call: 'folders',
   wanted: ofDeploy,
   answer: object({
-    mounts: list(object({ path, point: path, type: text() }), MOST_VOLUMES),
+    mounts: list(object({ path, point: path, type: text() }), MAX_VOLUMES),
     stale: list(
       object({
         claim: text(),
@@ -27,7 +27,7 @@ export const foldersCall = question({
         isWritten: flag,
         change: oneOf('replaced', 'accepted', 'gone', 'bare'),
       }),
-      MOST_VOLUMES,
+      MAX_VOLUMES,
     ),
   }),
   here: async ({ engine }: { engine: Engine }, { paths, services }) =>

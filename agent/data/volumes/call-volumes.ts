@@ -24,7 +24,7 @@ import { type Core, commandAt } from '../../loop/core.ts';
 import { lastPauseOf, notePause } from './last-pause.ts';
 
 /** Most volumes in one request: a message has a size limit. */
-export const MOST_VOLUMES = 10_000;
+export const MAX_VOLUMES = 10_000;
 export const volumeName: Check<string> = (value, path) => {
   const read = text()(value, path);
   // Names become parts of paths.
@@ -42,9 +42,9 @@ const stored = object({
 const ENDING_MS = 15_000;
 const RETRY_MS = 200;
 const request = object({
-  names: list(volumeName, MOST_VOLUMES),
+  names: list(volumeName, MAX_VOLUMES),
   isMeasured: flag,
-  keys: optional(list(text(), MOST_VOLUMES)),
+  keys: optional(list(text(), MAX_VOLUMES)),
 });
 
 export type FoundVolume = StoredVolume & { pause?: VolumePause };
@@ -53,7 +53,7 @@ export const volumesCall = question({
   call: 'volumes',
   wanted: request,
   key: 'volumes',
-  answer: list<FoundVolume>(stored, MOST_VOLUMES),
+  answer: list<FoundVolume>(stored, MAX_VOLUMES),
   here: async ({ engine }: { engine: Engine }, { names, isMeasured, keys }) =>
     (await engine.volumes(names, isMeasured, keys)).map((volume) => {
       const pause = lastPauseOf(engine, volume.name);

@@ -2,22 +2,27 @@
 import { flag, list, nullable, object, text } from '../../../protocol/wire/shape.ts';
 import { question } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { MOST_VOLUMES, volumeName } from './call-volumes.ts';
+import { MAX_VOLUMES, volumeName } from './call-volumes.ts';
 
-const MOST_WRITERS = 1_000;
+const MAX_WRITERS = 1_000;
 
 const label = nullable(text());
 
 const writer = object({
-  ...{ container: text(), image: text(), volumes: list(volumeName, MOST_VOLUMES) },
-  ...{ claim: label, service: label, stack: label, isOneOff: flag },
+  container: text(),
+  image: text(),
+  volumes: list(volumeName, MAX_VOLUMES),
+  claim: label,
+  service: label,
+  stack: label,
+  isOneOff: flag,
 });
-const request = object({ names: list(volumeName, MOST_VOLUMES) });
+const request = object({ names: list(volumeName, MAX_VOLUMES) });
 
 export const writersCall = question({
   call: 'writers',
   wanted: request,
-  answer: list(writer, MOST_WRITERS),
+  answer: list(writer, MAX_WRITERS),
   here: async ({ engine }: { engine: Engine }, { names }) =>
-    ((await engine.writers?.(names)) ?? []).slice(0, MOST_WRITERS),
+    ((await engine.writers?.(names)) ?? []).slice(0, MAX_WRITERS),
 });

@@ -3,14 +3,14 @@
  * needs Linux and koffi's binary to call the C library.
  */
 import { getSystemErrorName } from 'node:util';
-import { UDP_BYTES_MAX } from '../../../protocol/naming/wire.ts';
+import { MAX_UDP_BYTES } from '../../../protocol/naming/wire.ts';
 import { AF_INET, Datagrams, HEADER, nameOf } from './datagrams.ts';
 import type { DnsAddress } from './messages.ts';
 
 /** Most datagrams in one system call. The thread's other sockets wait until the batch is answered. */
-const MOST = 32;
+const MAX_DATAGRAMS = 32;
 /** Longest query, far above any real query. Longer datagrams are truncated. */
-const QUESTION_BYTES_MAX = 4 * 1024;
+const MAX_QUESTION_BYTES = 4 * 1024;
 
 const SOCK_DGRAM = 2;
 const SOCK_CLOEXEC = 0o2_000_000;
@@ -63,8 +63,8 @@ function batchBy(koffi: typeof import('koffi').default): Batch {
   const sendmmsg = libc.func('int sendmmsg(int, uintptr_t, unsigned int, int)');
 
   const addressOf = (memory: ArrayBuffer): number => Number(koffi.address(memory));
-  const questions = new Datagrams(MOST, QUESTION_BYTES_MAX, addressOf);
-  const replies = new Datagrams(MOST, UDP_BYTES_MAX, addressOf);
+  const questions = new Datagrams(MAX_DATAGRAMS, MAX_QUESTION_BYTES, addressOf);
+  const replies = new Datagrams(MAX_DATAGRAMS, MAX_UDP_BYTES, addressOf);
 
   return {
     open(at) {
@@ -77,12 +77,12 @@ function batchBy(koffi: typeof import('koffi').default): Batch {
     },
     keep: (descriptor) => void setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, OFF, OFF.length),
     exchange(descriptor, take) {
-      const received: number = recvmmsg(descriptor, questions.at, MOST, MSG_DONTWAIT, 0);
+      const received: number = recvmmsg(descriptor, questions.at, MAX_DATAGRAMS, MSG_DONTWAIT, 0);
       let ready = 0;
       for (let i = 0; i < received; i++) {
         let isOpen = true;
         take(questions.data(i), questions.from(i), (reply) => {
-          if (!isOpen || reply.length > UDP_BYTES_MAX) return false;
+          if (!isOpen || reply.length > MAX_UDP_BYTES) return false;
           replies.put(ready++, reply, questions, i);
           return true;
         });

@@ -2,8 +2,8 @@
 import type { Finding } from '../../../protocol/naming/finding.ts';
 
 /** An old answer is better than none, but only for a short time (RFC 8767). */
-const STALE_SECONDS_MAX = 30;
-const BYTES_MAX = 8 * 1024 * 1024;
+const MAX_STALE_SECONDS = 30;
+const MAX_BYTES = 8 * 1024 * 1024;
 /** estimated memory of a cache entry, without its records */
 const OVERHEAD_BYTES = 300;
 
@@ -44,7 +44,7 @@ export function createCache(nowMs: () => number): Cache {
       remove(key, entry);
       const { finding } = entry;
       const ageSeconds = Math.floor((nowMs() - entry.sinceMs) / 1_000);
-      if (ageSeconds >= finding.keepSeconds + STALE_SECONDS_MAX) return undefined;
+      if (ageSeconds >= finding.keepSeconds + MAX_STALE_SECONDS) return undefined;
       // Move the entry to the end, as the most recently used.
       add(key, entry);
       return { finding, ageSeconds, isFresh: ageSeconds < finding.keepSeconds };
@@ -54,7 +54,7 @@ export function createCache(nowMs: () => number): Cache {
       if (finding.keepSeconds === 0) return;
       add(key, { finding, sinceMs: nowMs() });
       for (const [oldest, entry] of entries) {
-        if (bytes <= BYTES_MAX) break;
+        if (bytes <= MAX_BYTES) break;
         remove(oldest, entry);
       }
     },

@@ -10,7 +10,7 @@ const WORD = 4;
 export const AF_INET = 2;
 
 /** Most addresses whose text is cached, since most clients ask again. */
-const TEXTS_MAX = 4_096;
+const MAX_TEXTS = 4_096;
 
 /** Makes the sockaddr_in for bind, connect and similar calls. */
 export function nameOf({ address, port }: DnsAddress): Buffer {
@@ -76,7 +76,7 @@ export class Datagrams {
     const known = this.#texts.get(word);
     if (known !== undefined) return known;
     const text = this.#bytes.subarray(at, at + 4).join('.');
-    if (this.#texts.size >= TEXTS_MAX) this.#texts.clear();
+    if (this.#texts.size >= MAX_TEXTS) this.#texts.clear();
     this.#texts.set(word, text);
     return text;
   }

@@ -9,8 +9,8 @@ import type { DnsAddress } from './messages.ts';
 import { createSilences } from './silences.ts';
 
 /** Limits on outstanding queries, in total and for one client, so that no client can block the other clients. */
-const OUTSTANDING_MAX = 512;
-const OUTSTANDING_PER_CLIENT_MAX = 128;
+const MAX_OUTSTANDING = 512;
+const MAX_OUTSTANDING_PER_CLIENT = 128;
 const DNS_PORT = 53;
 /** Timeout for a fresh answer before a stale answer is served. Resolvers give up after 5 s (RFC 8767 5). */
 const TIMEOUT_MS = 1_800;
@@ -44,11 +44,11 @@ export function createForwarder(
   const cache = createCache(nowMs);
   const flights = new Map<string, Flight>();
   const silences = createSilences(answersAtAll, nowMs);
-  const waiting = createShares(OUTSTANDING_PER_CLIENT_MAX);
+  const waiting = createShares(MAX_OUTSTANDING_PER_CLIENT);
 
   function take(key: string, asked: Asked, from: DnsAddress[]): Flight | undefined {
     const known = flights.get(key);
-    if (known !== undefined || flights.size >= OUTSTANDING_MAX) return known;
+    if (known !== undefined || flights.size >= MAX_OUTSTANDING) return known;
     const finding = askInTurn(asked, silences.order(from), silences.note);
     const flight = { sinceMs: nowMs(), finding };
     flights.set(key, flight);

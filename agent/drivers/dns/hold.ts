@@ -3,7 +3,7 @@ import { RCODE } from '../../../protocol/naming/wire.ts';
 import type { Respond } from './respond.ts';
 
 export const WAIT_S = 10;
-const MOST_HELD = 1_000;
+const MAX_HELD = 1_000;
 
 /** Holds the questions of these clients that would get SERVFAIL, and answers them at `release`, or when the time is over. */
 export function holdFor(clients: readonly string[], answer: Respond): { respond: Respond; release(): void } {
@@ -19,7 +19,7 @@ export function holdFor(clients: readonly string[], answer: Respond): { respond:
     const question = Buffer.from(packet);
     answer(packet, transport, client, (reply) => {
       const hasFailed = ((reply[3] ?? 0) & 15) === RCODE.SERVFAIL;
-      if (!hasFailed || waiting.size === 0 || held.length >= MOST_HELD) return send(reply);
+      if (!hasFailed || waiting.size === 0 || held.length >= MAX_HELD) return send(reply);
       held.push(() => answer(question, transport, client, send));
       return false;
     });

@@ -1,6 +1,6 @@
 /** Answers a packet of any socket, from the zone or by the forwarder. */
 import { answer, type Transport } from '../../../protocol/naming/answer.ts';
-import { emptied, RCODE, setRcode, TCP_BYTES_MAX } from '../../../protocol/naming/wire.ts';
+import { emptied, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/naming/wire.ts';
 import type { Zone } from '../../../protocol/naming/zone.ts';
 import { isLoopback } from '../../../protocol/services/options/dns.ts';
 import { countOutcome, type Outcome } from './counters.ts';
@@ -25,7 +25,7 @@ export function createResponder(
   site: Forwarder,
   count: (outcome: Outcome) => void = () => {},
 ): Respond {
-  let out = Buffer.alloc(TCP_BYTES_MAX);
+  let out = Buffer.alloc(MAX_TCP_BYTES);
   const admit = createStrangers(() => performance.now());
   return (packet, transport, client, send) => {
     zone.recursive = world.available();
@@ -51,7 +51,7 @@ export function createResponder(
     if (verdict === 'forwardToSite' && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
     if (verdict === 'reply' || !isAvailable) {
       count('reply');
-      if (send(treatment === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(TCP_BYTES_MAX);
+      if (send(treatment === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(MAX_TCP_BYTES);
       return;
     }
     count('forward');

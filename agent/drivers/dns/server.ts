@@ -20,7 +20,7 @@ import { startThread } from './thread.ts';
  * is immediate.
  */
 const YOUNG_MS = 1_000;
-const PAUSE_MAX_MS = 1_000;
+const MAX_PAUSE_MS = 1_000;
 
 export interface DnsOptions {
   /** port 0: any free one */
@@ -90,7 +90,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
       .then(({ standIn }) => standIn(zone, [...places], settings))
       .catch(() => () => {});
     // If the new thread dies too, this function runs again.
-    const pauseMs = youngDeaths <= 1 ? 0 : doubled(25, PAUSE_MAX_MS, youngDeaths);
+    const pauseMs = youngDeaths <= 1 ? 0 : doubled(25, MAX_PAUSE_MS, youngDeaths);
     setTimeout(() => replaceActive().catch(() => {}), pauseMs);
   }
   async function replaceActive(): Promise<void> {

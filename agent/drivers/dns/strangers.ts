@@ -7,7 +7,7 @@
 const PER_SECOND = 100;
 const AT_ONCE = 200;
 /** Most networks that are tracked. A new network replaces the oldest. */
-const NETWORKS_MAX = 10_000;
+const MAX_NETWORKS = 10_000;
 
 export type Treatment = 'answer' | 'truncate' | 'drop';
 
@@ -24,7 +24,7 @@ export function createStrangers(nowMs: () => number): (address: string) => Treat
     const now = nowMs();
     const bucket = buckets.get(network) ?? { tokens: AT_ONCE, sinceMs: now, refused: 0 };
     buckets.set(network, bucket);
-    if (buckets.size > NETWORKS_MAX) buckets.delete(buckets.keys().next().value!);
+    if (buckets.size > MAX_NETWORKS) buckets.delete(buckets.keys().next().value!);
     bucket.tokens = Math.min(AT_ONCE, bucket.tokens + ((now - bucket.sinceMs) / 1_000) * PER_SECOND);
     bucket.sinceMs = now;
     if (bucket.tokens >= 1) {

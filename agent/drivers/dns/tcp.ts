@@ -15,9 +15,9 @@ const IDLE_MS = 10_000;
  * Most bytes of answers that one client has not read. Above this, the client's queries are neither read nor
  * answered.
  */
-const UNREAD_BYTES_MAX = 64 * 1024;
+const MAX_UNREAD_BYTES = 64 * 1024;
 /** Longest query, far above any real query. */
-const QUESTION_BYTES_MAX = 4 * 1024;
+const MAX_QUESTION_BYTES = 4 * 1024;
 
 /** Opens the listener. Rejects with the system's error. */
 export async function openTcp({ address, port }: DnsAddress, respond: Respond): Promise<Server> {
@@ -38,13 +38,13 @@ function serve(socket: Socket, respond: Respond): void {
     socket.destroy();
     return;
   }
-  const isFull = (): boolean => socket.writableLength > UNREAD_BYTES_MAX;
+  const isFull = (): boolean => socket.writableLength > MAX_UNREAD_BYTES;
   const send = (reply: Uint8Array): boolean => {
     if (socket.writable) socket.write(frame(reply));
     return false;
   };
   const take = createDeframer((message) => respond(message, 'tcp', client, send), {
-    longest: QUESTION_BYTES_MAX,
+    longest: MAX_QUESTION_BYTES,
     isFull,
   });
   const read = (chunk: Buffer): void => {

@@ -6,7 +6,7 @@ import type { DnsAddress } from './messages.ts';
 import type { Respond } from './respond.ts';
 
 /** Most answers in the send queue. Further answers are dropped. */
-const QUEUED_MAX = 1_024;
+const MAX_QUEUED = 1_024;
 
 /**
  * Opens the socket, or rejects with the system's error. With `batch` (IPv4 only), each received datagram also
@@ -55,7 +55,7 @@ function createSend(socket: Socket): (reply: Uint8Array, to: DnsAddress) => bool
   return (reply, to) => {
     try {
       if (queued > 0) queued = socket.getSendQueueCount();
-      if (queued >= QUEUED_MAX) return false;
+      if (queued >= MAX_QUEUED) return false;
       // Copy a reply only if it queues behind other replies. The kernel takes nearly all replies at once.
       const isFirst = queued === 0;
       // Send without a callback, which would cost a turn of the event loop.

@@ -43,7 +43,11 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
   const closing = new AbortController();
   const freezes = volumeFreezes({
-    ...{ connection, target, observer, owner, timing },
+    connection,
+    target,
+    observer,
+    owner,
+    timing,
     file: pausedFile,
     closing: closing.signal,
   });
@@ -77,7 +81,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
         freezes.during(plan.volumes, startContainer(starter, await withSocket(plan), unwanted)),
       ),
     stop: (op) => stopContainer(connection, observer, op, timing),
-    ...{ list, fence: freezes.fence },
+    list,
+    fence: freezes.fence,
     async look(name) {
       const holder = await observer.find(name);
       return holder.kind === 'ours' ? freezes.mark(holder.container) : null;
@@ -138,7 +143,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     removeVolume: (name) => removeVolume(starter, name),
     folders: { book, find: (paths, services) => findFolders(starter, paths, services) },
     volumeFolder: (name, labels) => volumeFolder(connection, name, owner, timing.createMs, labels),
-    ...{ freezeVolume: freezes.freeze, freezeWriters: freezes.freezeWriters },
+    freezeVolume: freezes.freeze,
+    freezeWriters: freezes.freezeWriters,
     isFrozen: observer.pauses.isOurs,
     dial: dialDocker(target),
     docker: {

@@ -14,7 +14,7 @@ interface CpuTicks {
 }
 
 /** /proc/stat counts in steps of 10 ms, so closer readings are useless. */
-const SHORTEST_TICKS = 20;
+const MIN_TICKS = 20;
 
 /** Each reader remembers its own last reading, so that two readers do not shorten each other's interval. */
 export function usageReader(): () => Promise<Usage> {
@@ -24,7 +24,7 @@ export function usageReader(): () => Promise<Usage> {
   return async () => {
     const now = cpuTicks();
     const total = now.total - last.total;
-    if (total >= SHORTEST_TICKS) {
+    if (total >= MIN_TICKS) {
       cpuMille = mille(now.busy - last.busy, total);
       last = now;
     }

@@ -1,5 +1,5 @@
 /** Longer lines come in pieces, so that output without newlines cannot fill the memory. */
-export const LONGEST_LINE_BYTES = 64 * 1024;
+export const MAX_LINE_BYTES = 64 * 1024;
 const NEWLINE = 10;
 
 export interface Piece {
@@ -17,7 +17,7 @@ export interface LineSplitter {
   end(): Piece[];
 }
 
-export function lineSplitter(longestBytes = LONGEST_LINE_BYTES): LineSplitter {
+export function lineSplitter(longestBytes = MAX_LINE_BYTES): LineSplitter {
   let rest: Buffer = Buffer.alloc(0);
 
   function push(chunk: Buffer): Piece[] {

@@ -7,7 +7,7 @@ import type { Worker } from 'node:worker_threads';
  */
 const YOUNG_MS = 1_000;
 const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 5_000;
 
 export interface Supervised {
   /** the running worker, or the dead worker until its successor starts */
@@ -31,7 +31,7 @@ export function supervise(spawn: () => Worker, died: (reason: string) => void): 
       if (closed) return;
       died(reason === '' ? `exit code ${code}` : reason);
       const isYoung = performance.now() - startedAt < YOUNG_MS;
-      pauseMs = isYoung ? Math.min(LONGEST_PAUSE_MS, Math.max(FIRST_PAUSE_MS, pauseMs * 2)) : 0;
+      pauseMs = isYoung ? Math.min(MAX_PAUSE_MS, Math.max(FIRST_PAUSE_MS, pauseMs * 2)) : 0;
       timer = setTimeout(() => {
         if (!closed) worker = start();
       }, pauseMs).unref();

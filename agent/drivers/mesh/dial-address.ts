@@ -3,7 +3,7 @@ import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/identity.ts';
 import { doubled } from '../../base/waiting.ts';
 import { toMultiaddr } from './address.ts';
-import { FIRST_MS, LONGEST_MS } from './limits.ts';
+import { FIRST_MS, MAX_MS } from './limits.ts';
 import { hostBehind, type LinkTable, waitForLink } from './links.ts';
 import { probeTcp } from './probe.ts';
 
@@ -17,7 +17,7 @@ export function addressDialler(table: LinkTable, connect: Connect) {
   return async (address: string, port: number): Promise<HostId> => {
     const [where, since] = [`${address}:${port}`, performance.now()];
     const lateDials = late.get(where) ?? 0;
-    const signal = AbortSignal.timeout(doubled(DIAL_MS, LONGEST_MS, lateDials));
+    const signal = AbortSignal.timeout(doubled(DIAL_MS, MAX_MS, lateDials));
     late.delete(where);
     try {
       const host = await hostBehind(table, await connect(toMultiaddr(address, port), signal));

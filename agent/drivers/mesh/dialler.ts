@@ -5,7 +5,7 @@ import type { LinkTarget } from '../../../protocol/effect.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { doubled } from '../../base/waiting.ts';
-import { FIRST_MS, LONGEST_MS } from './limits.ts';
+import { FIRST_MS, MAX_MS } from './limits.ts';
 import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from './links.ts';
 
 export interface Dialler {
@@ -190,7 +190,7 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
  */
 async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget): Promise<Link> {
   const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
-  const signal = AbortSignal.timeout(doubled(FIRST_MS, LONGEST_MS, lateDials));
+  const signal = AbortSignal.timeout(doubled(FIRST_MS, MAX_MS, lateDials));
   const waiting = waitForLink(table, target.host, signal);
   const dialled = connect(target, signal)
     .then((connection) => hostBehind(table, connection))

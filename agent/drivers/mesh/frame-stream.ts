@@ -9,7 +9,7 @@ const HEADER_BYTES = 4;
 /** The sender is paused while more unread bytes than this wait. */
 const READ_AHEAD_BYTES = 64 * 1024;
 /** Above this number the chunks of a message are concatenated, since each chunk has a memory overhead. */
-const PIECES_MAX = 1_024;
+const MAX_PIECES = 1_024;
 /** Writers wait while this much is queued in the stream. */
 const WRITE_AHEAD_BYTES = 256 * 1024;
 /** One call between two hosts: messages go both ways, and a slow reader slows the writer down. */
@@ -239,7 +239,7 @@ function createPieces(): {
     add(piece) {
       pieces.push(piece);
       bytes += piece.length;
-      if (pieces.length > PIECES_MAX) join();
+      if (pieces.length > MAX_PIECES) join();
     },
     size,
     take() {

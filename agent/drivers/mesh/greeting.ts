@@ -4,7 +4,7 @@
  * connection, and a host that restarts replaces its old connection.
  */
 
-import { ADMISSION_BYTES, MOST_ADMISSIONS } from '../../../protocol/invites/admission.ts';
+import { ADMISSION_BYTES, MAX_ADMISSIONS } from '../../../protocol/invites/admission.ts';
 import { escapeBreaks } from '../../../protocol/shared/line-breaks.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { bytes, list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
@@ -82,7 +82,7 @@ const say = (stream: CallStream, note: Note): Promise<void> => stream.write(enco
 
 const admissionCheck = bytes(ADMISSION_BYTES, ADMISSION_BYTES);
 const noteCheck = object({
-  passes: optional(list(admissionCheck, MOST_ADMISSIONS)),
+  passes: optional(list(admissionCheck, MAX_ADMISSIONS)),
   pass: optional(admissionCheck),
   chain: optional(bytes(0, 64 * 1024)),
   refused: optional(text(500)),

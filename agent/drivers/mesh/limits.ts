@@ -2,14 +2,14 @@
 import type { ConnectionGater, MultiaddrConnection } from '@libp2p/interface';
 
 export const FIRST_MS = 3_000;
-export const LONGEST_MS = 24_000;
+export const MAX_MS = 24_000;
 
 /** True if heartbeats show that a member lives at this IP address. */
 export type Lives = (address: string) => boolean;
 
 /** Returns the time that a new connection has for each of its two handshakes. */
 export const handshakeMs = (lives: Lives, { remoteAddr }: Pick<MultiaddrConnection, 'remoteAddr'>): number =>
-  lives(remoteAddr.getComponents()[0]?.value ?? '') ? LONGEST_MS : FIRST_MS;
+  lives(remoteAddr.getComponents()[0]?.value ?? '') ? MAX_MS : FIRST_MS;
 
 /** Ends inbound connections whose encryption is not set up in time. libp2p itself has only one limit for all peers. */
 export function limitHandshakes(lives: Lives): ConnectionGater {

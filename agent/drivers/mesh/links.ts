@@ -55,7 +55,7 @@ export interface LinkTable {
 }
 
 /** Most streams that may wait for the greeting. Each stream may buffer up to one window of data. */
-const MOST_WAITING = 16;
+const MAX_WAITING = 16;
 /**
  * Two connections made within this time count as simultaneous dials, and the first stays. A later connection
  * replaces the first.
@@ -78,7 +78,7 @@ export function linkOf(table: LinkTable, connection: Connection): Promise<Link> 
   const guest = guestOf(table, connection);
   if (guest.host !== undefined) return guest.link.promise;
   guest.waiting += 1;
-  if (guest.waiting <= MOST_WAITING) return guest.link.promise;
+  if (guest.waiting <= MAX_WAITING) return guest.link.promise;
   return Promise.reject(new Error('too many streams before the certificate'));
 }
 

@@ -14,7 +14,7 @@ type Encryption = ReturnType<typeof noise>;
 type Multiplexing = ReturnType<typeof yamux>;
 
 /** Bytes of a line's length. Two allow 16,383, far above the longest line of libp2p. */
-const LENGTH_BYTES_MAX = 2;
+const MAX_LENGTH_BYTES = 2;
 const NOISE_LINE = '/noise\n';
 
 /** Checks the negotiation lines of every connection, up to the line that starts the Noise handshake. */
@@ -100,7 +100,7 @@ function createLineCheck(isLast: (line: string) => boolean): (bytes: Uint8Array)
   let line = '';
   const takeLength = (byte: number): boolean => {
     length.push(byte & 0x7f);
-    if (byte >= 0x80) return length.length < LENGTH_BYTES_MAX;
+    if (byte >= 0x80) return length.length < MAX_LENGTH_BYTES;
     left = (length[0] ?? 0) + ((length[1] ?? 0) << 7);
     length = [];
     line = '';

@@ -7,20 +7,20 @@ import { createLibp2p } from 'libp2p';
 import type { Address, MeshId } from '../../../protocol/identity.ts';
 import { toMultiaddr } from './address.ts';
 import { type Gossip, introduction } from './gossip.ts';
-import { type Lives, LONGEST_MS, limitHandshakes } from './limits.ts';
+import { type Lives, limitHandshakes, MAX_MS } from './limits.ts';
 import { guardConnections, guardedNoise, guardedYamux } from './negotiation.ts';
 import { type Expected, SOCKET_OPTIONS, sharePort } from './second-connection.ts';
 
-const DIALS_MAX = 100_000;
+const MAX_DIALS = 100_000;
 /**
  * Limits above which new connections are refused: open connections, pending handshakes, and new connections per
  * second from one address.
  */
-const CONNECTIONS_MAX = 4_096;
-const HANDSHAKES_MAX = 2_048;
+const MAX_CONNECTIONS = 4_096;
+const MAX_HANDSHAKES = 2_048;
 const ADDRESS_PER_SECOND = 64;
 /** Most streams on one connection: the calls, plus a few for messages and the flood. */
-const STREAMS_MAX = 320;
+const MAX_STREAMS = 320;
 const RTT_EVERY_MS = 600_000;
 /** Window of a stream, which is the most that it carries in one round trip. A reader that pauses holds up to two windows. */
 const WINDOW_BYTES = 512 * 1024;
@@ -56,21 +56,21 @@ export async function createNode(options: {
         // One ping at the start measures the round trip, which sets how windows grow. TCP itself keeps the link
         // alive.
         keepAliveInterval: RTT_EVERY_MS,
-        maxInboundStreams: STREAMS_MAX,
+        maxInboundStreams: MAX_STREAMS,
         // A paused stream is aborted when its window grows above its read buffer, so the window stays below.
         streamOptions: { maxStreamWindowSize: WINDOW_BYTES, maxReadBufferLength: 4 * WINDOW_BYTES },
       }),
     ],
     connectionGater: limitHandshakes(options.lives),
     connectionManager: {
-      maxConnections: CONNECTIONS_MAX,
-      maxDialQueueLength: DIALS_MAX,
-      inboundUpgradeTimeout: LONGEST_MS,
-      addressDialTimeout: LONGEST_MS,
+      maxConnections: MAX_CONNECTIONS,
+      maxDialQueueLength: MAX_DIALS,
+      inboundUpgradeTimeout: MAX_MS,
+      addressDialTimeout: MAX_MS,
       // Rate limit, so that a non-member cannot use up all connections. Refused hosts behind one address simply
       // retry.
       inboundConnectionThreshold: ADDRESS_PER_SECOND,
-      maxIncomingPendingConnections: HANDSHAKES_MAX,
+      maxIncomingPendingConnections: MAX_HANDSHAKES,
       reconnectRetries: 0,
     },
     // libp2p's connection monitor aborts healthy connections under load. Membership verdicts close dead links

@@ -26,7 +26,7 @@ const HELLO_BYTES = MARK.length + TICKET_BYTES;
 const DIAL_MS = 3_000;
 /** Limits for new connections that wait for their first bytes here. All others go to libp2p, which has limits of its own. */
 const HELLO_MS = 2_000;
-const MOST_WAITING = 64;
+const MAX_WAITING = 64;
 
 const helloOf = (ticket: Uint8Array): Buffer => Buffer.concat([MARK, ticket]);
 
@@ -74,7 +74,7 @@ function sortConnections(server: Server, expected: Expected): void {
     else for (const handler of handlers) Reflect.apply(handler, server, [socket]);
   };
   server.removeAllListeners('connection').on('connection', async (socket) => {
-    if (expected.size === 0 || waiting >= MOST_WAITING) return toLibp2p(socket);
+    if (expected.size === 0 || waiting >= MAX_WAITING) return toLibp2p(socket);
     waiting += 1;
     const first = await firstBytes(socket);
     waiting -= 1;

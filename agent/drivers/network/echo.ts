@@ -4,7 +4,7 @@ import { ECHO_PORTS } from '../../base/system/link-names.ts';
 
 /** Enough for many packets of any usual size. */
 const BYTES = 32 * 1024;
-const MOST_GUESTS = 100;
+const MAX_GUESTS = 100;
 
 export interface Echo {
   port: number;
@@ -19,7 +19,7 @@ export async function openEcho(address: string, port = ECHO_PORTS.first): Promis
     guest.on('close', () => guests.delete(guest)).on('error', () => guest.destroy());
     guest.pipe(guest);
   });
-  server.maxConnections = MOST_GUESTS;
+  server.maxConnections = MAX_GUESTS;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   // This also handles errors of later connections.
   server.on('error', reject).listen(port, address, resolve);

@@ -33,7 +33,7 @@ const PAUSE_MS = 10_000;
 /** Longest wait for a check: hosts have five seconds for their whole part in a check of the network. */
 const TIMEOUT_MS = 4_000;
 const ANSWER_MS = 1_000;
-const LONGEST_ANSWER_MS = 20_000;
+const MAX_ANSWER_MS = 20_000;
 /** Other hosts to ask. More than one, since one may be about to stop. */
 const NEIGHBOURS = 2;
 
@@ -199,11 +199,7 @@ async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
   const missed = heard.filter((address) => !first?.includes(address));
   if (first === null || missed.length === 0) return first && { answered: first, heard };
   const slownessMs = performance.now() - since - ANSWER_MS;
-  const second = await askFromContainer(
-    bridge,
-    missed,
-    Math.min(LONGEST_ANSWER_MS, ANSWER_MS + 4 * slownessMs),
-  );
+  const second = await askFromContainer(bridge, missed, Math.min(MAX_ANSWER_MS, ANSWER_MS + 4 * slownessMs));
   // The agent there may have stopped meanwhile.
   return second && { answered: [...first, ...second], heard: await answering(heard) };
 }

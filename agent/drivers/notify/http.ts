@@ -4,7 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { CONNECTING } from './connect.ts';
 import { Refusal } from './fault.ts';
 
-const LONGEST_WAIT_MS = 3_600_000;
+const MAX_WAIT_MS = 3_600_000;
 
 export interface Outgoing {
   method: 'GET' | 'POST';
@@ -48,5 +48,5 @@ function adviceFor(status: number): string {
 /** Reads `Retry-After`, which holds seconds or a date. */
 function waitOf({ headers: { 'retry-after': after = '' } }: IncomingMessage): number {
   const ms = /^[\d.]+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now();
-  return ms > 0 ? Math.min(Math.ceil(ms), LONGEST_WAIT_MS) : 0;
+  return ms > 0 ? Math.min(Math.ceil(ms), MAX_WAIT_MS) : 0;
 }

@@ -4,7 +4,7 @@ import { shorten } from '../../../protocol/shared/shorten.ts';
 
 const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;
-const MOST_ITEMS = 100;
+const MAX_ITEMS = 100;
 
 /** Causes quote the output of containers. As one line, none can pose as a line of shoal's or as a header. */
 const line = (text: string, most = FIELD_CHARACTERS): string =>
@@ -37,7 +37,7 @@ export function bodyOf({ items, from, at }: AlertMessage, { fits, escaped = (tex
   const foot = escaped(
     `Told by ${line(from, 100)} at ${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC`,
   );
-  const blocks = items.slice(0, MOST_ITEMS).map((item) => [headOf(item), ...detailsOf(item)].map(escaped));
+  const blocks = items.slice(0, MAX_ITEMS).map((item) => [headOf(item), ...detailsOf(item)].map(escaped));
   for (;;) {
     const more = items.length - blocks.length;
     const rest = more > 0 ? [`And ${more} more. See: shoal alerts`] : [];

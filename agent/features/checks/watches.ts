@@ -6,7 +6,7 @@ import type { Checked } from '../../../protocol/queries/checks.ts';
 import { readCheck } from '../../../protocol/shared/check.ts';
 import { HTTP_PORT } from '../../../protocol/shared/route.ts';
 import { fromNanos } from '../../../protocol/time.ts';
-import { backOff, delay, LONGEST_TIMER_MS } from '../../base/waiting.ts';
+import { backOff, delay, MAX_TIMER_MS } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 
 export type Finding = Partial<Pick<ObservedContainer, 'health' | 'probe' | 'isNotListening'>>;
@@ -83,7 +83,7 @@ function faultOf(host: string | null, port: number, path: string, ms: number): P
   const asked = `GET ${path} at port ${port}`;
   if (host === null) return Promise.resolve(`${asked}: the container has no address`);
   const headers = { host: `localhost:${port}`, 'user-agent': 'shoal-check' };
-  const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), LONGEST_TIMER_MS));
+  const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), MAX_TIMER_MS));
   return new Promise((resolve) => {
     get({ host, port, path, headers, agent: false, signal }, (answer) => {
       const { statusCode: status = 0 } = answer.on('error', () => undefined).resume();

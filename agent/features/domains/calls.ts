@@ -7,14 +7,14 @@ import { begin, type Peer, receive, reply } from '../../between/calls/opening.ts
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { ProxyStatus } from './proxy/proxy.ts';
 
-const MOST_FAULTS = 200;
+const MAX_FAULTS = 200;
 const status = object({
   fault: nullable(text()),
   thumbprint: nullable(text()),
   image: optional(text()),
   sites: list(object({ name: text(), isServed: flag, serial: optional(text()) }), 20_000),
 });
-const faults = list(text(), MOST_FAULTS);
+const faults = list(text(), MAX_FAULTS);
 
 async function ask(stream: CallStream, call: string, peer: Peer): Promise<unknown> {
   await begin(stream, call, {}, peer);
@@ -28,7 +28,7 @@ export const remoteProxy = async (stream: CallStream, peer: Peer): Promise<Proxy
 
 /** This host takes the targets from its own rows, so a caller cannot make it probe other addresses. */
 export async function serveEntry(check: () => Promise<string[]>, stream: CallStream): Promise<void> {
-  await reply(stream, (await check()).slice(0, MOST_FAULTS));
+  await reply(stream, (await check()).slice(0, MAX_FAULTS));
 }
 
 export const remoteEntry = async (stream: CallStream, peer: Peer): Promise<string[]> =>

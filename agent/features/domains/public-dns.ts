@@ -9,7 +9,7 @@ import { askHttp } from './request.ts';
  * that an API answer may take.
  */
 const STEP_MS = 800;
-const MOST_ADDRESSES = 32;
+const MAX_ADDRESSES = 32;
 
 export interface Surroundings {
   mesh: string;
@@ -35,7 +35,7 @@ export async function lookUpName(
     return { addresses, faults: [`DNS does not know the name: add ${record}`], notes: [] };
   }
   const found = await Promise.all(
-    addresses.slice(0, MOST_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around)),
+    addresses.slice(0, MAX_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around)),
   );
   const all = (kind: keyof Findings): string[] => [...new Set(found.flatMap((one) => one[kind]))];
   return { addresses, faults: all('faults'), notes: all('notes') };

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import http, { type IncomingHttpHeaders } from 'node:http';
 import https, { type RequestOptions } from 'node:https';
 
-const MOST_LETTERS = 4_000;
+const MAX_LETTERS = 4_000;
 
 export interface Answer {
   status: number;
@@ -21,7 +21,7 @@ export async function askHttp(options: RequestOptions, ms: number, body?: string
   let text = '';
   for await (const part of answer.setEncoding('utf8')) {
     text += part;
-    if (text.length > MOST_LETTERS) break;
+    if (text.length > MAX_LETTERS) break;
   }
   return { status: answer.statusCode, headers: answer.headers, text };
 }

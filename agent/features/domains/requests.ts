@@ -22,8 +22,8 @@ export interface Requests {
   close(): void;
 }
 
-const MOST_PATHS = 2_000;
-const MOST_DOMAINS = 1_000;
+const MAX_PATHS = 2_000;
+const MAX_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
 /** A server answers so to a method or version that it does not know, which is no failure. */
 const UNSUPPORTED = [501, 505];
@@ -53,7 +53,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const isOfTask = typeof waited === 'number';
     const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= PATIENCE_SECONDS;
     if (isOfTask && status < 400) working.add(place);
-    if (working.size > MOST_PATHS) working.delete(working.values().next().value ?? '');
+    if (working.size > MAX_PATHS) working.delete(working.values().next().value ?? '');
     if (isOld) return;
     const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
     counts.set(domain, count);
@@ -102,7 +102,7 @@ export const requestsCall = question({
   call: 'requests',
   wanted: NOTHING,
   key: 'domains',
-  answer: list(object({ domain: text(253), all: integer(), failed: integer(), ms: integer() }), MOST_DOMAINS),
+  answer: list(object({ domain: text(253), all: integer(), failed: integer(), ms: integer() }), MAX_DOMAINS),
   here: async ({ domains }: { domains: { requests: Requests } }) =>
-    domains.requests.lastMinute().slice(0, MOST_DOMAINS),
+    domains.requests.lastMinute().slice(0, MAX_DOMAINS),
 });

@@ -111,12 +111,12 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
 }
 
 /** A message names at most this many tasks of a service. */
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 function noSuchTask({ name }: Service, slot: string, tasks: { name: string }[]): Failure {
   const all = tasks.map((task) => task.name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-  const names = all.slice(0, MOST_NAMED);
-  if (all.length > MOST_NAMED) names.push(`... ${all.at(-1)}`);
+  const names = all.slice(0, MAX_NAMED);
+  if (all.length > MAX_NAMED) names.push(`... ${all.at(-1)}`);
   const known = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`;
   return failure('NOT_FOUND', `${name} has no task ${slot}: ${known}`);
 }

@@ -19,8 +19,8 @@ export interface Story {
  */
 const SAME_MS = 30_000;
 /** Most events remembered to detect duplicates. A single host keeps far fewer. */
-const MOST_KNOWN = 50_000;
-const MOST_OF_TOPIC = 200;
+const MAX_KNOWN = 50_000;
+const MAX_OF_TOPIC = 200;
 
 interface Chapter {
   event: MeshEvent;
@@ -49,8 +49,8 @@ export function createStory(): Story {
   function remember(chapter: Chapter): void {
     const { id, topic } = chapter.event;
     known.set(id, chapter);
-    if (known.size > MOST_KNOWN) known.delete(known.keys().next().value ?? '');
-    if (topic !== null) topics.set(topic, [...(topics.get(topic) ?? []), chapter].slice(-MOST_OF_TOPIC));
+    if (known.size > MAX_KNOWN) known.delete(known.keys().next().value ?? '');
+    if (topic !== null) topics.set(topic, [...(topics.get(topic) ?? []), chapter].slice(-MAX_OF_TOPIC));
   }
 
   return {

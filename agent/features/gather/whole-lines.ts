@@ -2,12 +2,12 @@
 import type { LogLine } from '../../drivers/engine/engine.ts';
 
 /** A longer line stays in pieces of about this size. Otherwise output without newlines would fill the memory. */
-const LONGEST_CHARACTERS = 4 * 1024 * 1024;
+const MAX_CHARACTERS = 4 * 1024 * 1024;
 
 /** If the log breaks off within a line, that line is left out, so that the next read gets it whole. */
 export async function* wholeLines(
   pieces: AsyncIterable<LogLine>,
-  longest = LONGEST_CHARACTERS,
+  longest = MAX_CHARACTERS,
 ): AsyncGenerator<LogLine> {
   const begun = new Map<LogLine['stream'], string>();
   for await (const piece of pieces) {

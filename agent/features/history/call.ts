@@ -12,12 +12,12 @@ import {
 import { oneLine, oneLineOf } from '../../base/system/error-text.ts';
 import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { MOST_SERIES, NAME_BYTES, RINGS } from './layout.ts';
+import { MAX_SERIES, NAME_BYTES, RINGS } from './layout.ts';
 import type { History, Kept } from './open.ts';
 import { FIGURES } from './point.ts';
-import { MOST_POINTS, type Range } from './range.ts';
+import { MAX_POINTS, type Range } from './range.ts';
 
-const MOST_NAMES = 10_000;
+const MAX_NAMES = 10_000;
 
 const request = object({
   range: object({
@@ -25,9 +25,9 @@ const request = object({
     firstStep: integer(0, 2 ** 32),
     lastStep: integer(0, 2 ** 32),
     stride: integer(1),
-    points: integer(1, MOST_POINTS),
+    points: integer(1, MAX_POINTS),
   }),
-  names: nullable(list(text(), MOST_NAMES)),
+  names: nullable(list(text(), MAX_NAMES)),
 });
 
 const figures: Check<number[]> = (value, path) => {
@@ -36,7 +36,7 @@ const figures: Check<number[]> = (value, path) => {
   throw new ShapeError(`${path}: expected ${FIGURES.length} amounts`);
 };
 
-const head = object({ count: integer(0, MOST_SERIES), fault: nullable(text()) });
+const head = object({ count: integer(0, MAX_SERIES), fault: nullable(text()) });
 const point = object({
   means: figures,
   counts: figures,
@@ -44,7 +44,7 @@ const point = object({
   firstTick: integer(),
   lastTick: integer(),
 });
-const series = object({ name: text(NAME_BYTES), points: list(nullable(point), MOST_POINTS) });
+const series = object({ name: text(NAME_BYTES), points: list(nullable(point), MAX_POINTS) });
 
 export async function serveHistory(history: History, given: unknown, stream: CallStream): Promise<void> {
   const { range, names } = request(given, 'request');

@@ -6,7 +6,7 @@ import {
   encodeColumn,
   encodePoint,
   fitsName,
-  MOST_SERIES,
+  MAX_SERIES,
   NAME_BYTES,
   NAMES_BYTES,
   offsetOf,
@@ -75,7 +75,7 @@ function takeColumn(
   busy: ReadonlyMap<string, unknown>,
   hour: number,
 ): number | undefined {
-  if (columns.size < MOST_SERIES) {
+  if (columns.size < MAX_SERIES) {
     const taken = new Set([...columns.values()].map(({ index }) => index));
     for (let index = 0; ; index++) if (!taken.has(index)) return index;
   }

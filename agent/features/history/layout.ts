@@ -8,11 +8,11 @@
 import { crc32 } from 'node:zlib';
 import { FIGURES, type Point } from './point.ts';
 
-export const MOST_SERIES = 170;
+export const MAX_SERIES = 170;
 export const NAME_BYTES = 256;
-export const NAMES_BYTES = MOST_SERIES * NAME_BYTES;
+export const NAMES_BYTES = MAX_SERIES * NAME_BYTES;
 export const POINT_BYTES = 28;
-export const ROW_BYTES = MOST_SERIES * POINT_BYTES;
+export const ROW_BYTES = MAX_SERIES * POINT_BYTES;
 
 /** A ring keeps `steps` whole steps of `ticks` ticks each, and the step that has begun. */
 export interface Ring {
@@ -63,7 +63,7 @@ export function encodeColumn({ name, usedHour }: Column): Buffer {
 /** Returns the columns by name. A damaged name frees its column. */
 export function decodeColumns(names: Buffer): Map<string, Column> {
   const columns = new Map<string, Column>();
-  for (let index = 0; index < MOST_SERIES; index++) {
+  for (let index = 0; index < MAX_SERIES; index++) {
     const at = index * NAME_BYTES;
     const length = names[at + 8];
     if (!length) continue;

@@ -16,10 +16,10 @@ import { FIGURES, type Figures, TICK_MS } from './point.ts';
 import { figuresOf, perSecond, sumOf } from './rates.ts';
 
 /** Other hosts must not take the room of services. */
-const MOST_SEEN = 10;
-const MOST_DOMAINS = 40;
+const MAX_SEEN = 10;
+const MAX_DOMAINS = 40;
 /** The kernel counts CPU time in steps, so a shorter interval gives no useful rate. */
-const SHORTEST_MS = 2_000;
+const MIN_MS = 2_000;
 
 /** Each call returns the figures since the last one, by series. The first call only reads the counters, and returns null. */
 export function measurer(
@@ -38,7 +38,7 @@ export function measurer(
     const counters = (await engine.counters?.(running)) ?? new Map<string, Counters>();
     const before = last;
     last = { at, counters, traffic, totals: requests?.totals() ?? [] };
-    if (!before || at - before.at < SHORTEST_MS) return null;
+    if (!before || at - before.at < MIN_MS) return null;
     const tookMs = at - before.at;
     const rate = (key: keyof Traffic) =>
       sumOf([...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)));
@@ -59,7 +59,7 @@ export function measurer(
 const requestRates = (before: Totals[], now: Totals[], ms: number): [string, Figures][] =>
   now
     .toSorted((a, b) => b.all - a.all)
-    .slice(0, MOST_DOMAINS)
+    .slice(0, MAX_DOMAINS)
     .map((totals) => {
       const earlier = before.find(({ domain }) => domain === totals.domain);
       const rates = (['all', 'failed', 'ms'] as const).map((key) =>
@@ -83,7 +83,7 @@ const seenOf = (state: State): [string, Figures][] =>
       const memory = size ? (load.load.memoryMille * size) / 1_000 : null;
       return [[SEEN_HOST + host, [load.load.cpuMille, memory, null, null]]];
     })
-    .slice(0, MOST_SEEN);
+    .slice(0, MAX_SEEN);
 
 /**
  * The traffic of the host's network cards. Bridges, bonds and VPNs carry the same bytes again, so virtual devices count only on a host

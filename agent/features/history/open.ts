@@ -8,7 +8,7 @@ import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { EventRing } from '../../loop/events.ts';
 import { readRange, scratchBytes, writeTick } from './file.ts';
-import { MOST_SERIES } from './layout.ts';
+import { MAX_SERIES } from './layout.ts';
 import { OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
 import { FIGURES, type Figures, type Point, type Sample, TICK_MS } from './point.ts';
 import type { Range } from './range.ts';
@@ -92,7 +92,7 @@ function samplesOf(figures: Map<string, Figures>, restarts: Map<string, number>)
 function noRoom(leftOut: string[]): string | null {
   const names = leftOut.filter((name) => name.startsWith(SERVICE)).map((name) => name.slice(SERVICE.length));
   if (names.length === 0) return null;
-  return `the usage of ${fewOf(names, 1)} is not kept, since a host has room for ${MOST_SERIES} series: run fewer services on it`;
+  return `the usage of ${fewOf(names, 1)} is not kept, since a host has room for ${MAX_SERIES} series: run fewer services on it`;
 }
 
 async function readFile(path: string, range: Range, names: string[] | null): Promise<Kept['series']> {

@@ -12,7 +12,7 @@ export interface Range {
   points: number;
 }
 
-export const MOST_POINTS = 1_000;
+export const MAX_POINTS = 1_000;
 /** All hosts have written a tick this long after its end. Otherwise the last sum would lack some hosts. */
 const WRITTEN_MS = 4_000;
 /** "An hour ago" by a client's clock is a little more than an hour here, and must still get the finest ring. */

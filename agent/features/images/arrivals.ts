@@ -21,7 +21,10 @@ export function noteArrivals(store: ImageStore, { notes }: Ledger, changed: () =
     for (const other of notes.values())
       notes.set(other.id, { ...other, names: other.names.filter((name) => !names.includes(name)) });
     notes.set(id, {
-      ...{ id, origin, services: notes.get(id)?.services ?? [], unneededSince: null },
+      id,
+      origin,
+      services: notes.get(id)?.services ?? [],
+      unneededSince: null,
       names: [...new Set([...(notes.get(id)?.names ?? []), ...names])],
       heldUntil: origin === 'built' ? Date.now() + DEPLOY_MS : 0,
     });

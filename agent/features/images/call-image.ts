@@ -1,5 +1,5 @@
 /** The call `image`: an image that is in no registry, from another host. */
-import { MOST_CHAINS } from '../../../protocol/shared/image-archive.ts';
+import { MAX_CHAINS } from '../../../protocol/shared/image-archive.ts';
 import { list, object, optional, text } from '../../../protocol/wire/shape.ts';
 import { remoteBulkSession, type StartCarrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { serveSession } from '../../between/calls/exec.ts';
@@ -15,7 +15,7 @@ import { takeImage } from './take.ts';
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
 
 /** `chains`: the layers that the caller has */
-const wanted = object({ image: text(500), chains: optional(list(text(16), MOST_CHAINS)) });
+const wanted = object({ image: text(500), chains: optional(list(text(16), MAX_CHAINS)) });
 
 export async function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { image, chains = [] } = wanted(request, 'request');

@@ -7,11 +7,14 @@ import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { HostImages } from './cleanup.ts';
 import type { Images } from './open.ts';
 
-const MOST = 10_000;
+const MAX_ITEMS = 10_000;
 const question = object({ prune: flag });
-const head = object({ count: integer(), faults: list(text(2_000), MOST) });
+const head = object({ count: integer(), faults: list(text(2_000), MAX_ITEMS) });
 const image = object({
-  ...{ id: text(), names: list(text(1_000), MOST), bytes: integer(), services: list(text(), MOST) },
+  id: text(),
+  names: list(text(1_000), MAX_ITEMS),
+  bytes: integer(),
+  services: list(text(), MAX_ITEMS),
   origin: nullable(oneOf('pulled', 'built')),
   use: oneOf('current', 'container', 'deploying', 'history', 'tagged', 'unused'),
 });
@@ -38,6 +41,6 @@ export async function remoteImages(stream: CallStream, peer: Peer, prune: boolea
   await begin(stream, 'images', { prune }, peer);
   const { count, faults } = head(await receive(stream), 'images');
   const images: HostImages['images'] = [];
-  while (images.length < Math.min(count, MOST)) images.push(image(await receive(stream), 'image'));
+  while (images.length < Math.min(count, MAX_ITEMS)) images.push(image(await receive(stream), 'image'));
   return { images, faults };
 }

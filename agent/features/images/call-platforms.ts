@@ -3,8 +3,8 @@ import { flag, list, object, optional, text } from '../../../protocol/wire/shape
 import { question } from '../../between/calls/question.ts';
 import type { Images } from './open.ts';
 
-export const MOST_IMAGES = 500;
-const request = object({ images: list(text(500), MOST_IMAGES) });
+export const MAX_IMAGES = 500;
+const request = object({ images: list(text(500), MAX_IMAGES) });
 
 export const platformsCall = question({
   call: 'platforms',
@@ -12,9 +12,9 @@ export const platformsCall = question({
   answer: object({
     copies: list(
       object({ image: text(500), platform: text(100), hasDigest: flag, isDigestItsId: optional(flag) }),
-      MOST_IMAGES,
+      MAX_IMAGES,
     ),
-    emulated: list(text(100), MOST_IMAGES),
+    emulated: list(text(100), MAX_IMAGES),
   }),
   here: (parts: { images: Pick<Images, 'platforms'> }, { images }) => parts.images.platforms(images),
 });

@@ -1,7 +1,7 @@
 /** The body of a request that deploys services. */
 import { z } from 'zod';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { MOST_REFUSED } from '../../../protocol/services/auto-release.ts';
+import { MAX_REFUSED } from '../../../protocol/services/auto-release.ts';
 import { fileBody } from './file-input.ts';
 
 /** Milliseconds until something expires. */
@@ -22,6 +22,6 @@ export const deployBody = z.strictObject({
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
-  refused: z.record(z.string(), z.array(z.string().max(140)).max(MOST_REFUSED)).optional(),
+  refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED)).optional(),
   files: z.array(fileBody).optional(),
 });

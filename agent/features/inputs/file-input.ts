@@ -56,7 +56,8 @@ function inputOf(
 ): Pick<FileInput, 'content' | 'folder'> | null {
   if (!held?.isFolder) return held && { content: textOf(held.bytes) };
   const folder = unpackFolder(held.bytes).map(({ path, mode, uid, gid, content: inner }) => ({
-    ...{ path, mode },
+    path,
+    mode,
     ...(uid !== undefined && { uid }),
     ...(gid !== undefined && { gid }),
     ...(inner && { content: textOf(inner) }),
@@ -70,7 +71,10 @@ export const backupFileOf = (
   { id, kind, name, stack }: Pick<Version, 'id' | 'kind' | 'name' | 'stack'>,
   isWithKeys: boolean,
 ): BackupFile => ({
-  ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(id)) },
+  kind,
+  name,
+  stack,
+  stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(id)),
   labels: detailsOf(state.table, id).labels,
   labelsStamp: changedAt(state.table, id),
   content: !FILE_TYPES[kind].sealedFor || isWithKeys ? inputOf(readContent(state, id)) : null,

@@ -18,7 +18,7 @@ const ANSWER_MS = 5_000;
 const AT_ONCE = 64;
 /** Number of tries without heartbeats after which a connection is made again. */
 const RECONNECT_AFTER = 3;
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 /** `silent`: the member's agent answers by TCP, but heartbeats do not pass. */
 type Finding = 'reached' | 'closed' | 'silent' | 'busy';
@@ -130,5 +130,5 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
 
 function namesOf(members: Unproven[]): string {
   const names = members.map(({ name, address, port }) => `${name} at ${address}:${port}`);
-  return fewOf(names, MOST_NAMED);
+  return fewOf(names, MAX_NAMED);
 }

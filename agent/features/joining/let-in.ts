@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { HostId } from '../../../protocol/identity.ts';
-import { ADMISSION_BYTES, MOST_ADMISSIONS, signAdmission } from '../../../protocol/invites/admission.ts';
+import { ADMISSION_BYTES, MAX_ADMISSIONS, signAdmission } from '../../../protocol/invites/admission.ts';
 import { canJudge, INVITE_REFUSED, refuseStranger } from '../../../protocol/invites/judge.ts';
 import { type Use, usesIn } from '../../../protocol/invites/uses.ts';
 import type { State } from '../../../protocol/state.ts';
@@ -17,7 +17,7 @@ import type { Loop } from '../../loop/loop.ts';
 /** A host that was let in keeps its use of the invite for this time, even if its connection ends before its certificate is stored. */
 const RESERVED_MS = 30_000;
 
-const keptShape = z.object({ host: z.string(), passes: z.array(z.string()).max(MOST_ADMISSIONS) });
+const keptShape = z.object({ host: z.string(), passes: z.array(z.string()).max(MAX_ADMISSIONS) });
 
 const pathOf = (dataDir: string): string => join(dataDir, 'passes.json');
 
@@ -70,7 +70,7 @@ export function openAdmitter(
     admit: (...asked) =>
       core.read?.((state) => admit(state, ...asked)) ?? { refused: 'this agent is starting' },
     keep(admission) {
-      if (admissions.length >= MOST_ADMISSIONS || admissions.some((held) => held.equals(admission))) return;
+      if (admissions.length >= MAX_ADMISSIONS || admissions.some((held) => held.equals(admission))) return;
       admissions.push(Buffer.from(admission));
       const kept = { host: self, passes: admissions.map((held) => held.toString('base64url')) };
       try {

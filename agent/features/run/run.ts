@@ -134,8 +134,14 @@ const awaitExit = ({ routes, name, report }: Run, stop: AbortSignal): Promise<nu
 /** Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a client does not read. */
 async function passOutput(member: Logging, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
   const query = {
-    ...{ slot: null, hostId: null, tail: undefined, sinceMs: undefined },
-    ...{ follow: true, untilEnd: true, previous: false, silent: new Set<string>() },
+    slot: null,
+    hostId: null,
+    tail: undefined,
+    sinceMs: undefined,
+    follow: true,
+    untilEnd: true,
+    previous: false,
+    silent: new Set<string>(),
   };
   stop.throwIfAborted();
   const passed = followLogs(member, id, query, stop, async (log) => {

@@ -12,11 +12,11 @@ import { type EventRing, readEvent } from '../../loop/events.ts';
 type Parts = Asking & { events: EventRing };
 
 const COPIES = 2;
-const MOST_AT_ONCE = 100;
+const MAX_AT_ONCE = 100;
 
 export const keepEventsCall = order(
   'keepEvents',
-  object({ events: list(readEvent, MOST_AT_ONCE) }),
+  object({ events: list(readEvent, MAX_AT_ONCE) }),
   async ({ events: ring }: Parts, { events }) => {
     for (const event of events) ring.add(event);
   },
@@ -29,7 +29,7 @@ const keepersOf = (state: State) =>
 export function auditUsers(member: Parts, log: Log): () => void {
   const unsent: MeshEvent[] = [];
   const send = async (): Promise<void> => {
-    const events = unsent.splice(0, MOST_AT_ONCE);
+    const events = unsent.splice(0, MAX_AT_ONCE);
     if (unsent.length > 0) void send();
     let copies = 0;
     for (const host of member.loop.read(keepersOf))

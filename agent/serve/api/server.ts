@@ -45,8 +45,8 @@ import { type Gate, openGate } from './users-gate.ts';
  * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
  * work.
  */
-const CONNECTIONS_MAX = 512;
-const STREAMS_MAX = 256;
+const MAX_CONNECTIONS = 512;
+const MAX_STREAMS = 256;
 /** Length of the listen queue, so that a command is not refused during a burst of connections. */
 const BACKLOG = 4_096;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
@@ -128,7 +128,7 @@ async function listen(
     { maxHeaderSize: MAX_HEAD_BYTES },
     (request, response) => context.gate?.greet(request, response) || void serve(context, request, response),
   );
-  const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
+  const room = keepRoom(server, { most: MAX_CONNECTIONS, mostOfOne: MAX_CONNECTIONS });
   const context: Context = { ...parts, room, countStream: streamCounter() };
   server.on('upgrade', (request, socket, head) => void upgrade(context, request, socket, head));
   // Uploading an image to the engine may take any time. Bodies that the agent reads have their own timeout.
@@ -235,10 +235,10 @@ function operate(
 function streamCounter(): Context['countStream'] {
   let open = 0;
   return () => {
-    if (open >= STREAMS_MAX)
+    if (open >= MAX_STREAMS)
       throw new ApiError(
         'BUSY',
-        `this host already serves ${STREAMS_MAX} logs, events and commands: end some of them first`,
+        `this host already serves ${MAX_STREAMS} logs, events and commands: end some of them first`,
       );
     open += 1;
     return () => {

@@ -16,7 +16,7 @@ import { memberOf } from '../requests/handler.ts';
 import type { Host } from '../requests/host.ts';
 
 /** One key must not take all connections of the socket. */
-const MOST_OF_KEY = 100;
+const MAX_OF_KEY = 100;
 
 export interface Gate {
   /** Takes the first request of a connection. Returns false for all later ones. */
@@ -43,7 +43,7 @@ export function openGate(host: Host, newCounter: () => ServerContext['countStrea
     greet({ socket, url = '' }, response) {
       if (connections.has(socket)) return false;
       const key = url.slice(1);
-      if ([...connections.values()].filter((one) => one.key === key).length >= MOST_OF_KEY) socket.destroy();
+      if ([...connections.values()].filter((one) => one.key === key).length >= MAX_OF_KEY) socket.destroy();
       else
         connections.set(
           socket.once('close', () => connections.delete(socket)),

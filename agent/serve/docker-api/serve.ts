@@ -133,7 +133,11 @@ function requestOf(
   else occupy();
   const [, inPath, path = url.pathname] = /^\/node\/([^/]+)(\/.*)$/.exec(url.pathname) ?? [];
   const request: DockerRequest = {
-    ...{ host, engine, message, response, bytes },
+    host,
+    engine,
+    message,
+    response,
+    bytes,
     ...splitVersion(path),
     caller: callerIn(message, caller),
     isMounted,

@@ -5,7 +5,7 @@ import {
   CALLER_HEADER,
   CALLER_NAME,
   type Caller,
-  MOST_CALLER_CHARACTERS,
+  MAX_CALLER_CHARACTERS,
   RIGHT_HEADER,
   type Right,
 } from '../../../protocol/contract/rights.ts';
@@ -20,7 +20,7 @@ export function callerIn({ headers }: IncomingMessage, ofSocket: Caller): Caller
   if (name !== undefined && !CALLER_NAME.test(String(name)))
     throw new ApiError(
       'BAD_REQUEST',
-      `header ${CALLER_HEADER}: write 1 to ${MOST_CALLER_CHARACTERS} printable ASCII characters`,
+      `header ${CALLER_HEADER}: write 1 to ${MAX_CALLER_CHARACTERS} printable ASCII characters`,
     );
   const { user } = ofSocket;
   return {

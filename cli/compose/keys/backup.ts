@@ -1,6 +1,6 @@
 /** Reads `x-shoal.backup` of the file or of a volume. `resolve/backups.ts` checks it against the services. */
 import { KEEP_RULES, type Keep } from '../../../protocol/contract/backups.ts';
-import { addressFault, MOST_KEPT } from '../../../protocol/shared/backups.ts';
+import { addressFault, MAX_KEPT } from '../../../protocol/shared/backups.ts';
 import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -19,7 +19,7 @@ export const readSome = (what: string) => (value: Value, scope: Scope) =>
   readParsed(value, scope, what, (text) => text.trim() || undefined);
 
 const readKept = (value: Value, scope: Scope): number | undefined =>
-  readInteger(value, scope, 1, MOST_KEPT, 'a number of backups, 1 or more');
+  readInteger(value, scope, 1, MAX_KEPT, 'a number of backups, 1 or more');
 
 const KEEP_KEYS: Keys<Keep> = Object.fromEntries(
   KEEP_RULES.map((rule) => [rule, field<Keep, typeof rule>(rule, readKept)]),

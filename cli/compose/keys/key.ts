@@ -88,14 +88,14 @@ const MEANT = new Map([
 ]);
 
 /** A message lists at most this many keys. A longer list would hide the mistake. */
-const MOST_LISTED = 10;
+const MAX_LISTED = 10;
 
 /** The search for a similar key is slow, and only the first mistakes are shown. */
-const MOST_WITH_HINT = 500;
+const MAX_WITH_HINT = 500;
 
 /** The message for an unknown key. It suggests a similar key of this level, or the level where a key of this name belongs. */
 const unknownKey = <Draft>(keys: Keys<Draft>, name: string, value: Value, scope: Scope): string => {
-  if (scope.report.problems.length > MOST_WITH_HINT) return 'unknown key';
+  if (scope.report.problems.length > MAX_WITH_HINT) return 'unknown key';
   const usual = MEANT.get(name) ?? '';
   const near = Object.hasOwn(keys, usual) ? usual : nearest(name, Object.keys(keys));
   const key = near === undefined ? undefined : keys[near];
@@ -104,7 +104,7 @@ const unknownKey = <Draft>(keys: Keys<Draft>, name: string, value: Value, scope:
   const meant = near ?? placeOf(name, value, scope);
   if (meant !== undefined) return `unknown key; did you mean ${meant}?`;
   const honouredKeys = Object.keys(keys).filter((known) => keys[known]?.verdict === 'honoured');
-  return honouredKeys.length > MOST_LISTED
+  return honouredKeys.length > MAX_LISTED
     ? 'unknown key'
     : `unknown key; expected ${honouredKeys.join(', ')}`;
 };

@@ -2,7 +2,7 @@
 
 import { readExtends } from '../keys/extends.ts';
 import { readTree } from '../read/files.ts';
-import { MOST_LEVELS, refuseProject } from '../read/limits.ts';
+import { MAX_LEVELS, refuseProject } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
 import { countUse, type MapValue, type Value } from '../read/tree.ts';
 import { problem } from '../report.ts';
@@ -48,10 +48,10 @@ const basesOf = (service: Found, key: string): Found[] => {
       break;
     }
     seen.add(placeOf(base));
-    if (found.length >= MOST_LEVELS)
+    if (found.length >= MAX_LEVELS)
       refuseProject(
         service.value.at,
-        `more than ${MOST_LEVELS} services extend each other in a chain; shorten it`,
+        `more than ${MAX_LEVELS} services extend each other in a chain; shorten it`,
       );
     countUse(base.value, service.origin.report);
     found.unshift(base);

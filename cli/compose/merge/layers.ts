@@ -1,7 +1,7 @@
 /** Turns compose files into layers. `extends` and `include` insert further layers before the layer of their file. */
 
 import { readTree, type Source } from '../read/files.ts';
-import { MOST_LEVELS, refuseProject } from '../read/limits.ts';
+import { MAX_LEVELS, refuseProject } from '../read/limits.ts';
 import { countUse, type Value } from '../read/tree.ts';
 import { extendedLayers } from './extends.ts';
 import { includedLayers } from './include.ts';
@@ -9,8 +9,8 @@ import type { Layer, Origin } from './layer.ts';
 import { applyResets } from './resets.ts';
 
 const layersOf = (tree: Value, origin: Origin): Layer[] => {
-  if (origin.path.length > MOST_LEVELS)
-    refuseProject(tree.at, `more than ${MOST_LEVELS} files include each other in a chain; shorten it`);
+  if (origin.path.length > MAX_LEVELS)
+    refuseProject(tree.at, `more than ${MAX_LEVELS} files include each other in a chain; shorten it`);
   countUse(tree, origin.report);
   const own = { tree, origin };
   const read = (source: Source, inner: Origin): Layer[] => {

@@ -16,7 +16,8 @@ export const listOf = (items: Value[]): Value => ({ kind: 'list', at, items });
 
 /** Leaves out the keys without a value. */
 export const mapOf = (pairs: Iterable<readonly [string, Value | undefined]>): MapValue => ({
-  ...{ kind: 'map', at },
+  kind: 'map',
+  at,
   entries: new Map(
     [...pairs].flatMap(([key, value]) => (value ? [[key, { keyAt: at, value }] as const] : [])),
   ),

@@ -16,7 +16,7 @@ import {
   YAMLParseError,
 } from 'yaml';
 import { placeAfter } from '../../text/text-file.ts';
-import { MOST_LEVELS, MOST_VALUES, refuseProject, TOO_DEEP, TOO_MANY } from './limits.ts';
+import { MAX_LEVELS, MAX_VALUES, refuseProject, TOO_DEEP, TOO_MANY } from './limits.ts';
 import type { Position } from './position.ts';
 
 export interface Parsed {
@@ -46,7 +46,7 @@ function excessIn(text: string): number | undefined {
     if (OF_VALUE.has(type)) values += 1;
     if (type === 'comma') commas += 1;
     if (!EMPTY.has(type)) tokens += 1;
-    if (Math.max(values, commas, tokens / TOKENS_OF_VALUE) > MOST_VALUES) return offset;
+    if (Math.max(values, commas, tokens / TOKENS_OF_VALUE) > MAX_VALUES) return offset;
     if (!MARKS.has(source)) offset += source.length;
   }
   return undefined;
@@ -58,7 +58,7 @@ function* tokensOf(text: string, lines: LineCounter, placeOf: PlaceOf): Generato
   lines.addNewLine(0);
   for (const source of new Lexer().lex(text)) {
     yield* parser.next(source);
-    if (parser.stack.length > MOST_LEVELS + OTHERS_IN_STACK) refuseProject(placeOf(parser.offset), TOO_DEEP);
+    if (parser.stack.length > MAX_LEVELS + OTHERS_IN_STACK) refuseProject(placeOf(parser.offset), TOO_DEEP);
   }
   yield* parser.end();
 }

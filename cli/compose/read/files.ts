@@ -4,7 +4,7 @@ import { readTextFile, type STDIN, TextFileError } from '../../text/text-file.ts
 import { problem, type Report } from '../report.ts';
 import { parseDotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';
-import { count, MOST_FILE_BYTES } from './limits.ts';
+import { count, MAX_FILE_BYTES } from './limits.ts';
 import type { Position } from './position.ts';
 import { parseTree, type Value } from './tree.ts';
 
@@ -19,7 +19,7 @@ export interface Source {
 /** Reads a file. If that fails, the result is undefined, with a problem unless the file is optional. */
 const readSource = ({ path, name, from }: Source, report: Report, isOptional = false): string | undefined => {
   try {
-    return readTextFile(path, MOST_FILE_BYTES);
+    return readTextFile(path, MAX_FILE_BYTES);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const { line, column, message, isMissing } = error;

@@ -18,7 +18,7 @@ export class TooLarge extends Error {}
 
 /** Room for the path and the permissions of each file. */
 const ENTRY_BYTES = 1_100;
-export const MOST_FILES = 400;
+export const MAX_FILES = 400;
 
 const OTHERS_READ = 0o004;
 
@@ -70,7 +70,7 @@ const packFolder = (root: string, most: number): Packed | undefined => {
         const path = below === '' ? name : `${below}/${name}`;
         const found = statSync(join(root, path));
         bytes += ENTRY_BYTES + (found.isFile() ? found.size : 0);
-        if (bytes > most || folder.length >= MOST_FILES) throw new TooLarge();
+        if (bytes > most || folder.length >= MAX_FILES) throw new TooLarge();
         const about = { path, ...permissionsOf(found) };
         if (found.isDirectory()) return folder.push(about) > 0 && read(path);
         if (!found.isFile()) return false;

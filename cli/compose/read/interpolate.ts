@@ -18,7 +18,7 @@ const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
 const OPERATOR = /:?[-?+]/y;
 const MAX_DEPTH = 20;
 /** Without a limit, a few lines of variables that each repeat the last one would fill the memory. */
-const MOST_CHARACTERS = 4 * 1024 * 1024;
+const MAX_CHARACTERS = 4 * 1024 * 1024;
 
 /** A message shows this many characters of a wrong variable, because the text around it may be a whole script. */
 const SHOWN = 40;
@@ -128,7 +128,7 @@ const fill = (text: string, lookup: Lookup, depth: number): Filled => {
     const isEscaped = text[dollar + 1] === '$';
     const variable = isEscaped ? undefined : fillOne(text, dollar, pairs, lookup, depth);
     filled.text += variable?.text ?? '$';
-    if (filled.text.length > MOST_CHARACTERS)
+    if (filled.text.length > MAX_CHARACTERS)
       throw new InterpolationError('its variables make this text larger than 4 MB; repeat less');
     for (const name of variable?.missing ?? []) filled.missing.push(name);
     index = variable?.end ?? dollar + (isEscaped ? 2 : 1);

@@ -5,15 +5,15 @@ import type { Position } from './position.ts';
 const MB = 1024 * 1024;
 
 /** size of one compose file or file of variables */
-export const MOST_FILE_BYTES = 4 * MB;
+export const MAX_FILE_BYTES = 4 * MB;
 /** levels of maps and lists, and the length of a chain of `extends` or `include` */
-export const MOST_LEVELS = 100;
+export const MAX_LEVELS = 100;
 /** keys and list items of a file, and of the whole project with its aliases, `extends` and `include` written out */
-export const MOST_VALUES = 100_000;
+export const MAX_VALUES = 100_000;
 /** text of the whole project, written out in the same way and with its files of variables */
-const MOST_CHARACTERS = 16 * MB;
+const MAX_CHARACTERS = 16 * MB;
 
-export const TOO_DEEP = `nested more than ${MOST_LEVELS} levels deep; look for a wrong indent or an open bracket`;
+export const TOO_DEEP = `nested more than ${MAX_LEVELS} levels deep; look for a wrong indent or an open bracket`;
 export const TOO_MANY = 'more than 100,000 keys and list items';
 const WRITTEN_OUT = 'once aliases, extends and include are written out; repeat less, or split the stack';
 
@@ -26,7 +26,7 @@ export function refuseProject(at: Position, message: string): never {
 export function count(size: Report['size'], at: Position, values: number, characters: number): void {
   size.values += values;
   size.characters += characters;
-  if (size.values > MOST_VALUES) refuseProject(at, `${TOO_MANY} ${WRITTEN_OUT}`);
-  if (size.characters > MOST_CHARACTERS)
-    refuseProject(at, `more than ${MOST_CHARACTERS / MB} MB of text ${WRITTEN_OUT}`);
+  if (size.values > MAX_VALUES) refuseProject(at, `${TOO_MANY} ${WRITTEN_OUT}`);
+  if (size.characters > MAX_CHARACTERS)
+    refuseProject(at, `more than ${MAX_CHARACTERS / MB} MB of text ${WRITTEN_OUT}`);
 }

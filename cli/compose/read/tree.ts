@@ -14,7 +14,7 @@ import {
 import { lostLetters, placeAfter } from '../../text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { type Parsed, parseYaml } from './document.ts';
-import { count, MOST_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
+import { count, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
 import type { Position } from './position.ts';
 import { yamlFault } from './yaml-fault.ts';
 
@@ -144,7 +144,7 @@ const buildPlain = (build: Build, node: Node | null): Value => {
     );
     return nothing(at);
   }
-  if (build.open.size >= MOST_LEVELS) refuseProject(at, TOO_DEEP);
+  if (build.open.size >= MAX_LEVELS) refuseProject(at, TOO_DEEP);
   if (isSeq(node)) count(build.size, at, node.items.length, 0);
   build.open.add(node);
   let value: Value = nothing(at);

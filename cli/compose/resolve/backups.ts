@@ -118,15 +118,18 @@ function resolveOne(
   ];
   for (const [name, service] of members) {
     const settings: BackupSettings = {
-      ...{ volume: volume && nameOf(volume), ...shared, exclude: exclude?.map(nameOf) },
-      ...{ before: before.get(name), after: after.get(name) },
+      volume: volume && nameOf(volume),
+      ...shared,
+      exclude: exclude?.map(nameOf),
+      before: before.get(name),
+      after: after.get(name),
     };
     service.backups = [...(service.backups ?? []), settings];
   }
   return uses;
 }
 
-const MOST_CHARACTERS = 4_096;
+const MAX_CHARACTERS = 4_096;
 
 export function resolveBackups(project: ProjectDraft, stack: string, report: Report): void {
   const ofVolumes = [...(project.volumes ?? [])].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -136,12 +139,12 @@ export function resolveBackups(project: ProjectDraft, stack: string, report: Rep
   for (const [name, service] of project.services) {
     if (!service.backups) continue;
     const label = JSON.stringify(service.backups);
-    if (label.length > MOST_CHARACTERS)
+    if (label.length > MAX_CHARACTERS)
       problem(
         report,
         service.at,
         `services.${name}`,
-        `the settings of its backups have over ${MOST_CHARACTERS} characters: move before and after into scripts`,
+        `the settings of its backups have over ${MAX_CHARACTERS} characters: move before and after into scripts`,
       );
     service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(BACKUP_LABEL, label) };
   }

@@ -4,20 +4,20 @@
  * run the service.
  */
 import { resolve } from 'node:path';
-import { MOST_BYTES as MOST_OF_KIND } from '../../../protocol/shared/files.ts';
+import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/shared/files.ts';
 import { isSystemPath } from '../../../protocol/shared/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
-import { MOST_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
+import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
-const MOST_BYTES = 1000 * 1024;
+const MAX_BYTES = 1000 * 1024;
 
 export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
   const declared = { config: new Map(project.configs), secret: new Map(project.secrets) };
   /** names by path, since several services may mount one file */
   const taken = new Map<string, { source: string; packed: Packed }>();
-  let room = MOST_BYTES;
+  let room = MAX_BYTES;
   const take = (mount: MountDraft, service: string): boolean => {
     const path = resolve(mount.folder, mount.source);
     if (!canTravel(mount) || isSystemPath(path)) return false;
@@ -67,7 +67,7 @@ const pack = (path: string, most: number, { at, source }: MountDraft, report: Re
     return packed;
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error;
-    const limit = `only ${MOST_FILES} files of ${MOST_BYTES / 1024} KB together travel with their services, and private ones of ${MOST_OF_KIND.secret / 1024} KB`;
+    const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB together travel with their services, and private ones of ${MOST_OF_KIND.secret / 1024} KB`;
     note(
       report,
       at,
@@ -85,12 +85,12 @@ const draftOf = ({ at, folder }: MountDraft, { content }: Packed): FileDraft => 
   taken: content,
 });
 
-const LONGEST = 60;
+const MAX_BASE_LENGTH = 60;
 
 /** `./conf/nginx.conf` becomes `conf-nginx.conf`, with a number if the file has a config of that name. */
 const freeName = (configs: ReadonlyMap<string, unknown>, written: string): string => {
   const plain = written.replace(/^[^a-zA-Z0-9]+|[^a-zA-Z0-9]+$/g, '').replace(/[^\w.]+/g, '-');
-  const base = plain.slice(-LONGEST) || 'files';
+  const base = plain.slice(-MAX_BASE_LENGTH) || 'files';
   for (let number = 1; ; number++) {
     const name = number === 1 ? base : `${base}.${number}`;
     if (!configs.has(name)) return name;

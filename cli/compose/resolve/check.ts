@@ -5,7 +5,7 @@ import { builtImage } from './builds.ts';
 import { noteExposedPort } from './exposed-port.ts';
 import { contradictions } from './limits.ts';
 
-const NAME_MAX = 63;
+const MAX_NAME = 63;
 
 const checkCount = ({ deploy, scale }: ServiceDraft, key: string, report: Report): void => {
   const { mode, replicas = scale } = deploy ?? {};
@@ -47,8 +47,8 @@ export const checkService = (
   const draft = project.services.get(name)!;
   const { at, build, pullPolicy } = draft;
   const full = `${stack}_${name}`;
-  if (full.length > NAME_MAX)
-    problem(report, at, key, `'${full}' is longer than ${NAME_MAX} characters; shorten it`);
+  if (full.length > MAX_NAME)
+    problem(report, at, key, `'${full}' is longer than ${MAX_NAME} characters; shorten it`);
   for (const twice of contradictions(draft))
     problem(report, at, `${key}.${twice}`, 'deploy has another value; keep one');
   if (pullPolicy === 'build' && !build)

@@ -6,7 +6,7 @@ import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 
-const MOST_CHARACTERS = 4_096;
+const MAX_CHARACTERS = 4_096;
 
 export function resolveDrill(project: ProjectDraft, stack: string, report: Report): void {
   const { drill, services, volumes } = project;
@@ -49,14 +49,17 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
         `'${name}' is no volume of the file, no absolute path of a bind mount, and no SERVICE:PATH`,
       );
   const settings: DrillSettings = {
-    ...{ schedule, timezone, from, timeoutMs },
+    schedule,
+    timezone,
+    from,
+    timeoutMs,
     ...(checks.length > 0 && { check: Object.fromEntries(checks) }),
     ...(without.length > 0 && { without: without.filter((name) => services.has(name)) }),
     empty: empty?.map((name) => (volumes?.has(name) ? volumeName(stack, name, volumes) : name)),
   };
   const label = JSON.stringify(settings);
-  if (label.length > MOST_CHARACTERS)
-    refuse('check', `over ${MOST_CHARACTERS} characters: move it into a script`);
+  if (label.length > MAX_CHARACTERS)
+    refuse('check', `over ${MAX_CHARACTERS} characters: move it into a script`);
   for (const service of services.values())
     service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(DRILL_LABEL, label) };
 }

@@ -6,7 +6,7 @@ import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { parseDotenv, parseRaw } from '../read/dotenv.ts';
 import type { Lookup } from '../read/interpolate.ts';
-import { count, MOST_FILE_BYTES } from '../read/limits.ts';
+import { count, MAX_FILE_BYTES } from '../read/limits.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
 
@@ -19,7 +19,7 @@ const readSource = (
   report: Report,
 ): string | undefined => {
   try {
-    return readTextFile(from, MOST_FILE_BYTES);
+    return readTextFile(from, MAX_FILE_BYTES);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const { line, column, message, isMissing } = error;

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { relative } from 'node:path';
 import type { FileInput } from '../../../protocol/contract/files.ts';
-import { MOST_BYTES } from '../../../protocol/shared/files.ts';
+import { MAX_BYTES } from '../../../protocol/shared/files.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
 import { problem } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
@@ -74,8 +74,8 @@ const readSmall = (path: string, kind: FileUseDraft['kind']): Buffer | string =>
   try {
     const found = statSync(path);
     if (found.isDirectory()) return `a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
-    if (found.size > MOST_BYTES[kind])
-      return `${found.size} bytes, at most ${MOST_BYTES[kind]} are possible; ${SMALLER[kind]}`;
+    if (found.size > MAX_BYTES[kind])
+      return `${found.size} bytes, at most ${MAX_BYTES[kind]} are possible; ${SMALLER[kind]}`;
     return readFileSync(path);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;

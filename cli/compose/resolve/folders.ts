@@ -70,13 +70,13 @@ export const resolveFolders = (
   return [...new Map(wanted.map((source) => [source.path, source])).values()];
 };
 
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 /** Lists each text once: `./a, ./b`. */
 const listed = (texts: string[]): string => {
   const all = [...new Set(texts)];
-  const rest = all.length - MOST_NAMED;
-  return [...all.slice(0, MOST_NAMED), ...(rest > 0 ? [`${rest} more`] : [])].join(', ');
+  const rest = all.length - MAX_NAMED;
+  return [...all.slice(0, MAX_NAMED), ...(rest > 0 ? [`${rest} more`] : [])].join(', ');
 };
 
 const isRelative = ({ written }: Use): boolean => written.startsWith('.');

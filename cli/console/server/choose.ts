@@ -6,7 +6,7 @@ import { CommandError } from '../../failure.ts';
 import { type Agent, agentAt, messageOf, probe } from './agents.ts';
 
 /** A context may have a hundred hosts, and each check is a login. */
-const MOST_CHECKED = 4;
+const MAX_CHECKED = 4;
 
 /** The values of all flags -H and --socket. */
 export interface Named {
@@ -70,13 +70,13 @@ export async function checkOthers(
   stop: AbortSignal,
 ): Promise<string[]> {
   const others = agents.slice(1);
-  const checks = await Promise.allSettled(others.slice(0, MOST_CHECKED).map((one) => probe(one, mesh, stop)));
+  const checks = await Promise.allSettled(others.slice(0, MAX_CHECKED).map((one) => probe(one, mesh, stop)));
   const warnings = checks.flatMap((check) =>
     'reason' in check ? `warning: ${messageOf(check.reason)}` : [],
   );
   const hosts = checks.flatMap((check) => ('value' in check ? check.value.line.freshness.host : []));
   const ready = [...new Set(hosts)].filter((other) => other !== host);
-  const rest = others.length > MOST_CHECKED ? ` (${others.length - MOST_CHECKED} more are not checked)` : '';
+  const rest = others.length > MAX_CHECKED ? ` (${others.length - MAX_CHECKED} more are not checked)` : '';
   if (ready.length > 0) return [...warnings, `If ${host} fails, it changes to ${ready.join(' or ')}${rest}.`];
   const advice =
     members > 1 ? ': name several, as in `shoal console -H ssh://USER@HOST1 -H ssh://USER@HOST2`' : '';

@@ -8,7 +8,7 @@ import { type Agent, messageOf, stateOf } from './agents.ts';
 const SILENT_MS = 3_000;
 /** While no agent answers, one more is tried after each of these intervals, and at once after each failure. */
 const STAGGER_MS = 250;
-const MOST_ATTEMPTS = 8;
+const MAX_ATTEMPTS = 8;
 /** The pause before an agent is tried again doubles up to the limit, since servers ban clients whose logins fail often. */
 const RETRY_MS = { first: 500, most: 10_000 };
 
@@ -60,7 +60,7 @@ export function follow(agents: readonly Agent[], mesh: string, follower: Followe
   const tryNext = async (): Promise<void> => {
     const idle = all.filter(({ attempt }) => attempt === null);
     const [one] = idle.toSorted((a, b) => a.notBefore - b.notBefore);
-    if (!one || one.notBefore > performance.now() || all.length - idle.length >= MOST_ATTEMPTS) return;
+    if (!one || one.notBefore > performance.now() || all.length - idle.length >= MAX_ATTEMPTS) return;
     const attempt = new AbortController();
     one.attempt = attempt;
     const fault = await listen(one, attempt.signal).catch(messageOf);

@@ -13,7 +13,7 @@ import { createUplink, type Settings } from './uplink.ts';
 
 /** A fixed port keeps bookmarks valid from one run to the next. */
 export const USUAL_PORT = 7465;
-const MOST_MESSAGE_BYTES = 256 * 1024;
+const MAX_MESSAGE_BYTES = 256 * 1024;
 
 export interface Served {
   /** the link, with the token */
@@ -28,7 +28,7 @@ export async function consoleServer(settings: Settings, token: string | null) {
   const uplink = createUplink(settings);
   const sockets = new WebSocketServer({
     noServer: true,
-    maxPayload: MOST_MESSAGE_BYTES,
+    maxPayload: MAX_MESSAGE_BYTES,
     handleProtocols: () => SUBPROTOCOL,
   });
   const server = createServer((request, response) => servePage(page, request, response, isPublished));

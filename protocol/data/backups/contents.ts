@@ -80,14 +80,14 @@ export interface Part {
 }
 
 /** A backup waits for the next sync of a standby only if syncs are this frequent. */
-const LONGEST_EVERY_MS = 120_000;
+const MAX_EVERY_MS = 120_000;
 
 /** A standby does not suit commands, which must enclose its pause, nor a folder, which its host may lack. `set` names its volumes. */
 function standbyFor(state: State, { settings, members }: BackupPlan, volume: string) {
   const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
   const standby = hasCommands || kindOfAddress(settings.to) === 'folder' ? null : standbyOf(state, volume);
   const host = standby?.copies.find(({ stage }) => stage === 'current')?.hostId;
-  if (!standby?.settings || host === undefined || standby.settings.everyMs > LONGEST_EVERY_MS) return null;
+  if (!standby?.settings || host === undefined || standby.settings.everyMs > MAX_EVERY_MS) return null;
   return { set: standby.volumes.join(), host, waitMs: lateMs(standby.settings.everyMs) };
 }
 

@@ -27,7 +27,13 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const { volumes, leftOut } = contentsOf(state, plan);
   const { next } = ticksOf(state, plan);
   return {
-    ...{ name, kind, stack, to, schedule, timezone, keep },
+    name,
+    kind,
+    stack,
+    to,
+    schedule,
+    timezone,
+    keep,
     volumes: volumes.map((one) => one.name),
     leftOut,
     state: stateOf(standing),

@@ -8,8 +8,8 @@ import { LAST_DATE_MS, type Millis } from '../../time.ts';
 import { flag, integer, list, nullable, object, optional, text } from '../../wire/shape.ts';
 import type { BackupPlan } from './plans.ts';
 
-export const MOST_LISTED = 100;
-export const MOST_DELETED = 20;
+export const MAX_LISTED = 100;
+export const MAX_DELETED = 20;
 const time = integer(0, LAST_DATE_MS);
 const id = text(64);
 const listed = object({ id, at: time, dataAt: optional(time) });
@@ -24,15 +24,20 @@ const shape = object({
   mayInit: flag,
   last: nullable(
     object({
-      ...{ id, at: time, tookMs: integer(), pauseMs: integer(), bytes: integer(), addedBytes: integer() },
+      id,
+      at: time,
+      tookMs: integer(),
+      pauseMs: integer(),
+      bytes: integer(),
+      addedBytes: integer(),
       warning: nullable(text(ERROR_LENGTH)),
-      deleted: optional(list(listed, MOST_DELETED)),
+      deleted: optional(list(listed, MAX_DELETED)),
     }),
   ),
   /** successes in a row that had a warning */
   warnings: integer(),
   count: integer(),
-  backups: list(listed, MOST_LISTED),
+  backups: list(listed, MAX_LISTED),
 });
 export type BackupMemory = ReturnType<typeof shape>;
 
@@ -59,7 +64,7 @@ export const coveredUntil = (plan: BackupPlan, memory: BackupMemory | null): Mil
     Math.min(...plan.members.map(({ service }) => service.createdAt)),
   );
 
-const MOST_GRACE_MS = 3_600_000;
+const MAX_GRACE_MS = 3_600_000;
 /** The last deadline of each plan, since the calendar may take a millisecond and troubles are listed each second. */
 const deadlines = new WeakMap<Calendar, Map<string, { key: string; at: Millis }>>();
 
@@ -74,7 +79,7 @@ function lateAt({ calendar }: State, plan: BackupPlan, memory: BackupMemory | nu
   if (held?.key !== key) {
     const tick = calendar.next(expression, zone, covered) ?? LAST_DATE_MS;
     const intervalMs = (calendar.next(expression, zone, tick) ?? LAST_DATE_MS) - tick;
-    held = { key, at: tick + Math.min(MOST_GRACE_MS, 3 * intervalMs) };
+    held = { key, at: tick + Math.min(MAX_GRACE_MS, 3 * intervalMs) };
     known.set(plan.name, held);
   }
   return held.at + 2 * (memory?.last?.tookMs ?? 0);

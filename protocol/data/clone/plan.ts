@@ -31,7 +31,7 @@ export interface ClonePlan {
   notes: string[];
 }
 
-const MOST_NAME = 63;
+const MAX_NAME = 63;
 
 const refuse = (why: string): Failure => failure('BAD_REQUEST', why);
 
@@ -51,8 +51,8 @@ function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'
   const joined = joinsOf(service.spec).find((one) => !services.some(({ name }) => name === one.service));
   if (joined) return `${service.name} shares a part of ${joined.service}, which is not cloned: ${advice}`;
   const name = nameInClone(as, service);
-  return name.length > MOST_NAME
-    ? `the name ${name} would have over ${MOST_NAME} characters: ${advice}`
+  return name.length > MAX_NAME
+    ? `the name ${name} would have over ${MAX_NAME} characters: ${advice}`
     : undefined;
 }
 

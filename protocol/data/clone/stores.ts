@@ -36,7 +36,7 @@ export interface Store {
 }
 
 /** Leaves room for the number of a replica. */
-const MOST_CHARACTERS = 90;
+const MAX_CHARACTERS = 90;
 const SLOT = '{{.Task.Slot}}';
 
 /** Returns a function that gives each source a name of its own in the clone. */
@@ -47,7 +47,7 @@ function namer(stack: string, clone: string): (source: string) => string {
     const parts = withSlot(short, '\0').split('\0');
     const words = parts.map((part) => part.replace(/[^\w-]+/g, '-')).join(SLOT);
     const plain = `${clone}_${words.replace(/^-/, '')}`;
-    const isFit = plain.length <= MOST_CHARACTERS && !taken.has(plain);
+    const isFit = plain.length <= MAX_CHARACTERS && !taken.has(plain);
     const name = isFit
       ? plain
       : `${clone}_${hash32(source).toString(16)}${parts.length > 1 ? `-${SLOT}` : ''}`;

@@ -17,7 +17,7 @@ import type { VolumeSet } from './sets.ts';
 /** A keeper that is away is not replaced at once, since a new one needs all data while a reboot is soon over. */
 const AWAY_MS = 60_000;
 /** Most hosts whose reasons one line names. */
-const MOST_REASONS = 3;
+const MAX_REASONS = 3;
 
 /** Returns why the tasks could never run on this host, or null. */
 export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
@@ -95,7 +95,7 @@ export function whyTooFew(
       const why = whyUnfit(state, set, host) ?? whyNotNow(state, host, false);
       return why === null ? [] : `${hostName(state, host)}: ${why}`;
     })
-    .slice(0, MOST_REASONS);
+    .slice(0, MAX_REASONS);
   const what =
     keepers.length === 0
       ? 'no host can keep a standby'

@@ -45,8 +45,13 @@ export interface Leases {
 }
 
 const createLeases = (): Leases => ({
-  ...{ since: null, askedAt: Number.NEGATIVE_INFINITY },
-  ...{ owned: new Map(), clear: new Map(), granted: new Map(), frozen: new Map(), ranUntil: new Map() },
+  since: null,
+  askedAt: Number.NEGATIVE_INFINITY,
+  owned: new Map(),
+  clear: new Map(),
+  granted: new Map(),
+  frozen: new Map(),
+  ranUntil: new Map(),
 });
 
 export const createStandbys = (leases = createLeases()): StandbysState => ({

@@ -1,5 +1,5 @@
 /** Reads and writes the hostnames that belong to a volume (rule D24). */
-import { type Hostnames, MOST_HOSTNAMES } from '../../records/hostname.ts';
+import { type Hostnames, MAX_HOSTNAMES } from '../../records/hostname.ts';
 import { entriesOf } from '../../records/table.ts';
 import { volumeId } from '../../records/volume.ts';
 import { writeRow } from '../../records/write.ts';
@@ -29,7 +29,7 @@ export function writeHostnames(state: State, volume: string, given: Hostnames): 
     LAST_DATE_MS,
     Math.max(Math.floor(state.wall), (rowsOf(state, volume).at(-1)?.body.at ?? 0) + 1),
   );
-  const names = [...new Map([...known, ...changed])].slice(-MOST_HOSTNAMES);
+  const names = [...new Map([...known, ...changed])].slice(-MAX_HOSTNAMES);
   writeRow(state, 'hostname', volumeId(volume), state.self, { at, names });
   return null;
 }

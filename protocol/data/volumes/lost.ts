@@ -43,7 +43,10 @@ export function giveUpLost(state: State, volume: string): null {
   const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
   const given: [HostId, Millis] = [PREFIX, state.wall];
   writeAt(state, 'volume', volumeId(volume), 'home', {
-    ...{ host: null, since: state.wall, filled: false, isShared },
+    host: null,
+    since: state.wall,
+    filled: false,
+    isShared,
     forgotten: [...forgotten, given].slice(-MAX_FORGOTTEN),
   });
   return null;

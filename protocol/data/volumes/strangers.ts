@@ -13,8 +13,11 @@ import { sourcesOf } from './of-slot.ts';
 /** The field group with the volumes that a service was created with, and the ids of the services that shared them in its files. */
 export const SHARES_GROUP = 'Shares';
 
-const MOST = 10_000;
-const shape = object({ volumes: list(text(MOST), MOST), services: list(text(MOST), MOST) });
+const MAX_LENGTH = 10_000;
+const shape = object({
+  volumes: list(text(MAX_LENGTH), MAX_LENGTH),
+  services: list(text(MAX_LENGTH), MAX_LENGTH),
+});
 
 /** Undefined for a service that came without a whole file, or from an older version. */
 function sharesOf({ table }: State, id: string): ReturnType<typeof shape> | undefined {

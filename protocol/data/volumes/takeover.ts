@@ -29,7 +29,12 @@ export function writeTakeover(
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
   const stamp: [HostId, number] = [TAKEOVER, Math.max(state.meta.hlc, lastTakeover(state, volume) + 1)];
   writeAt(state, 'volume', volumeId(volume), 'home', {
-    ...{ host, since: state.wall, filled: true, isShared, isStandby: true, ...how },
+    host,
+    since: state.wall,
+    filled: true,
+    isShared,
+    isStandby: true,
+    ...how,
     forgotten: [...forgotten.filter(([one]) => one !== TAKEOVER), ...given, stamp].slice(-MAX_FORGOTTEN),
   });
 }

@@ -71,7 +71,9 @@ export const writerOf = (
   labels: Readonly<Record<string, string>>,
   volumes: string[],
 ): Writer => ({
-  ...{ container, image, volumes },
+  container,
+  image,
+  volumes,
   claim: labels[CLAIM_LABEL] ?? null,
   service: labels[SERVICE_LABEL] ?? null,
   stack: labels[STACK_LABEL] ?? labels['com.docker.compose.project'] ?? null,

@@ -49,7 +49,7 @@ export function findRule(state: State, name: string): Rule | string {
 }
 
 /** Returns why a rule does not suit a service, or null. */
-export function misfitOfRule(rule: Rule, spec: ServiceSpec): string | null {
+export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
   if (rule.ask?.service === spec.Name)
     return 'its access rule asks the service itself, so nobody could sign in: give it none';
   const plain = signsIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
@@ -73,7 +73,7 @@ function faultOf(state: State, name: string, rule: Rule): string | null {
         return signsIn(rule)
           ? null
           : 'the published console needs a rule that signs people in: run `shoal console unpublish` first';
-      const misfit = misfitOfRule(rule, service.spec);
+      const misfit = accessRuleFault(rule, service.spec);
       return misfit && `service ${service.name}: ${misfit}`;
     });
   return faults.find((fault) => fault !== null) ?? null;

@@ -9,7 +9,7 @@ import { addressesIn, isPublic } from '../../shared/public-address.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
 import { isImageSet, settingsOf } from '../documents.ts';
-import { MOST_ADDRESSES, type ZoneMemory } from './zone.ts';
+import { MAX_ADDRESSES, type ZoneMemory } from './zone.ts';
 
 /** A host must be alive this long before it is added, and failed or silent this long before it is removed. */
 const STEADY_MS = 30_000;
@@ -62,7 +62,7 @@ export function fitnessByAddress(state: State): Map<string, Fitness> {
       if (FITNESS.indexOf(fitness) <= FITNESS.indexOf(found.get(address) ?? fitness))
         found.set(address, fitness);
   }
-  return new Map([...found].slice(0, MOST_ADDRESSES));
+  return new Map([...found].slice(0, MAX_ADDRESSES));
 }
 
 /** Returns for how long resolvers may still name the host. Null: the zone itself still does. */

@@ -8,7 +8,7 @@ import { settingsOf } from '../documents.ts';
 import { consoleOf } from '../routes.ts';
 import { type Evidence, judgeAddresses, type Verdict } from './addresses.ts';
 import { addressRecord, type Change, type Found, isMarked, markOf } from './records.ts';
-import { MOST_NAMES, type NameMemory, namesIn, type Zone, type ZoneMemory } from './zone.ts';
+import { MAX_NAMES, type NameMemory, namesIn, type Zone, type ZoneMemory } from './zone.ts';
 
 const UNUSED_MS = 3_600_000;
 
@@ -28,7 +28,7 @@ const valuesOf = ({ records }: Found): string[] => records.map(({ value }) => va
 export function namesToRead(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
   const own = (memory?.names ?? []).filter((one) => one.state === 'own').map(({ name }) => name);
   const used = namesIn(state, zone).sort((a, b) => Number(isWildcard(b)) - Number(isWildcard(a)));
-  return [...new Set([...own, ...used])].slice(0, MOST_NAMES);
+  return [...new Set([...own, ...used])].slice(0, MAX_NAMES);
 }
 
 function stateOf(mesh: string, all: ReadonlyMap<string, Found>, name: string): NameMemory['state'] {

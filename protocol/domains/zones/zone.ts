@@ -10,8 +10,8 @@ import { domainsOf } from '../routes.ts';
 import { isBelow } from './records.ts';
 
 /** With these limits the memory of a zone fits into one row. */
-export const MOST_NAMES = 100;
-export const MOST_ADDRESSES = 64;
+export const MAX_NAMES = 100;
+export const MAX_ADDRESSES = 64;
 
 /** The memory outlives a change of the key, so `id` is always empty. */
 export interface Zone extends Subject {
@@ -48,8 +48,8 @@ const shape = object({
   ttl: integer(),
   /** why the provider has refused the change of a name */
   refusal: nullable(text(400)),
-  names: list(name, 2 * MOST_NAMES),
-  addresses: list(address, 4 * MOST_ADDRESSES),
+  names: list(name, 2 * MAX_NAMES),
+  addresses: list(address, 4 * MAX_ADDRESSES),
 });
 export type ZoneMemory = ReturnType<typeof shape>;
 export type NameMemory = ZoneMemory['names'][number];
@@ -63,8 +63,8 @@ export const PUBLIC_DNS: Remembered<ZoneMemory> = {
   shape,
   unite: (later, other) => ({
     ...later,
-    names: distinct([...later.names, ...other.names], 'name').slice(0, 2 * MOST_NAMES),
-    addresses: distinct([...later.addresses, ...other.addresses], 'address').slice(0, 2 * MOST_ADDRESSES),
+    names: distinct([...later.names, ...other.names], 'name').slice(0, 2 * MAX_NAMES),
+    addresses: distinct([...later.addresses, ...other.addresses], 'address').slice(0, 2 * MAX_ADDRESSES),
   }),
 };
 

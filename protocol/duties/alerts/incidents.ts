@@ -27,9 +27,9 @@ const TOGETHER_MS = 6_000;
 /** The tasks of a lost host have settled once none is on its way, but no sooner than the first and no later than the second time. */
 const SETTLED_MS = [15_000, 300_000] as const;
 /** More incidents than this that begin at once are told as one. */
-const MOST_AT_ONCE = 5;
+const MAX_AT_ONCE = 5;
 /** A message lists this many troubles, and counts the rest. */
-const MOST_LISTED = 10;
+const MAX_LISTED = 10;
 const FLAPS = `this keeps coming back, so the next message follows after ${FLAPPING_MS / 60_000} minutes without it`;
 
 /** One look at the incidents. `journal` is a copy, and is changed in place. */
@@ -71,7 +71,7 @@ export function nextJournal(state: State, sightings: Sightings, before: Journal)
     causes: ripe.flatMap(({ causes }) => causes),
     effects: ripe.flatMap(({ effects }) => effects),
   };
-  for (const group of ripe.length > MOST_AT_ONCE ? [all] : ripe) begin(look, group);
+  for (const group of ripe.length > MAX_AT_ONCE ? [all] : ripe) begin(look, group);
   return fitted(look.journal);
 }
 
@@ -230,7 +230,7 @@ function begin(look: Look, { causes, effects }: Group): void {
 }
 
 function tell(look: Look, incident: Incident, state: Told['state'], troubles: Trouble[]): void {
-  const listed = troubles.slice(0, MOST_LISTED).map((trouble) => ({
+  const listed = troubles.slice(0, MAX_LISTED).map((trouble) => ({
     ...aboutOf(trouble),
     cause: trouble.cause && line(trouble.cause),
     done: trouble.done && line(trouble.done),

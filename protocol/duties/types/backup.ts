@@ -6,8 +6,8 @@ import {
   type BackupMemory,
   coveredUntil,
   firstSeen,
-  MOST_DELETED,
-  MOST_LISTED,
+  MAX_DELETED,
+  MAX_LISTED,
   ticksOf,
 } from '../../data/backups/standing.ts';
 import { happened } from '../../events.ts';
@@ -70,21 +70,23 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
     if (!memory) return null;
     const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${secondText(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
-      happened(state, { kind: 'backup.deleted', detail: name, cause: fewOf(cause, MOST_DELETED) });
+      happened(state, { kind: 'backup.deleted', detail: name, cause: fewOf(cause, MAX_DELETED) });
     const withMoment = ({ id, at, dataAt }: Listed) => ({ id, at, dataAt });
     const tookMs = Math.max(0, jobTime(state) - at);
     return {
-      ...{ ...memory, begun: null, mayInit: false },
+      ...memory,
+      begun: null,
+      mayInit: false,
       last: {
         ...figures,
         at,
         tookMs,
         warning: warning && shorten(warning, ERROR_LENGTH),
-        deleted: deleted.slice(-MOST_DELETED).map(withMoment),
+        deleted: deleted.slice(-MAX_DELETED).map(withMoment),
       },
       warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,
       count: backups.length,
-      backups: backups.slice(-MOST_LISTED).toReversed().map(withMoment),
+      backups: backups.slice(-MAX_LISTED).toReversed().map(withMoment),
     };
   },
 };

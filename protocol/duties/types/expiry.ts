@@ -9,7 +9,7 @@ import { happened } from '../../events.ts';
 import { hostState, presentHosts } from '../../membership/view.ts';
 import { isOperator } from '../../objects/readers.ts';
 import { list } from '../../objects/store.ts';
-import { MOST_VOLUMES, type StackVolumes, stackVolumes } from '../../objects/types/stack-volumes.ts';
+import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../../objects/types/stack-volumes.ts';
 import { minuteText } from '../../queries/domains.ts';
 import { membersOf } from '../../queries/stacks.ts';
 import type { Subject } from '../../records/duty.ts';
@@ -51,7 +51,7 @@ function trueVolumes(state: State, { name: stack, volumes, expiry }: Recorded): 
         one.stack === stack && !one.spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(source);
       return recorded.length + users.length > 0 && users.every(isOwn);
     })
-    .slice(0, MOST_VOLUMES);
+    .slice(0, MAX_VOLUMES);
 }
 
 export const expiry: Duty<

@@ -3,9 +3,9 @@
 import {
   CHECKS,
   type LastCheck,
-  MOST_CHARACTERS,
-  MOST_LEFT,
-  MOST_UNFIT,
+  MAX_CHARACTERS,
+  MAX_LEFT,
+  MAX_UNFIT,
   subjectOf,
 } from '../../autoupdate/checks.ts';
 import { hasDigest, refusalOf } from '../../autoupdate/refused.ts';
@@ -14,7 +14,7 @@ import { lastStamp, releaseImage, whyUnfit } from '../../commands/auto-release.t
 import type { TagQuery } from '../../commands/tags.ts';
 import { hostBody, hostName } from '../../membership/view.ts';
 import { standingOf } from '../../queries/auto-updates.ts';
-import { MOST_PLATFORMS } from '../../services/platforms.ts';
+import { MAX_PLATFORMS } from '../../services/platforms.ts';
 import { isAtStop } from '../../services/read.ts';
 import { digestOf } from '../../shared/image-name.ts';
 import { shorten } from '../../shared/shorten.ts';
@@ -41,7 +41,7 @@ export interface CheckResult {
 }
 
 /** A digest that is due brings the next check forward, but not closer to the last one than this. */
-const LEAST_PAUSE_MS = 10_000;
+const MIN_PAUSE_MS = 10_000;
 
 export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
   ...CHECKS,
@@ -67,8 +67,7 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
     // The host of the last check may have had a clock that was ahead.
     const pauseMs = memory ? Math.abs(state.wall - memory.at) : Number.POSITIVE_INFINITY;
     const isDue = (set: UpdateSet): boolean =>
-      pauseMs >= set.everyMs ||
-      (pauseMs >= LEAST_PAUSE_MS && standingOf(state, set, memory).due !== undefined);
+      pauseMs >= set.everyMs || (pauseMs >= MIN_PAUSE_MS && standingOf(state, set, memory).due !== undefined);
     if (!sets.some(isDue)) return null;
     const members = sets.flatMap((set) => set.members);
     // The platforms of a known digest are not asked for, since Docker Hub would count that as a pull.
@@ -100,11 +99,11 @@ function noteCheck(
   const same = before?.digest === digest ? before : null;
   const listed = result.platforms ?? same?.platforms ?? [];
   const platforms =
-    listed.length <= MOST_PLATFORMS && listed.every(({ length }) => length <= 40) ? listed : [];
+    listed.length <= MAX_PLATFORMS && listed.every(({ length }) => length <= 40) ? listed : [];
   const behind = sets.flatMap(({ members }) => members).filter((one) => !hasDigest(one, digest));
   const unfit = behind.flatMap((one) => {
     const why = whyUnfit(state, one, { image: `${tag}@${digest}`, platforms });
-    return why ? { id: one.id, why: shorten(why, MOST_CHARACTERS) } : [];
+    return why ? { id: one.id, why: shorten(why, MAX_CHARACTERS) } : [];
   });
   const left = behind.filter((one) => refusalOf(state, one, digest, same)).map(({ id }) => id);
   const at = Math.floor(state.wall);
@@ -114,7 +113,7 @@ function noteCheck(
     digest,
     since: Math.min(at, same?.since ?? at),
     platforms,
-    left: left.slice(0, MOST_LEFT),
-    unfit: unfit.slice(0, MOST_UNFIT),
+    left: left.slice(0, MAX_LEFT),
+    unfit: unfit.slice(0, MAX_UNFIT),
   };
 }

@@ -9,7 +9,7 @@ import type { Service } from '../../services/read.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
-import { MOST_SHORTAGES, SHORTAGE_LENGTH, SHORTAGES, type Shortage } from '../../troubles/no-room.ts';
+import { MAX_SHORTAGES, SHORTAGE_LENGTH, SHORTAGES, type Shortage } from '../../troubles/no-room.ts';
 import { meshWithTargets } from '../../troubles/targets.ts';
 import type { Question } from '../../whatif/trial.ts';
 import type { Duty } from '../duty.ts';
@@ -19,7 +19,7 @@ const QUIET_MS = 15_000;
 /** The pause between two sweeps grows with the mesh, since each host is one trial. */
 const PAUSE_PER_HOST_MS = 6_000;
 /** Disks fill and tasks move without a change of services or hosts. */
-const LONGEST_MS = 3_600_000;
+const MAX_MS = 3_600_000;
 
 /** `marks` change when services or hosts do. */
 interface Notes {
@@ -31,7 +31,7 @@ interface Notes {
 export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
   ...SHORTAGES,
   timeoutMs: 600_000,
-  longestPauseMs: LONGEST_MS,
+  longestPauseMs: MAX_MS,
   subjects: meshWithTargets,
   newNotes: () => ({ marks: '', changedAt: 0, swept: null }),
   look(state, { memory, notes }) {
@@ -44,7 +44,7 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
     notes.swept ??= { marks: '', at: now - live.length * PAUSE_PER_HOST_MS };
     const sweptMs = now - notes.swept.at;
     const hasNews = marks !== notes.swept.marks && now - notes.changedAt >= QUIET_MS;
-    if (sweptMs < LONGEST_MS && !(hasNews && sweptMs >= live.length * PAUSE_PER_HOST_MS)) return null;
+    if (sweptMs < MAX_MS && !(hasNews && sweptMs >= live.length * PAUSE_PER_HOST_MS)) return null;
     return { action: live.map((host) => ({ lose: [host], drain: [] })) };
   },
   finish(state, { memory, notes }, _questions, { cases }) {
@@ -64,7 +64,7 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
         });
       }
     }
-    return found.size === 0 && !memory ? null : [...found.values()].slice(0, MOST_SHORTAGES);
+    return found.size === 0 && !memory ? null : [...found.values()].slice(0, MAX_SHORTAGES);
   },
 };
 

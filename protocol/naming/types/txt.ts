@@ -5,7 +5,7 @@ import type { RecordType } from './record-type.ts';
 /** Version of the scheme of names in `owners.ts` (semantic versioning). Kubernetes' DNS offers the same. */
 const SCHEME_VERSION = '1.0.0';
 
-const STRING_BYTES_MAX = 255;
+const MAX_STRING_BYTES = 255;
 
 /** Encodes text as UTF-8. Plain JavaScript has no other function for it. */
 const bytesOf = (text: string): Uint8Array =>
@@ -19,7 +19,7 @@ const bytesOf = (text: string): Uint8Array =>
 /** Makes a record of strings. Strings that are too long are cut. */
 function textRecord(strings: readonly string[]): ZoneRecord {
   const parts = strings.map((text) => {
-    const bytes = bytesOf(text).subarray(0, STRING_BYTES_MAX);
+    const bytes = bytesOf(text).subarray(0, MAX_STRING_BYTES);
     return Uint8Array.of(bytes.length, ...bytes);
   });
   return { parts, text: strings.map((text) => JSON.stringify(text)).join(' ') };

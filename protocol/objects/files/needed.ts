@@ -16,7 +16,7 @@ import { isUnknownToAbsent, noteAbsence } from './absence.ts';
 import { type Version, versions, versionsOf } from './versions.ts';
 
 /** Limit on the bytes that a stack keeps only for rollbacks. */
-const MOST_PAST_BYTES = 4 * 1024 * 1024;
+const MAX_PAST_BYTES = 4 * 1024 * 1024;
 
 /** Removes the unneeded versions that this host may remove. Called at intervals. */
 export function endUnneeded(state: State): void {
@@ -93,6 +93,6 @@ export function unneededVersions(state: State): Version[] {
     if (!past.has(id)) return true;
     const all = (pastBytes.get(stack) ?? 0) + bytes;
     pastBytes.set(stack, all);
-    return all > MOST_PAST_BYTES;
+    return all > MAX_PAST_BYTES;
   });
 }

@@ -9,7 +9,7 @@ import { flag, integer, nullable, object, oneOf, optional, text } from '../../wi
 
 /** Each piece fits into one row. */
 export const PIECE_BYTES = 60 * 1024;
-const MOST_PIECES = 100;
+const MAX_PIECES = 100;
 
 const shape = object({
   kind: oneOf<FileKind>(...FILE_KINDS),
@@ -19,8 +19,8 @@ const shape = object({
   /** the stack of an earlier version, if a command has set this one */
   formerStack: optional(text(100)),
   // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
-  bytes: integer(0, MOST_PIECES * PIECE_BYTES),
-  pieces: integer(0, MOST_PIECES),
+  bytes: integer(0, MAX_PIECES * PIECE_BYTES),
+  pieces: integer(0, MAX_PIECES),
   /** the content is a packed folder (`files/folder.ts`) */
   isFolder: flag,
 });

@@ -1,7 +1,7 @@
 /** The format of the mesh's settings: labels in rows of kind `node` under the mesh's id, which hosts of every version keep and merge. */
 import { isLabelGroup, labelGroup, labelKey } from '../../records/label.ts';
 import { entriesOf, latest } from '../../records/table.ts';
-import { rowMisfit, writeAt } from '../../records/write.ts';
+import { rowSizeFault, writeAt } from '../../records/write.ts';
 import type { Format } from './format.ts';
 
 export const labelFormat: Format = {
@@ -11,7 +11,7 @@ export const labelFormat: Format = {
       .filter((entry) => entry === latest(table, 'node', mesh, entry.row.group))
       .map(({ row }) => ({ id: row.group, name: labelKey(row.group), stamp: row.hlc, row })),
   open: ({ table, identity }, _type, { id }) => latest(table, 'node', identity.mesh, id)?.body.value,
-  misfit: ({ config }, _type, name, value) => rowMisfit(config.tunables, labelGroup(name), { value }),
+  misfit: ({ config }, _type, name, value) => rowSizeFault(config.tunables, labelGroup(name), { value }),
   write: (state, _type, name, value) =>
     writeAt(state, 'node', state.identity.mesh, labelGroup(name), { value: String(value) }),
   end: (state, { id }) => writeAt(state, 'node', state.identity.mesh, id, { value: undefined }),

@@ -1,7 +1,7 @@
 /** The format of every new type: one row of the group `Object`, and the keys if the type is sealed (rules O1, O2). */
 import { OBJECT_GROUP } from '../../records/object.ts';
 import { latest } from '../../records/table.ts';
-import { rowMisfit } from '../../records/write.ts';
+import { rowSizeFault } from '../../records/write.ts';
 import { newId, removeService, writeGroup } from '../../services/write.ts';
 import { decode, encode } from '../../wire/codec.ts';
 import { headersOf } from '../headers.ts';
@@ -22,7 +22,7 @@ export const objectFormat: Format = {
     return bytes ? decode(bytes) : undefined;
   },
   misfit: ({ config }, { type }, name, value) =>
-    rowMisfit(config.tunables, OBJECT_GROUP, {
+    rowSizeFault(config.tunables, OBJECT_GROUP, {
       writes: Number.MAX_SAFE_INTEGER,
       value: { type, name, content: new Uint8Array(encode(value).length + SEAL_BYTES) },
     }),

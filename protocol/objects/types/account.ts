@@ -1,5 +1,5 @@
 /** The ACME account of the mesh. */
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import { object } from '../../wire/shape.ts';
 import { type ObjectType, OPERATORS } from '../type.ts';
 import { DOMAIN_NAMES, moment, pem } from './shapes.ts';
@@ -14,6 +14,6 @@ export const account: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: OPERATORS,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MOST_BYTES.account,
+  mostBytes: MAX_BYTES.account,
   format: 'document',
 };

@@ -1,7 +1,7 @@
 /** The certificate of a domain, with its private key. */
 
 import { hasProxy } from '../../membership/proxies.ts';
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import { nullable, object, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { order } from './order.ts';
@@ -9,8 +9,14 @@ import { DOMAIN_NAMES, moment, pem, url } from './shapes.ts';
 
 /** `authority`: null for an operator's own certificate; `at`: when it was stored */
 const shape = object({
-  ...{ chain: pem, key: pem, issuer: text(), serial: text(), authority: nullable(url) },
-  ...{ notBefore: moment, notAfter: moment, at: moment },
+  chain: pem,
+  key: pem,
+  issuer: text(),
+  serial: text(),
+  authority: nullable(url),
+  notBefore: moment,
+  notAfter: moment,
+  at: moment,
 });
 
 export const certificate: ObjectType<ReturnType<typeof shape>> = {
@@ -21,7 +27,7 @@ export const certificate: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: hasProxy,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MOST_BYTES.certificate,
+  mostBytes: MAX_BYTES.certificate,
   ends: order,
   format: 'document',
 };

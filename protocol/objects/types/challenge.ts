@@ -1,5 +1,5 @@
 /** The public part of the ACME account, with which every proxy can answer challenges. */
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import { object, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES } from './shapes.ts';
@@ -14,6 +14,6 @@ export const challenge: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: null,
   wakes: 'nothing',
   isInBackups: false,
-  mostBytes: MOST_BYTES.challenge,
+  mostBytes: MAX_BYTES.challenge,
   format: 'document',
 };

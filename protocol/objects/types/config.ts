@@ -1,5 +1,5 @@
 /** A file or folder that containers get. A service names the version that it uses. */
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { content as shape } from './shapes.ts';
 
@@ -11,6 +11,6 @@ export const config: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: null,
   wakes: 'services',
   isInBackups: true,
-  mostBytes: MOST_BYTES.config,
+  mostBytes: MAX_BYTES.config,
   format: 'file',
 };

@@ -1,10 +1,10 @@
 /** The settings for all domains that operators have set. Unset values use the defaults of this version of shoal. */
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import { list, nullable, object, optional, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES, pem, url } from './shapes.ts';
 
-export const MOST_TRUSTED = 500;
+export const MAX_TRUSTED = 500;
 export const MAX_KEPT_HEADERS = 50;
 
 const shape = object({
@@ -12,7 +12,7 @@ const shape = object({
   root: nullable(pem),
   email: nullable(text()),
   image: optional(text()),
-  trustedProxies: optional(list(text(50), MOST_TRUSTED)),
+  trustedProxies: optional(list(text(50), MAX_TRUSTED)),
   keptHeaders: optional(list(text(100), MAX_KEPT_HEADERS)),
 });
 
@@ -24,6 +24,6 @@ export const domainSettings: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: null,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MOST_BYTES.settings,
+  mostBytes: MAX_BYTES.settings,
   format: 'document',
 };

@@ -3,7 +3,7 @@ import { flag, integer, list, object, oneOf, optional, text } from '../../wire/s
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 
 /** So many invites fit into one row. */
-export const MOST_INVITES = 500;
+export const MAX_INVITES = 500;
 
 const note = object({
   id: text(25),
@@ -30,7 +30,7 @@ const COMMON = {
 export const madeInvites: ObjectType<InviteNote[]> = {
   ...COMMON,
   type: 'invite-list',
-  shape: list(note, MOST_INVITES),
+  shape: list(note, MAX_INVITES),
 };
 
 /** The name is the id of the invite. */

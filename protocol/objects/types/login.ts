@@ -1,5 +1,5 @@
 /** The login for a registry, as JSON. Every host may have to pull an image. */
-import { MOST_BYTES, REGISTRY_NAME } from '../../shared/files.ts';
+import { MAX_BYTES, REGISTRY_NAME } from '../../shared/files.ts';
 import { ALL_HOSTS, type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { content as shape } from './shapes.ts';
 
@@ -11,6 +11,6 @@ export const login: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: ALL_HOSTS,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MOST_BYTES.login,
+  mostBytes: MAX_BYTES.login,
   format: 'file',
 };

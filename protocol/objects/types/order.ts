@@ -1,13 +1,13 @@
 /** An ACME order that is under way, by the name of its domain. After a restore, orders are placed again. */
 
 import { hasProxy } from '../../membership/proxies.ts';
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import { flag, integer, nullable, object, optional, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES, moment, pem, url } from './shapes.ts';
 
 /** Characters of a CA's message that fit into an order. */
-export const MOST_FAULT = 16_000;
+export const MAX_FAULT = 16_000;
 
 const shape = object({
   authority: url,
@@ -23,7 +23,7 @@ const shape = object({
   breaks: integer(),
   at: moment,
   /** why the last try failed; null: it is still going on. `text` is shortened, and `whole` is not. */
-  fault: nullable(object({ text: text(), whole: optional(text(MOST_FAULT)), isRefusal: flag })),
+  fault: nullable(object({ text: text(), whole: optional(text(MAX_FAULT)), isRefusal: flag })),
   /** when the first try failed; release 0.2 has not stored that */
   failingSince: optional(moment),
   /** serial number of the certificate that an operator wants renewed now */
@@ -40,6 +40,6 @@ export const order: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: hasProxy,
   wakes: 'nothing',
   isInBackups: false,
-  mostBytes: MOST_BYTES.order,
+  mostBytes: MAX_BYTES.order,
   format: 'document',
 };

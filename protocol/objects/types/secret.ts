@@ -3,7 +3,7 @@
 import { usesOf } from '../../files/uses.ts';
 import type { HostId } from '../../identity.ts';
 import { unconfirmed } from '../../services/constraints/confirmed.ts';
-import { MOST_BYTES } from '../../shared/files.ts';
+import { MAX_BYTES } from '../../shared/files.ts';
 import type { State } from '../../state.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { content as shape } from './shapes.ts';
@@ -22,6 +22,6 @@ export const secret: ObjectType<ReturnType<typeof shape>> = {
   sealedFor: mayNeed,
   wakes: 'services',
   isInBackups: true,
-  mostBytes: MOST_BYTES.secret,
+  mostBytes: MAX_BYTES.secret,
   format: 'file',
 };

@@ -4,12 +4,17 @@ import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { moment } from './shapes.ts';
 
 const deploy = object({
-  ...{ number: integer(), at: moment, by: text(253), caller: nullable(text(300)) },
+  number: integer(),
+  at: moment,
+  by: text(253),
+  caller: nullable(text(300)),
   /** equal for deploys that ask for the same containers */
   sum: text(40),
   services: list(
     object({
-      ...{ id: text(80), service: text(300), result: oneOf('created', 'updated', 'removed') },
+      id: text(80),
+      service: text(300),
+      result: oneOf('created', 'updated', 'removed'),
       changes: list(text(300)),
       /** numbers of its versions before and after the deploy, if that has renewed its containers */
       versions: optional(list(integer(), 2)),

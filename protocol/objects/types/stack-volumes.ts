@@ -3,11 +3,11 @@ import { integer, list, nullable, object, text } from '../../wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { moment } from './shapes.ts';
 
-export const MOST_VOLUMES = 400;
+export const MAX_VOLUMES = 400;
 
 /** `volumes`: as specifications name them; `forMs`: the time that each deploy gives */
 const shape = object({
-  volumes: list(text(120), MOST_VOLUMES),
+  volumes: list(text(120), MAX_VOLUMES),
   expiry: nullable(object({ at: moment, forMs: integer(1) })),
 });
 export type StackVolumes = ReturnType<typeof shape>;

@@ -1,19 +1,19 @@
 /** A user with its keys and rights, and the mark of a removed one (rule A6). */
 import { RIGHTS } from '../../contract/rights.ts';
-import { KEY_LINE, MOST_KEYS } from '../../shared/ssh-keys.ts';
+import { KEY_LINE, MAX_KEYS } from '../../shared/ssh-keys.ts';
 import { list, matching, nullable, object, oneOf, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { moment } from './shapes.ts';
 
-export const MOST_GRANTS = 50;
+export const MAX_GRANTS = 50;
 
 const shape = object({
-  keys: list(matching(3_100, KEY_LINE, 'a public ssh key'), MOST_KEYS),
+  keys: list(matching(3_100, KEY_LINE, 'a public ssh key'), MAX_KEYS),
   role: oneOf(...RIGHTS),
-  stacks: list(text(100), MOST_GRANTS),
-  domains: list(text(253), MOST_GRANTS),
+  stacks: list(text(100), MAX_GRANTS),
+  domains: list(text(253), MAX_GRANTS),
   access: nullable(text(100)),
-  mounts: list(text(300), MOST_GRANTS),
+  mounts: list(text(300), MAX_GRANTS),
   until: nullable(moment),
 });
 export type StoredUser = ReturnType<typeof shape>;

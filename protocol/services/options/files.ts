@@ -42,11 +42,11 @@ const place = object({
 });
 
 /** Maximum number of configs, and of secrets, of one service. */
-const MOST = 200;
+const MAX_FILES = 200;
 
 export const configs: Option<ConfigUse[]> = {
   key: 'TaskTemplate.ContainerSpec.Configs',
-  check: list(object({ File: place, ConfigID: optional(text(30)), ConfigName: name }), MOST),
+  check: list(object({ File: place, ConfigID: optional(text(30)), ConfigName: name }), MAX_FILES),
   toDocker: () => ({}),
   needs: 'configs',
   reach: 'named',
@@ -54,7 +54,7 @@ export const configs: Option<ConfigUse[]> = {
 
 export const secrets: Option<SecretUse[]> = {
   key: 'TaskTemplate.ContainerSpec.Secrets',
-  check: list(object({ File: place, SecretID: optional(text(30)), SecretName: name }), MOST),
+  check: list(object({ File: place, SecretID: optional(text(30)), SecretName: name }), MAX_FILES),
   toDocker: () => ({}),
   needs: 'secrets',
   reach: 'named',

@@ -2,7 +2,7 @@ import { integer } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 /** Docker's minimum memory reservation. */
-const LEAST = 6 * 1024 * 1024;
+const MIN_BYTES = 6 * 1024 * 1024;
 
 /**
  * The host keeps this much memory free for the task. When memory runs short, the kernel first reclaims memory
@@ -11,6 +11,6 @@ const LEAST = 6 * 1024 * 1024;
 export const memoryReservation: Option<number> = {
   key: 'TaskTemplate.Resources.Reservations.MemoryBytes',
   check: integer(),
-  toDocker: (bytes) => ({ HostConfig: { MemoryReservation: Math.max(LEAST, bytes) } }),
+  toDocker: (bytes) => ({ HostConfig: { MemoryReservation: Math.max(MIN_BYTES, bytes) } }),
   reach: 'stack',
 };

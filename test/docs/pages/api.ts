@@ -1,7 +1,7 @@
 /** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
 import type { ErrorCode } from '../../../protocol/contract/errors.ts';
-import { CALLER_HEADER, MOST_CALLER_CHARACTERS, RIGHT_HEADER } from '../../../protocol/contract/rights.ts';
+import { CALLER_HEADER, MAX_CALLER_CHARACTERS, RIGHT_HEADER } from '../../../protocol/contract/rights.ts';
 import { ROUTE_TABLE, type RouteKind } from '../../../protocol/contract/routes.ts';
 import { httpStatus } from '../../../protocol/shared/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
@@ -117,7 +117,7 @@ const rights = (): Blocks => [
       ],
       [
         code(`${CALLER_HEADER}: NAME`),
-        `Names the caller in [events](events.md), in at most ${MOST_CALLER_CHARACTERS} printable ASCII characters. The agent does not verify the name.`,
+        `Names the caller in [events](events.md), in at most ${MAX_CALLER_CHARACTERS} printable ASCII characters. The agent does not verify the name.`,
       ],
     ],
   ),

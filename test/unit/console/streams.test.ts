@@ -1,9 +1,9 @@
 // The lines and events that the console keeps: in order, each once, within a limit, and harmless.
 import { describe, expect, it } from 'vitest';
-import { logBuffer, MOST_LINES } from '../../../cli/console/page/screens/logs/buffer.ts';
-import { LONGEST_LINE, patternOf } from '../../../cli/console/page/screens/logs/plain.ts';
+import { logBuffer, MAX_LINES } from '../../../cli/console/page/screens/logs/buffer.ts';
+import { MAX_LINE_LENGTH, patternOf } from '../../../cli/console/page/screens/logs/plain.ts';
 import { axisOf, columnsOf, outagesOf } from '../../../cli/console/page/screens/timeline/layout.ts';
-import { eventStory, MOST_EVENTS } from '../../../cli/console/page/screens/timeline/story.ts';
+import { eventStory, MAX_EVENTS } from '../../../cli/console/page/screens/timeline/story.ts';
 import type { EventInfo, LogLine } from '../../../protocol/contract/api.ts';
 
 const iso = (ms: number): string => new Date(ms).toISOString();
@@ -64,12 +64,12 @@ describe('the lines of merged logs', () => {
 
   it('keep the newest lines of a flood, and count the others', () => {
     const buffer = logBuffer();
-    for (let at = 1; at <= 3 * MOST_LINES + 5; at += 1) buffer.add(line(at, `n${at}`));
+    for (let at = 1; at <= 3 * MAX_LINES + 5; at += 1) buffer.add(line(at, `n${at}`));
     const { lines, dropped } = buffer.take();
     expect([lines.length, dropped, lines.at(-1)?.text]).toEqual([
-      MOST_LINES,
-      2 * MOST_LINES + 5,
-      `n${3 * MOST_LINES + 5}`,
+      MAX_LINES,
+      2 * MAX_LINES + 5,
+      `n${3 * MAX_LINES + 5}`,
     ]);
   });
 
@@ -80,7 +80,7 @@ describe('the lines of merged logs', () => {
   });
 
   it('are cut if they are long, but searched as a whole and literally', () => {
-    const long = 'x'.repeat(LONGEST_LINE);
+    const long = 'x'.repeat(MAX_LINE_LENGTH);
     expect(keptOf([[line(1, `${long}A.(`), line(2, 'ab(')]], 'a.(')).toEqual([
       `${long}… (3 more characters)`,
     ]);
@@ -123,9 +123,9 @@ describe('the events of the timeline', () => {
 
   it('are limited to the newest', () => {
     const story = eventStory();
-    for (let at = 0; at <= MOST_EVENTS; at += 1) story.add(event(`e${at}`, at, 'task.started'));
+    for (let at = 0; at <= MAX_EVENTS; at += 1) story.add(event(`e${at}`, at, 'task.started'));
     const { events, isCut } = story.take();
-    expect([events.length, events[0]?.id, isCut]).toEqual([MOST_EVENTS, 'e1', true]);
+    expect([events.length, events[0]?.id, isCut]).toEqual([MAX_EVENTS, 'e1', true]);
   });
 
   it('never hide a trouble behind another mark', () => {

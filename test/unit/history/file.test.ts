@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type File, readRange, scratchBytes, writeTick } from '../../../agent/features/history/file.ts';
-import { MOST_SERIES } from '../../../agent/features/history/layout.ts';
+import { MAX_SERIES } from '../../../agent/features/history/layout.ts';
 import {
   joined,
   type Point,
@@ -92,7 +92,7 @@ it('returns the mean of each step and gaps elsewhere, over many rounds of all ri
 
 it('keeps 35 days of all series in less than 8 MB, and forgets what is older', async () => {
   const file = disk();
-  const names = Array.from({ length: MOST_SERIES }, (_, at) => `service${at}`);
+  const names = Array.from({ length: MAX_SERIES }, (_, at) => `service${at}`);
   const end = START + 37 * DAY;
   for (let tick = START; tick <= end; tick += HOUR) {
     // The last column decides the size. Writing all columns in every hour would only take longer.
@@ -145,7 +145,7 @@ it('shows gaps but no wrong figure after damage, a cut or a full disk, and goes 
 
 it('gives the column of the longest idle series to a new one, and never that of a busy one', async () => {
   const file = disk();
-  const busy = Object.fromEntries(Array.from({ length: MOST_SERIES - 2 }, (_, at) => [`s${at}`, sample(1)]));
+  const busy = Object.fromEntries(Array.from({ length: MAX_SERIES - 2 }, (_, at) => [`s${at}`, sample(1)]));
   await write(file, START, { ...busy, older: sample(2), old: sample(3) });
   await write(file, START + HOUR, { ...busy, old: sample(3) });
   expect(await write(file, START + HOUR + 1, { fresh: sample(4), ...busy })).toEqual([]);

@@ -8,7 +8,7 @@ import { hostState } from '../../../protocol/membership/view.ts';
 import { type Content, readContent } from '../../../protocol/objects/files/content.ts';
 import { versions } from '../../../protocol/objects/files/versions.ts';
 import { hasKey, removedReaders } from '../../../protocol/objects/keys.ts';
-import { MOST_BYTES, MOST_STACK_BYTES } from '../../../protocol/shared/files.ts';
+import { MAX_BYTES, MAX_STACK_BYTES } from '../../../protocol/shared/files.ts';
 import { createCrypto } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
@@ -268,7 +268,7 @@ describe('a command is refused, and stores nothing,', () => {
   it.each(['config', 'secret'] as const)('for a %s above its limit, but not at the limit', (kind) => {
     const mesh = readyMesh(1);
     const content = (bytes: number): Content => ({ ...file(kind, 'big', ''), bytes: new Uint8Array(bytes) });
-    const most = MOST_BYTES[kind];
+    const most = MAX_BYTES[kind];
     expect(refusal(mesh, { command: 'setFile', file: content(most + 1), stack: null })).toMatch(
       `${kind} big has ${most + 1} bytes, at most ${most} are possible`,
     );
@@ -282,14 +282,14 @@ describe('a command is refused, and stores nothing,', () => {
     const sized = (name: string, bytes: number): Content => ({
       ...{ ...file('config', name, ''), bytes: new Uint8Array(bytes) },
     });
-    const rest = MOST_STACK_BYTES - MOST_BYTES.config;
+    const rest = MAX_STACK_BYTES - MAX_BYTES.config;
     const wanted = (more: number): Command =>
       deploy(
         withFiles('web', 1, [], ['a', 'b', 'c']),
-        [sized('a', MOST_BYTES.config), sized('b', rest - 10), sized('c', 10 + more)],
+        [sized('a', MAX_BYTES.config), sized('b', rest - 10), sized('c', 10 + more)],
         'shop',
       );
-    expect(refusal(mesh, wanted(1))).toContain(`at most ${MOST_STACK_BYTES} are possible`);
+    expect(refusal(mesh, wanted(1))).toContain(`at most ${MAX_STACK_BYTES} are possible`);
     commandOk(mesh, hostOf(mesh, 1), wanted(0));
   });
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { defaultConfig } from '../../../protocol/config.ts';
-import { rowMisfit } from '../../../protocol/records/write.ts';
+import { rowSizeFault } from '../../../protocol/records/write.ts';
 import { checkSpec, MAX_REPLICAS } from '../../../protocol/services/check.ts';
 import { slotOf } from '../../../protocol/slot.ts';
 import { hlcFromWall, stampText } from '../../../protocol/time.ts';
@@ -10,9 +10,9 @@ import { hostOf, readyMesh } from './scenario.ts';
 it('the number of replicas is limited to what one row of an update can list', () => {
   const id = stampText(hlcFromWall(Date.UTC(2026, 0)), 'a'.repeat(52));
   const slots = Array.from({ length: MAX_REPLICAS }, (_, index) => slotOf(id, index + 1));
-  expect(rowMisfit(defaultConfig().tunables, 'update', { generation: id + id, slots, floor: id + id })).toBe(
-    null,
-  );
+  expect(
+    rowSizeFault(defaultConfig().tunables, 'update', { generation: id + id, slots, floor: id + id }),
+  ).toBe(null);
   expect(checkSpec(serviceSpec('web', MAX_REPLICAS))).toHaveProperty('spec');
   expect(checkSpec(serviceSpec('web', MAX_REPLICAS + 1))).toHaveProperty('why');
 });

@@ -40,7 +40,7 @@ export interface Frame {
 }
 
 const HEAD = 8;
-const MOST_BYTES = 4 * STRIPE;
+const MAX_BYTES = 4 * STRIPE;
 /** Frames are gathered up to this size, since small writes cost more than their bytes. */
 const BATCH_BYTES = 262_144;
 
@@ -78,7 +78,7 @@ export class Batch {
 /** Returns a function that takes bytes in pieces of any size, and yields the frames that they complete. */
 function splitter(): (piece: Buffer) => Generator<Frame> {
   const head = Buffer.alloc(HEAD);
-  const body = Buffer.allocUnsafe(MOST_BYTES);
+  const body = Buffer.allocUnsafe(MAX_BYTES);
   let target = head;
   let filled = 0;
   return function* (piece) {
@@ -89,7 +89,7 @@ function splitter(): (piece: Buffer) => Generator<Frame> {
       if (filled < target.length) return;
       const [full, jsonBytes] = [target, head.readUInt32LE(0)];
       const length = jsonBytes + head.readUInt32LE(4);
-      if (jsonBytes === 0 || length > MOST_BYTES) throw new Error('a message of the copy is damaged');
+      if (jsonBytes === 0 || length > MAX_BYTES) throw new Error('a message of the copy is damaged');
       [target, filled] = [full === head ? body.subarray(0, length) : head, 0];
       if (full === head) continue;
       const message = messageShape(JSON.parse(full.toString('utf8', 0, jsonBytes)), 'message');

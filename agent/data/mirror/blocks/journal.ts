@@ -15,7 +15,7 @@ import type { Change, Shape, Tree } from './tree.ts';
 
 const HEAD = SUM_CHARS + 4;
 const NO_DATA = Buffer.alloc(0);
-const PATH_MAX = 4_096;
+const MAX_PATH_BYTES = 4_096;
 
 const isDevice = ({ kind, target }: Shape): boolean =>
   kind === 'node' && !target.startsWith(`${constants.S_IFIFO}:`);
@@ -36,7 +36,7 @@ export class Journal {
 
   apply(change: Change, data: Buffer): void {
     // A change that cannot be made must fail now, while the former copy is still whole.
-    if (placeOf(dataIn(this.home), change.path).length >= PATH_MAX)
+    if (placeOf(dataIn(this.home), change.path).length >= MAX_PATH_BYTES)
       throw new Error(`a path in ${change.path.slice(1, 60)}… is too long for the copy: shorten it`);
     if (!IS_ROOT && change.kind === 'put' && isDevice(change.entry))
       throw new Error(`${change.path.slice(1)} is a device, which only root can make: run the agent as root`);

@@ -150,7 +150,7 @@ export interface Extent {
 
 const HEADER_BYTES = 32;
 const EXTENT_BYTES = 56;
-const MOST_EXTENTS = 1_000;
+const MAX_EXTENTS = 1_000;
 const FIEMAP_SYNC = 1;
 /** the flags LAST, MERGED and SHARED */
 const PLAIN = 0x1 | 0x1000 | 0x2000;
@@ -163,7 +163,7 @@ export function extentsOf(fd: number): Extent[] {
     scratch.writeBigUInt64LE(BigInt(start), 0);
     scratch.writeBigUInt64LE(2n ** 62n, 8);
     scratch.writeUInt32LE(FIEMAP_SYNC, 16);
-    scratch.writeUInt32LE(MOST_EXTENTS, 24);
+    scratch.writeUInt32LE(MAX_EXTENTS, 24);
     checked(c.fiemap(fd, FS_IOC_FIEMAP, scratch), 'fiemap');
     const count = scratch.readUInt32LE(20);
     for (let at = HEADER_BYTES; at < HEADER_BYTES + count * EXTENT_BYTES; at += EXTENT_BYTES) {
@@ -172,6 +172,6 @@ export function extentsOf(fd: number): Extent[] {
       const shift = isPlain ? scratch.readBigUInt64LE(at + 8) - from : null;
       extents.push({ from: Number(from), to: Number(from + scratch.readBigUInt64LE(at + 16)), shift });
     }
-    if (count < MOST_EXTENTS) return extents;
+    if (count < MAX_EXTENTS) return extents;
   }
 }

@@ -26,7 +26,7 @@ import { type Change, type Entry, parentOf, type Tree } from './tree.ts';
 /** Like tar, an agent without root keeps modes but no owners. Such an agent must first allow itself to write. */
 export const IS_ROOT = process.getuid?.() === 0;
 /** More entries are synced faster with their whole file system, although that writes the data of other programs too. */
-const MOST_SINGLE_SYNCS = 100;
+const MAX_SINGLE_SYNCS = 100;
 const WRITE_BEHIND_BYTES = 8 * STRIPE;
 
 export class Patcher {
@@ -73,7 +73,7 @@ export class Patcher {
       if (entry?.kind === 'folder') setAttributes(this.place(path), entry);
     }
     const paths = [...(this.unsynced ?? []), ...this.touched];
-    if (IS_ROOT && wasSynced && this.unsynced && paths.length <= MOST_SINGLE_SYNCS)
+    if (IS_ROOT && wasSynced && this.unsynced && paths.length <= MAX_SINGLE_SYNCS)
       for (const path of paths) this.syncOne(path);
     else linux.syncFileSystem(this.top);
     this.touched.clear();
@@ -141,7 +141,7 @@ export class Patcher {
     if (!this.file) return;
     const { path, fd } = this.file;
     this.file = undefined;
-    if (this.unsynced && this.unsynced.add(path).size > MOST_SINGLE_SYNCS) this.unsynced = null;
+    if (this.unsynced && this.unsynced.add(path).size > MAX_SINGLE_SYNCS) this.unsynced = null;
     if (this.unsynced) linux.startWriting(fd);
     closeSync(fd);
     setAttributes(this.place(path), this.tree.get(path)!.entry);

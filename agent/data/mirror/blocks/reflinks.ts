@@ -7,9 +7,9 @@ import { codeOf, type Extent, extentsOf, makeReflink, openNameless } from './lin
 import { BLOCK } from './sums.ts';
 
 /** A smaller file is read faster than it is reflinked. */
-const LEAST_BYTES = 524_288;
+const MIN_BYTES = 524_288;
 /** Each kept reflink is an open file. */
-const MOST_KEPT = 1_000;
+const MAX_KEPT = 1_000;
 
 export class Reflinks {
   private readonly folder: string;
@@ -23,7 +23,7 @@ export class Reflinks {
 
   /** Null if the file must be read itself. */
   take(file: number, size: number): number | null {
-    if (!this.isPossible || size < LEAST_BYTES) return null;
+    if (!this.isPossible || size < MIN_BYTES) return null;
     let reflink: number | undefined;
     try {
       reflink = openNameless(this.folder);
@@ -52,7 +52,7 @@ export class Reflinks {
     // The file grew or shrank before it was reflinked, so the index does not describe this reflink.
     if (fstatSync(fd).size !== size) return closeSync(fd);
     this.kept.set(path, { fd, size });
-    if (this.kept.size > MOST_KEPT)
+    if (this.kept.size > MAX_KEPT)
       this.drop([...this.kept].reduce((a, b) => (b[1].size < a[1].size ? b : a))[0]);
   }
 

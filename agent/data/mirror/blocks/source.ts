@@ -43,7 +43,7 @@ const WITH_STAMPS = [0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010];
 /** A younger ctime proves nothing: clocks are coarse, and a write may still be under way (rule M1). */
 const SETTLED_MS = 2_000;
 /** in blocks of one file */
-const MOST_READ_AHEAD = 4_096;
+const MAX_READ_AHEAD = 4_096;
 const READ_ALONE = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
 
 const buffer = Buffer.allocUnsafe(STRIPE);
@@ -161,7 +161,7 @@ interface File {
 function* reflinkSteps(tree: Tree, reflinks: Reflinks, file: File, reflink: number): Generator<Step> {
   const written = reflinks.writtenSince(file.path, reflink, file.size);
   // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster than one by one.
-  for (const block of [...(written ?? [])].slice(0, MOST_READ_AHEAD))
+  for (const block of [...(written ?? [])].slice(0, MAX_READ_AHEAD))
     startReading(reflink, block * BLOCK, BLOCK);
   yield* stripeSteps(tree, file, reflink, written);
   reflinks.keep(file.path, reflink, file.size);

@@ -55,8 +55,16 @@ export const isAlike = (one: Shape, other: Shape | undefined): boolean =>
   one.kind === other?.kind && one.target === other.target;
 
 export const BLANK: Entry = {
-  ...{ kind: 'folder', target: '', size: 0, mode: 0o700, uid: 0, gid: 0 },
-  ...{ mtime: '0', xattrs: [], stamp: '', origin: '' },
+  kind: 'folder',
+  target: '',
+  size: 0,
+  mode: 0o700,
+  uid: 0,
+  gid: 0,
+  mtime: '0',
+  xattrs: [],
+  stamp: '',
+  origin: '',
 };
 
 const unfit = (path: string): Error =>

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { oneLine } from '../../../base/system/error-text.ts';
-import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
+import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { type Endpoint, type EngineCall, openClient, Refused } from './client.ts';
 
 /** Address of the engine; `url` is what the operator wrote. */
@@ -64,7 +64,7 @@ export function connectDocker(target: DockerTarget): Connection {
     // If this process was stalled, the answer may be unread in the socket. Let the event loop read once more before
     // timing out.
     const giveUp = (): void => void setImmediate(() => setImmediate(() => fail(timeOut(what, ms))));
-    const timer = setTimeout(giveUp, Math.min(ms, LONGEST_TIMER_MS));
+    const timer = setTimeout(giveUp, Math.min(ms, MAX_TIMER_MS));
     signal?.addEventListener('abort', cancel);
     if (signal?.aborted) cancel();
     run(over.signal).then((answer) => end() && resolve(answer), fail);

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { FileInfo } from '../../../../protocol/contract/api.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
+import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
 import { roomIn } from '../writing.ts';
@@ -75,7 +75,7 @@ function writing(connection: Connection, archive: string, path: string): ExecSes
   const tar = new PassThrough();
   const over = new AbortController();
   const answer = connection
-    .open(`write to ${path}`, LONGEST_TIMER_MS, over.signal, {
+    .open(`write to ${path}`, MAX_TIMER_MS, over.signal, {
       method: 'PUT',
       path: archive,
       query: { path, noOverwriteDirNonDir: 'true' },

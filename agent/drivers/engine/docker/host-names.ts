@@ -24,7 +24,7 @@ const AT_ONCE = 4;
  * Most pairs of container and name that are remembered. At the limit the cache is cleared, and the rules are set
  * again.
  */
-const MOST_KNOWN = 10_000;
+const MAX_KNOWN = 10_000;
 
 /** The fields that are read here. */
 interface Running {
@@ -52,7 +52,7 @@ export function hostNames(connection: Connection): LeaveToMesh {
     const isLinked = Networks[network]?.Links?.includes(`${NOBODY}:${name}`);
     if (isLinked || namespace === '' || known.has(key)) return;
     await run('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD], rules);
-    if (known.size >= MOST_KNOWN) known.clear();
+    if (known.size >= MAX_KNOWN) known.clear();
     known.add(key);
   }
 

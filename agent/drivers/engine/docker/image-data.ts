@@ -1,9 +1,9 @@
 /** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
-import { chainKeys, MOST_CHAINS, readContents } from '../../../../protocol/shared/image-archive.ts';
+import { chainKeys, MAX_CHAINS, readContents } from '../../../../protocol/shared/image-archive.ts';
 import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
-import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
+import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, nullIfMissing, text } from './connection.ts';
@@ -35,7 +35,7 @@ async function imageLayers(connection: Connection, image: string, ms: number): P
 }
 
 /** The newest images come first, since the next build most likely shares their layers. */
-const MOST_IMAGES = 200;
+const MAX_IMAGES = 200;
 
 async function layerChains(connection: Connection, ms: number): Promise<string[]> {
   const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, (docker) =>
@@ -43,12 +43,12 @@ async function layerChains(connection: Connection, ms: number): Promise<string[]
   );
   const chains = new Set<string>();
   const until = performance.now() + ms;
-  for (const { Id } of listed.sort((a, b) => b.Created - a.Created).slice(0, MOST_IMAGES)) {
+  for (const { Id } of listed.sort((a, b) => b.Created - a.Created).slice(0, MAX_IMAGES)) {
     if (performance.now() > until) break;
     // The image may have been removed meanwhile.
     for (const key of chainKeys(await imageLayers(connection, Id, ms).catch(() => []))) chains.add(key);
   }
-  return [...chains].slice(0, MOST_CHAINS);
+  return [...chains].slice(0, MAX_CHAINS);
 }
 
 const saveImage = (
@@ -56,7 +56,7 @@ const saveImage = (
   image: string,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> =>
-  connection.open(`save image ${image}`, LONGEST_TIMER_MS, signal, (docker) => docker.getImage(image).get());
+  connection.open(`save image ${image}`, MAX_TIMER_MS, signal, (docker) => docker.getImage(image).get());
 
 /** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
 async function loadImage(connection: Connection, image: string, data: Readable, ms: number): Promise<void> {
@@ -91,7 +91,7 @@ async function loadArchive(connection: Connection, data: Readable): Promise<stri
   const over = new AbortController();
   if (data.errored) throw data.errored;
   data.once('error', () => over.abort());
-  const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, (docker) =>
+  const answer = await connection.open('load an image', MAX_TIMER_MS, over.signal, (docker) =>
     docker.loadImage(data, { quiet: '1' }),
   );
   let said = '';

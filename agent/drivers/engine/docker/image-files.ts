@@ -9,7 +9,7 @@ import { removeContainer } from './stop.ts';
 
 /** Timeout of each call. Creating a container is slow on a busy engine. */
 const CALL_MS = 60_000;
-const MOST_ANSWERS = 1_000;
+const MAX_ANSWERS = 1_000;
 
 /** The answers of each engine by image and path, and its latest probe. */
 const probes = new WeakMap<Connection, { answers: Map<string, Promise<boolean>>; last: Promise<unknown> }>();
@@ -25,7 +25,7 @@ export async function isKeptPath(
   probes.set(connection, known);
   const key = `${image} ${path}`;
   if (known.answers.has(key)) return known.answers.get(key);
-  if (known.answers.size >= MOST_ANSWERS) known.answers.clear();
+  if (known.answers.size >= MAX_ANSWERS) known.answers.clear();
   // All probes of a host have one name and take turns, so the next one removes what a killed agent has left.
   const answer = known.last
     .then(async () => !(await hasFiles(connection, `shoal-probe-${owner.host}`, image, path)))

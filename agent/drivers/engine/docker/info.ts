@@ -32,11 +32,11 @@ export async function readInfo(connection: Connection, callMs: number): Promise<
   };
 }
 
-const MOST_LABELS = 100;
+const MAX_LABELS = 100;
 
 /** Reads `["zone=a"]`. */
 const labelsIn = (given: unknown): [name: string, value: string][] =>
-  (Array.isArray(given) ? given : []).slice(0, MOST_LABELS).map((label) => {
+  (Array.isArray(given) ? given : []).slice(0, MAX_LABELS).map((label) => {
     const [name = '', ...value] = String(label).slice(0, 1_000).split('=');
     return [name, value.join('=')];
   });

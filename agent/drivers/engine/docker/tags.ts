@@ -42,7 +42,7 @@ interface Lookup extends TagQuery {
   refusal?: CallFailed;
 }
 
-const MOST_DESCRIBED = 500;
+const MAX_DESCRIBED = 500;
 
 const mayBeLocal = (origin: Origin): boolean => origin === 'local' || origin === 'untold';
 const isResting = ({ restsUntil }: Reader, server: string): boolean =>
@@ -126,7 +126,7 @@ async function ask(reader: Reader, lookup: Lookup, search: Search): Promise<Desc
   // Docker 20.10 would try again for 10 s, against the same limit.
   if (isStatus(refusal, 429)) throw refusal;
   const found = await askEngine(reader, lookup, search);
-  if (reader.described.size >= MOST_DESCRIBED) reader.described.clear();
+  if (reader.described.size >= MAX_DESCRIBED) reader.described.clear();
   reader.described.set(found.digest, found);
   return found;
 }

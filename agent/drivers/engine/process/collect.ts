@@ -14,7 +14,7 @@ const RAW_BYTES = 4 * 1024 * 1024;
 /** How long the process must have been idle. Output that it writes while the file is truncated would be lost. */
 const PAUSE_MS = 40;
 /** At this size the raw output is deleted even if the process is still writing, and a few lines may be lost. */
-const RAW_BYTES_AT_MOST = 256 * 1024 * 1024;
+const MAX_RAW_BYTES = 256 * 1024 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 const CHUNKS_AT_ONCE = 16;
 /** If the system cannot watch folders, look at them this often. */
@@ -167,7 +167,7 @@ function dropFramed(raw: FileHandle, source: Source): void {
   if (source.read < RAW_BYTES || source.splitter.pendingBytes() > 0) return;
   const { size, mtimeMs } = fstatSync(raw.fd);
   const isQuiet = size === source.read && Date.now() - mtimeMs >= PAUSE_MS;
-  if (!isQuiet && source.read < RAW_BYTES_AT_MOST) return;
+  if (!isQuiet && source.read < MAX_RAW_BYTES) return;
   ftruncateSync(raw.fd);
   restart(source);
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { unspared } from '../../../base/system/oom.ts';
-import { delay, LONGEST_TIMER_MS, settledWithin } from '../../../base/waiting.ts';
+import { delay, MAX_TIMER_MS, settledWithin } from '../../../base/waiting.ts';
 import { probeText } from '../last-words.ts';
 import { signalGroup } from './group.ts';
 import type { Stored } from './state.ts';
@@ -100,7 +100,7 @@ function probe(
         isLate = true;
         kill();
       },
-      Math.min(timeoutMs, LONGEST_TIMER_MS),
+      Math.min(timeoutMs, MAX_TIMER_MS),
     );
     over.addEventListener('abort', kill, { once: true });
     const done = (complaint: string | null) => {

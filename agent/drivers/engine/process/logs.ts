@@ -1,13 +1,13 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { within } from '../../../base/waiting.ts';
 import type { LogLine, LogOptions } from '../contract.ts';
-import { LONGEST_LINE_BYTES, lineSplitter } from '../lines.ts';
+import { lineSplitter, MAX_LINE_BYTES } from '../lines.ts';
 import type { Collector } from './collect.ts';
 import { filesOf } from './state.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 /** Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there. */
-const FRAME_BYTES = 4 * LONGEST_LINE_BYTES;
+const FRAME_BYTES = 4 * MAX_LINE_BYTES;
 
 interface StampedLine extends Omit<LogLine, 'at'> {
   atMs: number;

@@ -9,7 +9,7 @@ import { problemIn, Refusal } from './problem.ts';
 const ANSWER_MS = 30_000;
 const POLL_MS = 1_000;
 /** A later try continues an order that takes longer. */
-const MOST_POLLS = 90;
+const MAX_POLLS = 90;
 
 // Turn off the library's own retries: other hosts would not know of them. The order's row records each pause.
 acme.axios.interceptors.response.clear();
@@ -50,7 +50,7 @@ export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<
   const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
   let mayHaveRecord =
     orderRequest.hasZone && (orderRequest.challenge === 'dns-01' || orderRequest.order.url !== null);
-  for (let polls = 0; polls < MOST_POLLS; polls++) {
+  for (let polls = 0; polls < MAX_POLLS; polls++) {
     const order = await client.getOrder({ url } as acme.Order);
     await steps.check();
     if (mayHaveRecord && order.status !== 'pending') {

@@ -23,7 +23,7 @@ import { openZoneOf } from '../../../../protocol/domains/zones/zone.ts';
 import type { CommandResult, Kept } from '../../../../protocol/effect.ts';
 import type { Command } from '../../../../protocol/input.ts';
 import { isExposed } from '../../../../protocol/objects/exposed.ts';
-import { MOST_FAULT } from '../../../../protocol/objects/types/order.ts';
+import { MAX_FAULT } from '../../../../protocol/objects/types/order.ts';
 import { faultText } from '../../../../protocol/queries/domains.ts';
 import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/shared/domains.ts';
 import type { State } from '../../../../protocol/state.ts';
@@ -45,7 +45,7 @@ const TROUBLE_MS = 10_000;
 const PROXIES_MS = 60_000;
 /** Longest wait for the name servers of a zone. */
 const PUBLISHED_MS = 120_000;
-const MOST_WRITES = 10;
+const MAX_WRITES = 10;
 /** Pause between looks at proxies that keep another image than the tested one. */
 const PIN_MS = 10_000;
 
@@ -114,7 +114,7 @@ async function carryOut({ loop }: Orderer, command: Command): Promise<Kept> {
 
 /** Writes a document until a neighbour confirms it, if this host has neighbours. */
 async function storeSafely(orderer: Orderer, write: (at: number) => Command): Promise<void> {
-  for (let writes = 0; writes < MOST_WRITES; writes++) {
+  for (let writes = 0; writes < MAX_WRITES; writes++) {
     const { others, of } = await carryOut(orderer, write(Date.now()));
     if (others > 0 || of === 0) return;
   }
@@ -149,8 +149,18 @@ async function areProxiesReady(
 }
 
 const newOrder = (authority: string): Order => ({
-  ...{ authority, account: '', key: newKey(), url: null, tries: 0, refusals: 0, breaks: 0, at: 0 },
-  ...{ limitedUntil: 0, fault: null, failingSince: undefined, replaces: undefined },
+  authority,
+  account: '',
+  key: newKey(),
+  url: null,
+  tries: 0,
+  refusals: 0,
+  breaks: 0,
+  at: 0,
+  limitedUntil: 0,
+  fault: null,
+  failingSince: undefined,
+  replaces: undefined,
 });
 
 /** Returns the open order, or a new one. An order whose key a removed host has gets a new key, and keeps its pauses. */
@@ -170,7 +180,7 @@ function begun(order: Order, account: string): Order {
 function failed(before: Order, error: unknown): Order {
   const order = { ...before, failingSince: before.failingSince ?? Date.now() };
   const faultOf = (what: string): Order['fault'] => {
-    const whole = `${what}: ${textOf(error)}`.replace(/\s+/g, ' ').trim().slice(0, MOST_FAULT);
+    const whole = `${what}: ${textOf(error)}`.replace(/\s+/g, ' ').trim().slice(0, MAX_FAULT);
     return { text: oneLine(whole), whole, isRefusal: error instanceof Refusal };
   };
   if (error instanceof Refusal)

@@ -15,7 +15,7 @@ export class RateLimit extends Error {
 
 const HOUR_MS = 3_600_000;
 /** Upper bound for `Retry-After`. The longest rate limit of Let's Encrypt lasts a week. */
-const LONGEST_MS = 8 * 24 * HOUR_MS;
+const MAX_MS = 8 * 24 * HOUR_MS;
 
 interface Answer {
   status: number;
@@ -37,5 +37,5 @@ export function problemIn({ status, headers, data }: Answer, now = Date.now()): 
 /** `Retry-After` contains seconds or a date. */
 function pauseIn(header: string, now: number): number {
   const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - now;
-  return Number.isNaN(ms) ? HOUR_MS : Math.min(LONGEST_MS, Math.max(0, ms));
+  return Number.isNaN(ms) ? HOUR_MS : Math.min(MAX_MS, Math.max(0, ms));
 }

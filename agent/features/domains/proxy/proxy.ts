@@ -22,7 +22,7 @@ const LOOK_MS = 250;
 /** Caddy is asked this often whether it still runs. */
 const CHECK_MS = 2_000;
 /** A running Caddy is replaced after this many unanswered requests. A single request may fail because of the agent. */
-const MOST_SILENCES = 5;
+const MAX_SILENCES = 5;
 /** An access rule may be missing for this time while its change arrives (rule O2). */
 const RULE_MS = 5_000;
 
@@ -192,7 +192,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   caddy.wanted = image;
   const id = await loadedId(place.folder);
   caddy.silences = id === null ? caddy.silences + 1 : 0;
-  if (id === null && caddy.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
+  if (id === null && caddy.silences < MAX_SILENCES && (await runningImage(place)) !== null) return;
   if (id === null) caddy.loaded = null;
   if (id === null && (await runningImage(place)) === null) caddy.locks = plan.locks;
   caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));

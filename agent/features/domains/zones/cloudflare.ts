@@ -83,7 +83,10 @@ async function checkRoom({ name, server, key }: OpenZone, more: number): Promise
 }
 
 const recordOf = ({ id, name, type, content = '', proxied = false }: Listed): DnsRecord => ({
-  ...{ id, type, name: name.toLowerCase(), isProxied: proxied },
+  id,
+  type,
+  name: name.toLowerCase(),
+  isProxied: proxied,
   value: type === 'TXT' ? content.replace(/^"|" "|"$/g, '') : (plainAddress(content) ?? content),
 });
 
@@ -105,7 +108,10 @@ export const open = (zone: OpenZone): Provider => ({
     const { server, key, ttl } = zone;
     if (add.length > remove.length) await checkRoom(zone, add.length - remove.length);
     const posts = add.map(({ name, type, value, isProxied = false }) => ({
-      ...{ name, type, proxied: isProxied, ttl: isProxied ? AUTOMATIC_TTL : ttl },
+      name,
+      type,
+      proxied: isProxied,
+      ttl: isProxied ? AUTOMATIC_TTL : ttl,
       content: type === 'TXT' ? `"${value}"` : value,
     }));
     await call(`${server}/dns_records/batch`, key, { deletes: remove.map(({ id }) => ({ id })), posts });

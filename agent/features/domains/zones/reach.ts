@@ -1,6 +1,6 @@
 /** The call `reach`: which public addresses of the mesh's hosts give the mesh's id to a host (rule E13). */
 import { fitnessByAddress } from '../../../../protocol/domains/zones/hosts.ts';
-import { MOST_ADDRESSES } from '../../../../protocol/domains/zones/zone.ts';
+import { MAX_ADDRESSES } from '../../../../protocol/domains/zones/zone.ts';
 import { list, object, text } from '../../../../protocol/wire/shape.ts';
 import { question } from '../../../between/calls/question.ts';
 import type { Core } from '../../../loop/core.ts';
@@ -9,7 +9,7 @@ import { askHttp } from '../request.ts';
 
 export const PROBE_MS = 1_500;
 
-const addresses = list(text(45), MOST_ADDRESSES);
+const addresses = list(text(45), MAX_ADDRESSES);
 
 export const reachCall = question({
   call: 'reach',

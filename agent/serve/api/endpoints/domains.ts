@@ -5,7 +5,7 @@ import { changingSettings, settingsOf, storing } from '../../../../protocol/doma
 import { orderedName } from '../../../../protocol/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
 import { refuseUntilUpgraded } from '../../../../protocol/membership/level.ts';
-import { MAX_KEPT_HEADERS, MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
+import { MAX_KEPT_HEADERS, MAX_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
 import { certificateInfo } from '../../../../protocol/queries/domains.ts';
 import { PROXY_OPTIONS } from '../../../../protocol/shared/access.ts';
 import { imageFault } from '../../../../protocol/shared/image-name.ts';
@@ -44,7 +44,7 @@ const settingsBody = z.strictObject({
   root: pem.nullable().optional(),
   email: z.email('write an address in the form NAME@DOMAIN').max(254).nullable().optional(),
   image: z.string().max(500).optional(),
-  trustedProxies: z.array(z.string().max(50)).max(MOST_TRUSTED).optional(),
+  trustedProxies: z.array(z.string().max(50)).max(MAX_TRUSTED).optional(),
   keptHeaders: z
     .array(keptHeader)
     .max(MAX_KEPT_HEADERS, `name at most ${MAX_KEPT_HEADERS} headers`)

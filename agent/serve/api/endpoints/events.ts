@@ -5,7 +5,7 @@ import type { MeshEvent } from '../../../../protocol/events.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
 import { findHost, findService, findStack, isFailure } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
+import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { gatherEvents, type Recording } from '../../../features/gather/events.ts';
 import { memberOf, type Request, read } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
@@ -29,7 +29,7 @@ export async function streamEvents(request: Request<Recording>, response: Server
   const lines = openLines(response);
   const over = new AbortController();
   const leftMs = untilMs - Date.now();
-  const timer = leftMs < LONGEST_TIMER_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
+  const timer = leftMs < MAX_TIMER_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
   const signal = isFollowing ? AbortSignal.any([lines.gone, over.signal]) : lines.gone;
   await gatherEvents(member, options, signal, lines.write);
   clearTimeout(timer);

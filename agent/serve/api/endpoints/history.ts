@@ -2,7 +2,7 @@
 import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { gatherHistory, type Remembering } from '../../../features/gather/history.ts';
-import { MOST_POINTS, rangeOf } from '../../../features/history/range.ts';
+import { MAX_POINTS, rangeOf } from '../../../features/history/range.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { wholeNumber } from '../../requests/query.ts';
@@ -10,7 +10,7 @@ import { wholeNumber } from '../../requests/query.ts';
 const HOUR_MS = 3_600_000;
 /** The client's clock may be this far ahead. */
 const AHEAD_MS = 60_000;
-const POINTS_OF_ONE = { usual: 300, most: MOST_POINTS };
+const POINTS_OF_ONE = { usual: 300, most: MAX_POINTS };
 const POINTS_OF_ALL = { usual: 60, most: 100 };
 
 export const history = {

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { listInvites } from '../../../../protocol/invites/list.ts';
 import { noteOf } from '../../../../protocol/invites/uses.ts';
 import type { InviteNote } from '../../../../protocol/objects/types/invite.ts';
-import { MOST_USES } from '../../../../protocol/trust/certificate.ts';
+import { MAX_USES } from '../../../../protocol/trust/certificate.ts';
 import { parseInvite } from '../../../../protocol/trust/invite.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
@@ -14,20 +14,20 @@ import { command, type Handlers, memberOf, type Request, read } from '../../requ
 type Parts = { identity: Pick<Identity, 'mesh'> };
 
 /** A thousand years: longer times would not fit into a certificate. */
-const MOST_MS = 1_000 * 365 * 86_400_000;
+const MAX_MS = 1_000 * 365 * 86_400_000;
 /** Anything longer is no id, and may be part of an invite's text, which no message should repeat. */
-const MOST_ID_CHARACTERS = 25;
+const MAX_ID_CHARACTERS = 25;
 
 const inviteBody = z.strictObject({
   role: z.enum(['operator', 'worker']).optional(),
-  expiresMs: z.number().int().positive().max(MOST_MS).optional(),
-  uses: z.number().int().positive().max(MOST_USES).optional(),
+  expiresMs: z.number().int().positive().max(MAX_MS).optional(),
+  uses: z.number().int().positive().max(MAX_USES).optional(),
 });
 const removeBody = z.strictObject({ invites: z.array(z.string().min(1)).min(1).max(500) });
 
 /** Returns an id unchanged, and reads the text of an invite. */
 function named(request: Request<Parts>, given: string): string | InviteNote {
-  if (given.length <= MOST_ID_CHARACTERS) return given;
+  if (given.length <= MAX_ID_CHARACTERS) return given;
   const parsed = parseInvite(given, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new ApiError('BAD_REQUEST', `nothing was removed: ${parsed.why}`);
   const { mesh } = parsed.invite;

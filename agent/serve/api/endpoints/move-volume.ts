@@ -10,8 +10,8 @@ import {
   copiedText,
   isNoSpace,
   keptText,
-  LEAST_BYTES_PER_SECOND,
   leftBehind,
+  MIN_BYTES_PER_SECOND,
 } from '../../../../protocol/shared/moves.ts';
 import { ApiError, Unsure } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
@@ -38,7 +38,7 @@ const LOOK_MS = 50;
 const NEWS_MS = 30_000;
 const LAST_WORD_MS = 1_000;
 
-export const bandwidthLimit = z.int().min(LEAST_BYTES_PER_SECOND).optional();
+export const bandwidthLimit = z.int().min(MIN_BYTES_PER_SECOND).optional();
 const targetBody = z.strictObject({ to: z.string().min(1).optional(), bytesPerSecond: bandwidthLimit });
 const moveBody = targetBody.extend({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import {
   type AlertMessage,
-  LONGEST_PAUSE_MS,
+  MAX_PAUSE_MS,
   TARGET_KINDS,
   type Target,
 } from '../../../../protocol/contract/notify.ts';
@@ -37,11 +37,11 @@ const addBody = z.strictObject({
   everyMs: z.number().int().min(1_000).max(86_400_000).optional(),
 });
 const testBody = z.strictObject({ names });
-const pauseBody = z.strictObject({ names, forMs: z.number().int().min(0).max(LONGEST_PAUSE_MS) });
+const pauseBody = z.strictObject({ names, forMs: z.number().int().min(0).max(MAX_PAUSE_MS) });
 
 const muteBody = z.strictObject({
   name: z.string().min(1).max(600),
-  forMs: z.number().int().min(0).max(LONGEST_PAUSE_MS),
+  forMs: z.number().int().min(0).max(MAX_PAUSE_MS),
 });
 
 const heldTargets = (request: Request) => read(request, (state) => list(state, target));

@@ -1,7 +1,7 @@
 /** Endpoints that list, add and remove users. */
 import { z } from 'zod';
 import { RIGHTS } from '../../../../protocol/contract/rights.ts';
-import { MOST_GRANTS } from '../../../../protocol/objects/types/user.ts';
+import { MAX_GRANTS } from '../../../../protocol/objects/types/user.ts';
 import { knownUsers } from '../../../../protocol/objects/users.ts';
 import { isoText } from '../../../../protocol/time.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -10,7 +10,7 @@ import { fingerprintOf } from '../../../features/users/account.ts';
 import { type Admitting, askAccounts } from '../../../features/users/hosts.ts';
 import { command, type Handlers, memberOf, read } from '../../requests/handler.ts';
 
-const names = (most: number) => z.array(z.string().max(most)).max(MOST_GRANTS).optional();
+const names = (most: number) => z.array(z.string().max(most)).max(MAX_GRANTS).optional();
 const userBody = z.strictObject({
   name: z.string().max(200),
   keys: z.array(z.string().max(10_000)).max(100),

@@ -12,7 +12,7 @@ const AGAIN_MS = 1_000;
 /** Extra time for engines to end their streams, since each compares `until` with its own clock. */
 export const LAST_MS = 10_000;
 /** An event contains all labels of its container. */
-const LONGEST_EVENT_BYTES = 1024 * 1024;
+const MAX_EVENT_BYTES = 1024 * 1024;
 
 export interface Listener {
   /** `line` is the event as JSON */
@@ -69,7 +69,7 @@ async function follow(
   try {
     const answer = await openAnswer({ ...request, engine: host.dial, gone }, `/events?${follower.query}`);
     follower.isMissing = false;
-    const lines = lineSplitter(LONGEST_EVENT_BYTES);
+    const lines = lineSplitter(MAX_EVENT_BYTES);
     for await (const chunk of answer)
       for (const { line: given } of lines.push(chunk)) {
         const { line, nanos } = withHost(given, host);

@@ -11,7 +11,7 @@ import type { HostEngine } from './engines.ts';
 
 /** Past events are buffered for this long and up to this number, to sort the events of all hosts by time. */
 const SORT_MS = 500;
-const SORT_MOST = 10_000;
+const MAX_SORTED = 10_000;
 
 export async function streamEvents(request: DockerRequest): Promise<void> {
   const filters = filtersOf(request);
@@ -54,7 +54,7 @@ function sorting(out: Paced<string>) {
   }
   async function event(line: string, timeNano: number): Promise<void> {
     if (!held) await out.write(`${line}\n`);
-    else if (held.push({ line, timeNano }) >= SORT_MOST) await release();
+    else if (held.push({ line, timeNano }) >= MAX_SORTED) await release();
   }
   return { event, release };
 }

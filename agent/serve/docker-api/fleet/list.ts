@@ -135,10 +135,10 @@ function clashesIn(lists: HostList[]): Set<string> {
 }
 
 /** Clients refuse answers with too many headers. */
-const MOST_WARNINGS = 20;
+const MAX_WARNINGS = 20;
 
 /** Sends warnings as headers, since Docker's container list has no field for them. */
 function warn({ response }: DockerRequest, warnings: string[]): void {
-  for (const warning of warnings.slice(0, MOST_WARNINGS))
+  for (const warning of warnings.slice(0, MAX_WARNINGS))
     response.appendHeader('Warning', `199 shoal ${JSON.stringify(warning.replace(/[^ -~]/g, '?'))}`);
 }

@@ -20,7 +20,7 @@ const SHORT_ID = 12;
  * While hosts do not answer, a shorter word is not taken as an id prefix: `db` may be a container's name on such a
  * host.
  */
-const SHORTEST_SAFE_ID = 4;
+const MIN_SAFE_ID = 4;
 /** Other hosts are asked only if this host's engine has not found the container within this time. */
 const HEAD_START_MS = 100;
 const REMEMBERED = 20_000;
@@ -95,7 +95,7 @@ async function search(
 /** As in Docker, a name takes precedence over an id prefix. */
 function choose(kind: Kind, name: string, matches: Match[], warnings: string[]): HostEngine {
   const byName = matches.filter(({ Name }) => Name === `/${name}`);
-  const mayBeId = byName.length === 0 && (warnings.length === 0 || name.length >= SHORTEST_SAFE_ID);
+  const mayBeId = byName.length === 0 && (warnings.length === 0 || name.length >= MIN_SAFE_ID);
   const best = mayBeId ? matches : byName;
   if (!best[0]) throw new DockerError(404, [`No such ${NOUNS[kind]}: ${name}`, ...warnings].join('; '));
   if (best.length === 1) return best[0].host;

@@ -26,13 +26,13 @@ import { namedService } from './services.ts';
 
 /** Parameters of the request that dockerode repeats in the body. */
 const PARAMETER = /^(version|registryAuthFrom|rollback|authconfig|abortSignal|id)$/i;
-const MOST_NAMED = 10;
+const MAX_NAMED = 10;
 
 /** Reads the body, with a warning that names ignored keys: such a key may be a misspelt setting. */
 async function serviceBody(request: DockerRequest) {
   const ignored: string[] = [];
   const body = await bodyOf(request, SERVICE_KEYS, ignored);
-  const named = ignored.filter((key) => !PARAMETER.test(key)).slice(0, MOST_NAMED);
+  const named = ignored.filter((key) => !PARAMETER.test(key)).slice(0, MAX_NAMED);
   const warnings =
     named.length > 0 ? [`ignored, since Docker's API has no such key: ${named.join(', ')}`] : [];
   return { body, warnings };

@@ -20,12 +20,12 @@ export const allServices = (request: DockerRequest): Service[] =>
  * Shortest id prefix. Ids begin with the time, so all begin alike, and a short unknown name must not match as a
  * prefix.
  */
-const SHORTEST_ID = 4;
+const MIN_ID = 4;
 
 export const namedService = (request: DockerRequest, wanted = idIn(request)): Service =>
   orRefuse(
     findObject('service', wanted, allServices(request), ({ id, name }) => [
-      wanted.length < SHORTEST_ID ? '' : id,
+      wanted.length < MIN_ID ? '' : id,
       name,
     ]),
   );

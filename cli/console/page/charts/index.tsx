@@ -72,7 +72,10 @@ function Charts({ host, service }: Subject) {
           {FIGURES.map((figure, at) => (
             <Chart
               key={figure.title}
-              {...{ figure, usage, fromMs, stepMs }}
+              figure={figure}
+              usage={usage}
+              fromMs={fromMs}
+              stepMs={stepMs}
               range={words}
               unit={at === 0 ? cores : undefined}
             />
@@ -81,7 +84,9 @@ function Charts({ host, service }: Subject) {
             REQUEST_FIGURES.map((figure) => (
               <Chart
                 key={figure.title + domain}
-                {...{ figure, fromMs, stepMs }}
+                figure={figure}
+                fromMs={fromMs}
+                stepMs={stepMs}
                 usage={requests}
                 range={words}
                 unit={domain}

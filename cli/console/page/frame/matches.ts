@@ -8,7 +8,7 @@ export interface Match {
   href: string;
 }
 
-const MOST = 10;
+const MAX_MATCHES = 10;
 
 const named = (kind: string, names: (string | null)[], href: (name: string) => string): Match[] =>
   [...new Set(names)].flatMap((name) => (name === null ? [] : { kind, name, href: href(name) }));
@@ -44,5 +44,5 @@ export function matchesOf(mesh: MeshState, typed: string): Match[] {
   return everything(mesh)
     .filter(({ kind, name }) => words.every((word) => name.toLowerCase().includes(word) || kind === word))
     .sort((a, b) => rank(a) - rank(b))
-    .slice(0, MOST);
+    .slice(0, MAX_MATCHES);
 }

@@ -1,14 +1,14 @@
 /** Parts of the screens that list things by name. */
 import { links } from '../frame/links.ts';
 
-const MOST_LINKS = 4;
+const MAX_LINKS = 4;
 
 export function ServiceLinks({ names }: { names: readonly string[] }) {
   if (names.length === 0) return <span class="muted">none</span>;
-  const rest = names.slice(MOST_LINKS);
+  const rest = names.slice(MAX_LINKS);
   return (
     <>
-      {names.slice(0, MOST_LINKS).map((name, at) => (
+      {names.slice(0, MAX_LINKS).map((name, at) => (
         <span key={name}>
           {at > 0 && ', '}
           <a href={links.service(name)}>{name}</a>

@@ -16,7 +16,7 @@ export function socketPaths(agentSocket: string, isReadOnly = false): SocketPath
   return { folder, mounted: `${folder}/docker${end}`, agent: `${folder}/shoal${end}` };
 }
 
-const LONGEST_ADDRESS = 107;
+const MAX_ADDRESS_LENGTH = 107;
 const openFolders = new Map<string, number>();
 
 /**
@@ -24,7 +24,7 @@ const openFolders = new Map<string, number>();
  * a file descriptor of its folder.
  */
 export function addressOf(path: string): string {
-  if (Buffer.byteLength(path) <= LONGEST_ADDRESS) return path;
+  if (Buffer.byteLength(path) <= MAX_ADDRESS_LENGTH) return path;
   const folder = dirname(path);
   if (!openFolders.has(folder)) openFolders.set(folder, openSync(folder, 'r'));
   return `/proc/self/fd/${openFolders.get(folder)}/${basename(path)}`;

@@ -12,7 +12,7 @@ import { basename, dirname } from 'node:path';
 const WAIT_MS = 30_000;
 const RETRY_MS = 100;
 const LOOK_MS = 1_000;
-const CONNECTIONS_MAX = 1_024;
+const MAX_CONNECTIONS = 1_024;
 
 const paths = process.argv.slice(2);
 // Both sockets lie in one folder, whose path may be too long for the address of a socket.
@@ -42,7 +42,7 @@ const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (clie
   client.on('error', () => undefined);
   forward(client, performance.now() + WAIT_MS);
 });
-server.maxConnections = CONNECTIONS_MAX;
+server.maxConnections = MAX_CONNECTIONS;
 server.listen(socketPath, () => {
   server.on('error', () => undefined);
   const inode = (): number | undefined => statSync(socketPath, { throwIfNoEntry: false })?.ino;

@@ -2,7 +2,7 @@
 import type { LogLine } from '../../../../../protocol/contract/api.ts';
 import { plainText, shortened } from './plain.ts';
 
-export const MOST_LINES = 10_000;
+export const MAX_LINES = 10_000;
 
 export interface Line {
   /** grows with each line that arrives */
@@ -51,7 +51,7 @@ export function logBuffer(only: RegExp | null = null) {
     if (fresh.length === 0) return kept;
     const all = [...kept.lines, ...fresh].sort(byTime);
     fresh = [];
-    kept = { lines: all.slice(-MOST_LINES), dropped: kept.dropped + Math.max(0, all.length - MOST_LINES) };
+    kept = { lines: all.slice(-MAX_LINES), dropped: kept.dropped + Math.max(0, all.length - MAX_LINES) };
     return kept;
   }
 
@@ -60,7 +60,7 @@ export function logBuffer(only: RegExp | null = null) {
     fresh.push({ ...line, id: lastId });
     if (line.at > newest) newest = line.at;
     // A hidden tab runs its timers seldom, so the limit must not depend on them.
-    if (fresh.length >= MOST_LINES) take();
+    if (fresh.length >= MAX_LINES) take();
   }
 
   function add({ task, host, stream, line, at: written }: LogLine, nowMs = Date.now()): void {
@@ -100,6 +100,6 @@ function advance(position: Position, at: string, text: string): boolean {
     return false;
   }
   if (at > position.at) Object.assign(position, { at, texts: [] });
-  if (at === position.at && position.texts.length < MOST_LINES) position.texts.push(text);
+  if (at === position.at && position.texts.length < MAX_LINES) position.texts.push(text);
   return true;
 }

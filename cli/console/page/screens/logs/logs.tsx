@@ -5,7 +5,7 @@ import { Button, count, Empty, Failed, Loading, Notice } from '../../parts/index
 import { Choice, PauseButton, ReadingStatus, SearchField } from '../streams/controls.tsx';
 import type { Reading } from '../streams/keep-open.ts';
 import { PERIODS, periodMs } from '../streams/time.ts';
-import { type Kept, type Line, MOST_LINES } from './buffer.ts';
+import { type Kept, type Line, MAX_LINES } from './buffer.ts';
 import { Lines } from './lines.tsx';
 import { patternOf } from './plain.ts';
 import { FIRST_LINES, type LogFilter, useLogs } from './read.ts';
@@ -81,7 +81,7 @@ function summaryOf(kept: Kept, shown: readonly Line[], { search, since, isDeep }
   const found = search === '' || isDeep ? all : `${written(shown)} of ${all}`;
   if (kept.dropped > 0) return `${found} · ${count(kept.dropped, 'older line')} dropped`;
   if (isDeep) return `${found} so far`;
-  const tail = periodMs(since) === null ? FIRST_LINES : MOST_LINES;
+  const tail = periodMs(since) === null ? FIRST_LINES : MAX_LINES;
   return kept.lines.length < tail ? found : `${found} · began with the last ${tail} of each task`;
 }
 

@@ -1,7 +1,7 @@
 /** Turns a line of a container's output into text that shows what it is. */
 
 /** A line is cut after this many characters. The cut also limits the memory of the kept lines. */
-export const LONGEST_LINE = 4_000;
+export const MAX_LINE_LENGTH = 4_000;
 
 const ESCAPE = '\u001b';
 /** Control sequences (colours, cursor), operating system commands (title, links), and short escape sequences. */
@@ -17,9 +17,9 @@ export const plainText = (line: string): string =>
 
 /** Cuts a long line. The part is copied, since a slice would keep the whole line in memory. */
 export function shortened(text: string): string {
-  if (text.length <= LONGEST_LINE) return text;
-  const rest = (text.length - LONGEST_LINE).toLocaleString('en');
-  return [...text.slice(0, LONGEST_LINE), `… (${rest} more characters)`].join('');
+  if (text.length <= MAX_LINE_LENGTH) return text;
+  const rest = (text.length - MAX_LINE_LENGTH).toLocaleString('en');
+  return [...text.slice(0, MAX_LINE_LENGTH), `… (${rest} more characters)`].join('');
 }
 
 /** Returns a pattern that finds the text in any case, and that `split` keeps. Null: nothing is searched for. */

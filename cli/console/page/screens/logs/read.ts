@@ -4,7 +4,7 @@ import type { LogLine } from '../../../../../protocol/contract/api.ts';
 import { stream } from '../../connection/index.ts';
 import { keepOpen, type Reading } from '../streams/keep-open.ts';
 import { periodMs } from '../streams/time.ts';
-import { type Kept, logBuffer, MOST_LINES } from './buffer.ts';
+import { type Kept, logBuffer, MAX_LINES } from './buffer.ts';
 import { patternOf } from './plain.ts';
 
 export interface LogFilter {
@@ -36,7 +36,7 @@ export function useLogs(of: string, { search, since, isEnded, isDeep }: LogFilte
     let hasLines = false;
     const tail = (): number | undefined => {
       if (only !== '') return undefined;
-      if (period !== null) return MOST_LINES;
+      if (period !== null) return MAX_LINES;
       return hasLines ? AGAIN_LINES : FIRST_LINES;
     };
     return keepOpen<LogLine>({

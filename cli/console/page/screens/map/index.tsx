@@ -12,7 +12,7 @@ import { Stacks } from './stacks.tsx';
 import { losses } from './watch.ts';
 
 /** With more tasks than this, tiles are small squares without a name. */
-const MOST_NAMED = 160;
+const MAX_NAMED = 160;
 
 const loadWhatIf = async () => (await import('./whatif.tsx')).WhatIfPanel;
 const closeWhatIf = () => replaceAddress(links.map());
@@ -26,7 +26,7 @@ export function Screen({ query }: ScreenProps) {
     () => state.services.length > 0 && <Stacks services={state.services} />,
     [state.services],
   );
-  const isDense = state.tasks.length > MOST_NAMED;
+  const isDense = state.tasks.length > MAX_NAMED;
   useFlights(grid, boxes);
   useEffect(() => {
     document.title = 'Map · shoal';

@@ -6,9 +6,9 @@ import type { Freshness, HostInfo, TaskInfo } from '../../../../../protocol/cont
 import type { MeshState } from '../../../../../protocol/contract/state.ts';
 
 /** After a longer pause between two lines of the stream, the page has not seen when something happened. */
-const LONGEST_PAUSE_MS = 3000;
+const MAX_PAUSE_MS = 3000;
 /** In a large mesh the answering host does not observe every host. An older sign of life says nothing about the time of a loss. */
-const OLDEST_SIGN_MS = 5000;
+const MAX_SIGN_AGE_MS = 5000;
 
 export interface Loss {
   host: string;
@@ -43,7 +43,7 @@ export const NO_WATCH: Watch = { at: 0, via: '', lives: new Map(), losses: [] };
 
 /** Returns the watch after one more line of the stream, which has arrived at the time `at`. */
 export function watched(before: Watch, mesh: MeshState, freshness: Freshness, at: number): Watch {
-  const isSeen = at - before.at <= LONGEST_PAUSE_MS && before.via === freshness.host;
+  const isSeen = at - before.at <= MAX_PAUSE_MS && before.via === freshness.host;
   const heard = new Map(freshness.hosts.map(({ id, heardMsAgo }) => [id, heardMsAgo]));
   const lives = new Map<string, Life>();
   const losses: Loss[] = [];
@@ -75,7 +75,7 @@ function lossOf(host: HostInfo, mesh: MeshState, life: Life): Loss | undefined {
   const had = [...new Map(tasksIn(life.mesh).map((task) => [task.name, task])).values()];
   const isGivenUp = had.length > 0 && tasksIn(mesh).every(({ state }) => state === 'lost');
   if (host.state !== 'failed' && !isGivenUp) return undefined;
-  const isFromSign = life.at - life.heardAt <= OLDEST_SIGN_MS;
+  const isFromSign = life.at - life.heardAt <= MAX_SIGN_AGE_MS;
   return {
     host: host.name,
     hostId: host.id,

@@ -38,6 +38,7 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
   const [kind, setKind] = useState<keyof Question>('lose');
   const [more, setMore] = useState<string[]>([]);
   const hosts = [host, ...more];
+  const question = { [kind]: hosts };
   const others = (mesh.value?.hosts ?? [])
     .filter(({ name, state }) => name !== host && state !== 'failed' && state !== 'left')
     .map(({ name }) => name);
@@ -65,7 +66,7 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
           </fieldset>
         )}
       </div>
-      <WhatIfResult {...{ [kind]: hosts }} />
+      <WhatIfResult {...question} />
       <div class="field">
         <small>Nothing is changed. The same in a terminal</small>
         <Command words={['shoal', 'whatif', `--${kind}`, hosts.join(',')]} />

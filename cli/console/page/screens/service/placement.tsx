@@ -19,13 +19,13 @@ import {
 } from '../../parts/index.ts';
 
 /** A service with more tasks is explained one task at a time, since each explanation costs the agent an auction. */
-const MOST_AT_ONCE = 12;
+const MAX_AT_ONCE = 12;
 const BEST_SCORE = 1e6;
 
 export function Placement({ service, task }: { service: ServiceInfo; task: string }) {
   const tasks = mesh.value?.tasks.filter(({ serviceId }) => serviceId === service.id).sort(byName) ?? [];
   const names = [...new Set(tasks.map(({ name }) => name))];
-  const isFew = names.length <= MOST_AT_ONCE;
+  const isFew = names.length <= MAX_AT_ONCE;
   const chosen = names.includes(task) ? task : isFew ? '' : names[0];
   const news = tasks.map(({ key, state, message }) => key + state + message).join();
   const { data, error, reload } = useCall(

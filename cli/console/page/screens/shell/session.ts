@@ -18,7 +18,7 @@ const WITHOUT_TERMINAL = ['sh', '-i', '+m'];
 const NO_SHELL = /^sh: there is no such command/;
 const NO_TERMINALS = /engine has no terminals/;
 /** Output beyond this many bytes that the terminal has not drawn yet is left out. */
-const MOST_WAITING_BYTES = 4 * 1024 * 1024;
+const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 const LEFT_OUT = '\r\n[output was left out: it came faster than the terminal can draw]\r\n';
 
 /** Opens a terminal inside `box`, and a shell in it. The returned function closes both. */
@@ -79,7 +79,7 @@ function drawerOf(terminal: Terminal): (bytes: Uint8Array) => void {
   let waiting = 0;
   let isLeavingOut = false;
   return (bytes) => {
-    const isFull = waiting > MOST_WAITING_BYTES;
+    const isFull = waiting > MAX_WAITING_BYTES;
     if (isFull && !isLeavingOut) terminal.write(LEFT_OUT);
     isLeavingOut = isFull;
     if (isFull) return;

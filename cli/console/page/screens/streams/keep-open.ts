@@ -2,13 +2,13 @@
 
 /** The pause before the next try grows from the first to the second figure while no line arrives. */
 const FIRST_PAUSE_MS = 500;
-const LONGEST_PAUSE_MS = 4_000;
+const MAX_PAUSE_MS = 4_000;
 /** A stream that stays open this long counts as working, also without a line. */
 const STEADY_MS = 1_500;
 /** The screen is drawn at most this often, however fast lines arrive. */
 const DRAW_MS = 120;
 /** In a flood each line delays the next drawing by 2 ms, up to this limit. Otherwise drawing leaves no time to read. */
-const SLOWEST_DRAW_MS = 1_000;
+const MAX_DRAW_MS = 1_000;
 
 export type Reading = { is: 'opening' | 'open' | 'ended' } | { is: 'broken'; error: Error };
 
@@ -32,7 +32,7 @@ export function keepOpen<T>({ open, line, draw }: Reader<T>): () => void {
     reading = now;
     drawing ??= setTimeout(() => {
       drawing = undefined;
-      drawMs = Math.min(DRAW_MS + 2 * undrawn, SLOWEST_DRAW_MS);
+      drawMs = Math.min(DRAW_MS + 2 * undrawn, MAX_DRAW_MS);
       undrawn = 0;
       draw(reading);
     }, drawMs);
@@ -47,7 +47,7 @@ export function keepOpen<T>({ open, line, draw }: Reader<T>): () => void {
     clearTimeout(next);
     tell(error ? { is: 'broken', error } : { is: 'ended' });
     if (error) next = setTimeout(begin, pauseMs);
-    pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
   }
 
   function take(value: T): void {

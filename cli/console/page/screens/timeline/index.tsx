@@ -21,7 +21,7 @@ import { Filters, filterOf, passes } from './filters.tsx';
 import { Lanes, Legend, type Picked } from './lanes.tsx';
 import { laneOf } from './layout.ts';
 import { EventList } from './list.tsx';
-import { eventStory, MOST_EVENTS, type Told } from './story.ts';
+import { eventStory, MAX_EVENTS, type Told } from './story.ts';
 import './timeline.css';
 
 type Read = Told & { reading: Reading };
@@ -105,7 +105,7 @@ function Missing({ reading, events, silent, isCut }: Read) {
       )}
       {isCut && (
         <Notice tone="idle">
-          Only the newest {count(MOST_EVENTS, 'event')} are shown. Older ones are in shoal events.
+          Only the newest {count(MAX_EVENTS, 'event')} are shown. Older ones are in shoal events.
         </Notice>
       )}
     </>

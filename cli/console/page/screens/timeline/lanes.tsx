@@ -21,7 +21,7 @@ interface LanesProps {
   onPick(picked: Picked | null): void;
 }
 
-const MOST_IN_TITLE = 5;
+const MAX_IN_TITLE = 5;
 
 const share = (ms: number, { fromMs, toMs }: Span): number => (100 * (ms - fromMs)) / (toMs - fromMs);
 const placed = (span: Span, axis: Span) => ({
@@ -36,7 +36,7 @@ function tickText(ms: number, { ticks: [first = 0, second = 0] }: Axis): string 
 }
 
 function titleOf({ events }: Column): string {
-  const lines = events.slice(0, MOST_IN_TITLE).map(({ at, text }) => `${timeOfDay(at)} ${text}`);
+  const lines = events.slice(0, MAX_IN_TITLE).map(({ at, text }) => `${timeOfDay(at)} ${text}`);
   const more = events.length - lines.length;
   return [...lines, ...(more > 0 ? [`and ${count(more, 'other event')}`] : [])].join('\n');
 }

@@ -18,7 +18,7 @@ export type Mark = keyof typeof MARKS;
 
 const STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200];
 const DAY_MS = 86_400_000;
-const SHORTEST_MS = 60_000;
+const MIN_MS = 60_000;
 const COLUMN_PX = 14;
 const TICK_PX = 90;
 
@@ -28,7 +28,7 @@ const roundStep = (leastMs: number): number =>
 
 /** Columns begin at round times of the browser's zone, so that marks keep their events while time passes. */
 export function axisOf(firstMs: number, lastMs: number, widthPx: number): Axis {
-  const lengthMs = Math.max(SHORTEST_MS, lastMs - firstMs);
+  const lengthMs = Math.max(MIN_MS, lastMs - firstMs);
   const zoneMs = new Date(lastMs).getTimezoneOffset() * 60_000;
   const floor = (ms: number, step: number): number => Math.floor((ms - zoneMs) / step) * step + zoneMs;
   const stepMs = roundStep((lengthMs * COLUMN_PX) / widthPx);

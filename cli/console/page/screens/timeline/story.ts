@@ -1,7 +1,7 @@
 /** Keeps the newest events in order of time, each once, also if they are read again from another host. */
 import type { EventGap, EventInfo } from '../../../../../protocol/contract/api.ts';
 
-export const MOST_EVENTS = 5_000;
+export const MAX_EVENTS = 5_000;
 
 export interface Told {
   /** oldest first */
@@ -47,13 +47,13 @@ export function eventStory() {
     // Only one host knows who asked, so the longer text is the better one.
     if (!same || line.text.length > same.text.length)
       known.set((same ?? line).id, { ...line, id: (same ?? line).id });
-    if (known.size > 2 * MOST_EVENTS) take();
+    if (known.size > 2 * MAX_EVENTS) take();
   }
 
   function take(): Told {
     const events = [...known.values()].sort((a, b) => (a.at === b.at ? 0 : a.at < b.at ? -1 : 1));
-    if (events.length > MOST_EVENTS) {
-      events.splice(0, events.length - MOST_EVENTS);
+    if (events.length > MAX_EVENTS) {
+      events.splice(0, events.length - MAX_EVENTS);
       known = new Map(events.map((event) => [event.id, event]));
       isCut = true;
     }
