@@ -16,13 +16,13 @@ import {
   FLAG,
   MAX_TCP_BYTES,
   MAX_UDP_BYTES,
+  MIN_UDP_BYTES,
   OPCODE_MASK,
   parseQuery,
   QTYPE,
   type Query,
   RCODE,
   type Rcode,
-  UDP_BYTES_MIN,
 } from './wire.ts';
 import type { Zone } from './zone.ts';
 
@@ -68,7 +68,7 @@ export function answer(
   rotation: number,
   out: Uint8Array,
 ): Answer {
-  if (out.length < UDP_BYTES_MIN) return { verdict: 'drop', length: 0, limit: out.length, isOfMesh: false };
+  if (out.length < MIN_UDP_BYTES) return { verdict: 'drop', length: 0, limit: out.length, isOfMesh: false };
   const client = clientAt(zone, address);
   const { isOfMesh, resolvers } = client;
   const recursive = (zone.recursive || resolvers !== undefined) && isOfMesh;
@@ -94,7 +94,7 @@ export function answer(
 const limitOf = (transport: Transport, edns: Edns | undefined, out: Uint8Array): number =>
   Math.min(out.length, transport === 'tcp' ? MAX_TCP_BYTES : udpLimit(edns?.udpBytes ?? 0));
 
-const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, UDP_BYTES_MIN), MAX_UDP_BYTES);
+const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, MIN_UDP_BYTES), MAX_UDP_BYTES);
 
 function resolve(query: Query, zone: Zone, client: Client, recursive: boolean): Outcome {
   const fault = faultOf(query);

@@ -7,7 +7,7 @@ import { readName, skipName } from './name.ts';
 export const HEADER_BYTES = 12;
 export const OPT_BYTES = 11;
 /** Sizes over UDP: what every resolver accepts without EDNS, and what passes every path in one piece (RFC 9715). */
-export const UDP_BYTES_MIN = 512;
+export const MIN_UDP_BYTES = 512;
 export const MAX_UDP_BYTES = 1232;
 export const MAX_TCP_BYTES = 65_535;
 

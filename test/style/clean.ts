@@ -19,6 +19,8 @@ export const CLEAN: Record<string, string> = {
   'agent/loop/README.md': README,
   'agent/loop/loop.ts':
     "import { step } from '../../protocol/agent.ts';\nexport const turn = (): number => step();\n",
+  'agent/loop/limits.ts':
+    'const MAX_TURNS = 3;\nexport const limits = { ...(MAX_TURNS > 0 && { turns: MAX_TURNS }) };\n',
   'agent/main.ts': [
     "import { createServer } from 'node:http';",
     "import { createLibp2p } from 'libp2p';",

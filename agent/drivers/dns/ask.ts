@@ -10,7 +10,7 @@ const ATTEMPT_MS = 2_000;
 const TOTAL_MS = 3_800;
 /** Attempts for one question. A single upstream is asked twice. */
 const MAX_ATTEMPTS = 3;
-const ATTEMPTS_MIN = 2;
+const MIN_ATTEMPTS = 2;
 
 /** A question for upstreams, with everything that the answer may depend on. */
 export interface Asked {
@@ -46,7 +46,7 @@ export async function askInTurn(
   unanswered: (upstream: DnsAddress) => void,
 ): Promise<Finding | undefined> {
   const endMs = performance.now() + TOTAL_MS;
-  const attempts = Math.min(Math.max(upstreams.length, ATTEMPTS_MIN), MAX_ATTEMPTS);
+  const attempts = Math.min(Math.max(upstreams.length, MIN_ATTEMPTS), MAX_ATTEMPTS);
   const timeoutMs = Math.min(ATTEMPT_MS, TOTAL_MS / attempts);
   let last: Finding | undefined;
   for (let i = 0; i < attempts && upstreams.length > 0; i++) {

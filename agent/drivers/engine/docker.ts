@@ -42,15 +42,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const connection = connectDocker(target);
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
   const closing = new AbortController();
-  const freezes = volumeFreezes({
-    connection,
-    target,
-    observer,
-    owner,
-    timing,
-    file: pausedFile,
-    closing: closing.signal,
-  });
+  const base = { connection, observer, owner, timing };
+  const freezes = volumeFreezes({ ...base, target, file: pausedFile, closing: closing.signal });
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it is not connected yet';
   let startId = '';
@@ -69,7 +62,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const pull = puller(connection, timing, logins, setup.watchArrival);
   const [logLimit, leaveToMesh] = [logLimiter(connection, timing.createMs), hostNames(connection)];
   const [book, confinement] = [new FolderBook(setup.foldersFile), () => confined];
-  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit, confinement, book };
+  const starter = { ...base, freezes, leaveToMesh, logLimit, confinement, book };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {

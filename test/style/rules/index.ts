@@ -9,6 +9,7 @@ import { unusedExports } from './exports.ts';
 import { labels } from './labels.ts';
 import { layers } from './layers.ts';
 import { packages } from './packages.ts';
+import { plain } from './plain.ts';
 import { readmes } from './readmes.ts';
 import { registries } from './registries.ts';
 import { size } from './size.ts';
@@ -26,6 +27,7 @@ export const RULES: Rule[] = [
   storedKind,
   ambient,
   syntax,
+  plain,
   size,
   words,
   labels,
