@@ -15,7 +15,7 @@ import { planOf, standbysOf } from '../volumes/standbys.ts';
 import { seesImages } from './images.ts';
 import { isClear } from './lease.ts';
 import { setsOf } from './sets.ts';
-import { setsWith } from './together.ts';
+import { setsInSamePause } from './together.ts';
 
 /** After a longer gap between two looks, this host's verdicts may be old. */
 const STANDSTILL_MS = 5_000;
@@ -49,7 +49,7 @@ export function failOver(state: State, carryOut: CarryOut): void {
     const volume = volumes.find((one) => orphans.includes(one) && isOrphan(one));
     if (volume === undefined || !settings?.isAuto) continue;
     // The other sets of the same pause go along, so the conditions must hold for each of them.
-    const along = setsWith(state, volume).flatMap(
+    const along = setsInSamePause(state, volume).flatMap(
       (set) => set.volumes.find((one) => orphans.includes(one)) ?? [],
     );
     const [early = null] = along.flatMap((one) => whyNotYet(state, one, settings) ?? []);

@@ -1,4 +1,7 @@
-/** Freezes the tasks of a volume with `failover: fenced` while this host has no lease on it (rule F8). A read-only host does that too. */
+/**
+ * Freezes the tasks of a volume with `failover: fenced` while this host has no lease on it (rule F8).
+ * This needs no write, so it also works on a read-only host.
+ */
 import type { ObservedContainer } from '../../engine.ts';
 import { happened } from '../../events.ts';
 import type { HostId } from '../../identity.ts';
@@ -17,42 +20,54 @@ import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
 import { setOf } from './sets.ts';
 import { volumesWithRows } from './write.ts';
 
-/** A freeze is ordered again after this time, since somebody may have run `docker unpause`. */
-const AGAIN_MS = 5_000;
+/** A freeze is repeated after this time, since somebody may have run `docker unpause`. */
+const REFREEZE_MS = 5_000;
 
 const ownFence = (state: State, volume: string) => standbyRow(state, volume, state.self)?.plan?.fence;
 
 /**
- * Returns the hosts that have or get a standby, and could find a majority without this host. A host that is too old grants no
- * lease, so beside one there is no heir, and nothing freezes (rule K6).
+ * Returns the hosts that have or will get a standby, and could find a majority without this host.
+ * A host with too old a version grants no leases. While the mesh has one, there are no heirs and nothing freezes (rule K6).
  */
 function possibleHeirs(state: State, volume: string): HostId[] {
   const hosts = presentHosts(state);
   if (hosts.length < 3 || hasTooOldHost(state)) return [];
   return hosts.filter((host) => {
     const { held = null, accepts = null } = standbyRow(state, volume, host) ?? {};
-    return host !== state.self && (held ?? accepts) !== null && isOperator(state, host);
+    const isKeeper = held !== null || accepts !== null;
+    return host !== state.self && isKeeper && isOperator(state, host);
   });
 }
 
+/** True if an operator has chosen this host since the fence was written. That choice rewrites the row of the home. */
+function isChosenAnew(state: State, volume: string): boolean {
+  const since = homeSince(state, volume);
+  const fencedSince = ownFence(state, volume)?.home ?? since;
+  return fencedSince !== since;
+}
+
+function nextHeirs(state: State, volume: string, isChosen: boolean): HostId[] {
+  const possible = possibleHeirs(state, volume);
+  if (hasLease(state, volume, possible)) return possible;
+  return isChosen ? [] : heirsOf(state, volume);
+}
+
 /**
- * Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that no change freezes or thaws
- * anything. An operator who chooses this host changes the row of a home, which ends the fences until there is a lease again.
+ * Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that
+ * the change itself never freezes or thaws a task. The exception is an operator who chooses this host: the fences
+ * then have no heirs until there is a lease again.
  */
 export function fencesFor(
   state: State,
   volumes: readonly string[],
   isWanted: boolean,
 ): StandbyPlan['fence'][] {
-  const isChosen = volumes.some(
-    (one) => (ownFence(state, one)?.home ?? homeSince(state, one)) !== homeSince(state, one),
-  );
+  const isChosen = volumes.some((volume) => isChosenAnew(state, volume));
   return volumes.map((volume) => {
-    if (!isChosen && !hasLease(state, volume)) return ownFence(state, volume);
+    const mayChange = isChosen || hasLease(state, volume);
+    if (!mayChange) return ownFence(state, volume);
     if (!isWanted) return undefined;
-    const possible = possibleHeirs(state, volume);
-    const heirs = hasLease(state, volume, possible) ? possible : isChosen ? [] : heirsOf(state, volume);
-    return { heirs, home: homeSince(state, volume) };
+    return { heirs: nextHeirs(state, volume, isChosen), home: homeSince(state, volume) };
   });
 }
 
@@ -62,14 +77,16 @@ function volumesIn(state: State, { claim }: ObservedContainer): string[] {
   return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
 }
 
+/** True if another host has taken over a fenced volume from this one. */
 const isGivenUp = (state: State, volume: string): boolean =>
   isSuperseded(state, volume, state.self) && setOf(state, volume).settings?.isFenced === true;
 
-/** The engine keeps the fence through a restart of the agent, as a paused container. */
-export const isFrozen = (state: State, container: ObservedContainer): boolean =>
-  state.standbys.leases.frozen.has(container.name) ||
-  (container.isPaused === true &&
-    volumesIn(state, container).some((volume) => ownFence(state, volume) || isGivenUp(state, volume)));
+/** A new agent does not remember what the last one froze, so a paused container with a fenced volume counts too. */
+export function isFrozen(state: State, container: ObservedContainer): boolean {
+  if (state.standbys.leases.frozen.has(container.name)) return true;
+  if (!container.isPaused) return false;
+  return volumesIn(state, container).some((volume) => ownFence(state, volume) || isGivenUp(state, volume));
+}
 
 /** Returns why the tasks with these volumes must not run, or null. */
 export function whyNoLease(state: State, volumes: readonly string[]): string | null {
@@ -87,60 +104,117 @@ export const whyFrozen = (state: State, container: ObservedContainer): string =>
 export function choiceWarning(state: State, volume: string, host: HostId): string[] {
   const away = planOf(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
   if (homeOf(state, volume) !== host || away.length === 0) return [];
-  const [here, there] = [hostName(state, host), away.map((one) => hostName(state, one)).join(' or ')];
+  const here = hostName(state, host);
+  const there = away.map((one) => hostName(state, one)).join(' or ');
   return [
     `${here} now runs the tasks without a lease. If ${there} is only cut off and takes over, both write, and the writes on ${here} are set aside when the hosts meet`,
   ];
 }
 
-function ask(state: State): void {
+/** True if this host is an heir of a failed owner, or has taken the volume over and waits for its first lease. */
+function wantsFirstLease(state: State, volume: string): boolean {
+  const isHeir = planOf(state, volume)?.fence?.heirs.includes(state.self);
+  const owner = homeOf(state, volume) ?? state.self;
+  if (isHeir && hostState(state, owner) === 'failed') return true;
+  return mustInstall(state, volume) && Boolean(latestHome(state.table, volume)?.awaitsLease);
+}
+
+function requestLeases(state: State): void {
   const owned = new Map<string, HostId[]>();
   const wanted: string[] = [];
   for (const volume of volumesWithRows(state)) {
-    const isOrphan =
-      planOf(state, volume)?.fence?.heirs.includes(state.self) &&
-      hostState(state, homeOf(state, volume) ?? state.self) === 'failed';
-    if (isOrphan || (mustInstall(state, volume) && latestHome(state.table, volume)?.awaitsLease))
-      wanted.push(volume);
+    if (wantsFirstLease(state, volume)) wanted.push(volume);
     else if (ownFence(state, volume))
       owned.set(volume, [...heirsOf(state, volume), ...possibleHeirs(state, volume)]);
   }
   askForLeases(state, owned, wanted);
 }
 
-/** Asks for leases, and freezes and thaws containers. Returns those that have changed. Call this at each look. */
-export function keepFences(state: State): ObservedContainer[] {
-  const { local, standbys, table } = state;
-  const { frozen, ranUntil } = standbys.leases;
-  if (!table.kinds.get('standby')?.size) return [];
-  ask(state);
-  for (const name of local.hasInventory ? frozen.keys() : [])
+function forgetStoppedContainers({ local, standbys }: State): void {
+  if (!local.hasInventory) return;
+  const { frozen } = standbys.leases;
+  for (const name of frozen.keys()) {
     if (local.containers.get(name)?.state !== 'running') frozen.delete(name);
-  return [...local.containers.values()].filter((container) => {
-    if (container.state !== 'running') return false;
-    const { name } = container;
-    const volumes = volumesIn(state, container);
-    const wasFrozen = isFrozen(state, container);
-    // A frozen task whose service was removed has no volumes any more, and is killed as it is.
-    const mayRun = wasFrozen
-      ? volumes.length > 0 &&
-        volumes.every((one) => homeOf(state, one) === state.self && hasLease(state, one))
-      : volumes.every((one) => mayGoOn(state, one) && !isGivenUp(state, one));
-    for (const volume of volumes)
-      if (!wasFrozen && (!mayRun || isSuperseded(state, volume, state.self)))
-        ranUntil.set(volume, state.wall);
-      else if (mayRun) ranUntil.delete(volume);
-    const isDue =
-      local.engine !== null && state.now - (frozen.get(name) ?? Number.NEGATIVE_INFINITY) >= AGAIN_MS;
-    if (mayRun ? !wasFrozen : frozen.has(name) && !isDue) return false;
-    if (mayRun) frozen.delete(name);
-    else frozen.set(name, state.now);
-    // Docker calls each paused container unhealthy, and its task would be replaced at the thaw.
-    if (container.isPaused && container.health === 'unhealthy') container.health = 'healthy';
-    delete container.isPaused;
-    emit(state, { kind: 'engine', op: { op: 'fence', name, isFrozen: !mayRun } });
-    if (wasFrozen === mayRun)
-      happened(state, { kind: mayRun ? 'volume.thawed' : 'volume.frozen', detail: volumes.join(', ') });
-    return true;
-  });
+  }
+}
+
+/** Whether one container may run, and what it did until now. */
+interface Decision {
+  volumes: string[];
+  wasFrozen: boolean;
+  mayRun: boolean;
+}
+
+/** Only a real lease thaws a task, whereas a running task gets the benefit of the doubt after a restart of the agent. */
+function decide(state: State, container: ObservedContainer): Decision {
+  const volumes = volumesIn(state, container);
+  const wasFrozen = isFrozen(state, container);
+  const mayRun = wasFrozen ? mayThaw(state, volumes) : mayKeepRunning(state, volumes);
+  return { volumes, wasFrozen, mayRun };
+}
+
+function mayThaw(state: State, volumes: readonly string[]): boolean {
+  // A task whose service was removed has no volumes any more. It stays frozen until it is killed.
+  if (volumes.length === 0) return false;
+  return volumes.every((volume) => homeOf(state, volume) === state.self && hasLease(state, volume));
+}
+
+const mayKeepRunning = (state: State, volumes: readonly string[]): boolean =>
+  volumes.every((volume) => mayGoOn(state, volume) && !isGivenUp(state, volume));
+
+/** Notes until when the task could write. A takeover reports that time as the end of the lost writes (rule F10). */
+function noteLastRun(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
+  const { ranUntil } = state.standbys.leases;
+  for (const volume of volumes) {
+    const mayLoseWrites = !wasFrozen && (!mayRun || isSuperseded(state, volume, state.self));
+    if (mayLoseWrites) ranUntil.set(volume, state.wall);
+    else if (mayRun) ranUntil.delete(volume);
+  }
+}
+
+/** True if the engine must be told now: to thaw the container, to freeze it, or to freeze it again. */
+function mustTellEngine(state: State, name: string, { wasFrozen, mayRun }: Decision): boolean {
+  if (mayRun) return wasFrozen;
+  const frozenAt = state.standbys.leases.frozen.get(name);
+  if (frozenAt === undefined) return true;
+  return state.local.engine !== null && state.now - frozenAt >= REFREEZE_MS;
+}
+
+function pauseOrResume(state: State, name: string, { mayRun }: Decision): void {
+  const { frozen } = state.standbys.leases;
+  if (mayRun) frozen.delete(name);
+  else frozen.set(name, state.now);
+  emit(state, { kind: 'engine', op: { op: 'fence', name, isFrozen: !mayRun } });
+}
+
+/** Docker reports a paused container as unhealthy. If we believed that, the task would be replaced at the thaw. */
+function rewriteHealth(container: ObservedContainer): void {
+  if (container.isPaused && container.health === 'unhealthy') container.health = 'healthy';
+  delete container.isPaused;
+}
+
+/** A repeated freeze writes no event. */
+function writeEvent(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
+  const detail = volumes.join(', ');
+  if (wasFrozen && mayRun) happened(state, { kind: 'volume.thawed', detail });
+  if (!wasFrozen && !mayRun) happened(state, { kind: 'volume.frozen', detail });
+}
+
+/** Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at each look. */
+export function keepFences(state: State): ObservedContainer[] {
+  if (!state.table.kinds.get('standby')?.size) return [];
+  requestLeases(state);
+  forgetStoppedContainers(state);
+  const changed: ObservedContainer[] = [];
+  for (const container of state.local.containers.values()) {
+    if (container.state !== 'running') continue;
+    const decision = decide(state, container);
+    noteLastRun(state, decision);
+    if (!mustTellEngine(state, container.name, decision)) continue;
+    pauseOrResume(state, container.name, decision);
+    rewriteHealth(container);
+    writeEvent(state, decision);
+    changed.push(container);
+  }
+  return changed;
 }

@@ -10,7 +10,7 @@ import { isLostHost, type KnownStandby, planOf, standbyRow, standbysOf } from '.
 import { whyTooFew } from './choose.ts';
 import { ageOf } from './keeper.ts';
 import { allAskedVolumes, lateMs, setsOf, sourceOf, type VolumeSet } from './sets.ts';
-import { jointSetOf } from './together.ts';
+import { allCopiedWith } from './together.ts';
 import { volumesWithRows } from './write.ts';
 
 type Copy = StandbyInfo['copies'][number];
@@ -29,7 +29,7 @@ export function volumesWithStandby(state: State): string[] {
 export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const held = standbysOf(state, volume);
   if (held.length === 0 && allAskedVolumes(state).length === 0) return null;
-  const set = jointSetOf(state, volume);
+  const set = allCopiedWith(state, volume);
   const settings = set.volumes.includes(volume) ? set.settings : null;
   if (!settings && held.length === 0) return null;
   const plan = planOf(state, volume);

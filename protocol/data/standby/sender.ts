@@ -16,7 +16,7 @@ import { standbyRow } from '../volumes/standbys.ts';
 import { chooseKeepers } from './choose.ts';
 import { fencesFor } from './fence.ts';
 import { allAskedVolumes, lineOf, setsOf, sourceOf } from './sets.ts';
-import { jointSetOf } from './together.ts';
+import { allCopiedWith } from './together.ts';
 import { volumesWithRows, writeOwn } from './write.ts';
 
 /** Volumes whose joint pause was too long try it again after this time. */
@@ -25,7 +25,7 @@ const APART_MS = 3_600_000;
 export function planSends(state: State): StandbySend[] {
   const { self } = state;
   const own = allAskedVolumes(state).filter((volume) => homeOf(state, volume) === self);
-  const sends = setsOf(state, own, jointSetOf).flatMap((set) => {
+  const sends = setsOf(state, own, allCopiedWith).flatMap((set) => {
     const volumes = set.volumes.filter((volume) => sourceOf(state, volume)?.host === self);
     if (!set.settings || volumes.length === 0) return [];
     const before = new Set(volumes.flatMap((one) => standbyRow(state, one, self)?.plan?.keepers ?? []));

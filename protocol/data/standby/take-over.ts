@@ -19,7 +19,7 @@ import { lossText, planOf, standbysOf } from '../volumes/standbys.ts';
 import { writeTakeover } from '../volumes/takeover.ts';
 import { databasesOf } from '../volumes/unnamed.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
-import { setsWith, united } from './together.ts';
+import { mergeSets, setsInSamePause } from './together.ts';
 
 /** True if `shoal volume use` with this host means its standby. */
 export const hasStandby = (state: State, volume: string, host: HostId): boolean =>
@@ -61,10 +61,10 @@ export function takeOver(
 
 /** The other volumes of the same pause go along if their owner is lost, and this host has them and room for their tasks (rule F9). */
 function takenWith(state: State, volume: string, host: HostId): VolumeSet {
-  const [own, ...others] = setsWith(state, volume);
+  const [own, ...others] = setsInSamePause(state, volume);
   if (liveHosts(state).includes(homeOf(state, volume) ?? '')) return own;
   return others.reduce((all, one) => {
-    const more = united([all, one]);
+    const more = mergeSets([all, one]);
     return whyNotThere(state, more, volume, host) === null ? more : all;
   }, own);
 }
