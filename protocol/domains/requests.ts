@@ -1,90 +1,128 @@
-/** Counts of requests for a domain at one proxy, and what they prove (rules C29, E11). */
+/** Counts of the requests for a domain at one proxy, and the tests that tell whether they fail (rules C29, E11). */
 
-/** The requests of about a second. */
+/**
+ * The requests of about one second. `all` and `failed` are what visitors saw, and tell whether a domain is failing.
+ * The other four count only what tasks answered, and judge an update. Each of those is a subset of the one before it.
+ */
 export interface RequestCount {
   all: number;
-  /** those with a status of 500 or more, also from the proxy itself, and those whose visitor gave up waiting */
+  /** requests that got a status of 500 or more, from a task or from the proxy, or whose visitor gave up waiting */
   failed: number;
-  /** those that a task has answered, but not with a status from 400 to 499 */
-  answered: number;
-  /** those that a task has answered with a failure */
-  errors: number;
-  /** the errors at paths that have been answered well before; those of scanners are not */
+  /** requests that a task answered with a success or a server error; a status from 400 to 499 is neither */
+  taskAnswers: number;
+  /** task answers that were server errors */
+  taskErrors: number;
+  /** task errors at paths that have worked before, which leaves out the errors that scanners cause */
   regressions: number;
-  /** those of them with the status 502, 503 or 504, as from a gateway whose server is starting */
-  unavailable: number;
+  /** regressions with status 502, 503 or 504, which a gateway in the task sends while its server is starting */
+  gatewayRegressions: number;
 }
 
 export const NO_REQUESTS: RequestCount = {
   all: 0,
   failed: 0,
-  answered: 0,
-  errors: 0,
+  taskAnswers: 0,
+  taskErrors: 0,
   regressions: 0,
-  unavailable: 0,
+  gatewayRegressions: 0,
 };
 
-/** Adds up the newest counts, until they have `enough` of this kind. */
-function newest(counts: readonly RequestCount[], kind: keyof RequestCount, enough: number): RequestCount {
+const COUNTERS = Object.keys(NO_REQUESTS) as (keyof RequestCount)[];
+
+/** Adds up counts from the newest backwards, and stops as soon as the sum is large enough. */
+function sumNewest(counts: readonly RequestCount[], isEnough: (sum: RequestCount) => boolean): RequestCount {
   const sum = { ...NO_REQUESTS };
-  for (let at = counts.length - 1; at >= 0 && sum[kind] < enough; at--)
-    for (const key of Object.keys(sum) as (keyof RequestCount)[]) sum[key] += counts[at]![key];
+  for (const count of counts.toReversed()) {
+    if (isEnough(sum)) break;
+    for (const counter of COUNTERS) sum[counter] += count[counter];
+  }
   return sum;
 }
 
-/** A domain begins to fail above one half of its last 20 requests, and is well again below a quarter. */
+const sumAll = (counts: readonly RequestCount[]): RequestCount => sumNewest(counts, () => false);
+
+/** A domain is judged by about this many of its latest requests. */
+const RECENT_REQUESTS = 20;
+const MIN_REQUESTS = 10;
+/** A domain counts as failing once more than this share of its requests fail. */
+const FAILING_SHARE = 0.5;
+/** It has recovered when the share is down to this. The gap keeps the verdict from flapping. */
+const RECOVERED_SHARE = 0.25;
+
 export function isMostlyFailing(counts: readonly RequestCount[], wasFailing: boolean): boolean {
-  const { all, failed } = newest(counts, 'all', 20);
-  return all >= 10 && failed > all / (wasFailing ? 4 : 2);
+  const recent = sumNewest(counts, ({ all }) => all >= RECENT_REQUESTS);
+  if (recent.all < MIN_REQUESTS) return false;
+  const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
+  return recent.failed > recent.all * toleratedShare;
 }
 
-/** The requests before an update. */
+/** What tasks answered before an update. */
 interface Baseline {
-  answered: number;
-  /** the share of errors in all of them, or in the latest if that is higher, as when the update is to mend something */
+  answers: number;
   errorShare: number;
 }
 
+const RECENT_ANSWERS = 30;
+
+const errorShareOf = ({ taskErrors, taskAnswers }: RequestCount): number =>
+  taskErrors / Math.max(1, taskAnswers);
+
 export function baselineOf(counts: readonly RequestCount[]): Baseline {
-  const [whole, latest] = [
-    newest(counts, 'answered', Number.POSITIVE_INFINITY),
-    newest(counts, 'answered', 30),
-  ];
-  const shareOf = ({ errors, answered }: RequestCount): number => errors / Math.max(1, answered);
-  return { answered: whole.answered, errorShare: Math.max(shareOf(whole), shareOf(latest)) };
+  const total = sumAll(counts);
+  const recent = sumNewest(counts, ({ taskAnswers }) => taskAnswers >= RECENT_ANSWERS);
+  // If errors began shortly before the update, it may be meant to fix them and must not be blamed for them.
+  const errorShare = Math.max(errorShareOf(total), errorShareOf(recent));
+  return { answers: total.taskAnswers, errorShare };
 }
 
-/** The requests while new tasks serve. */
+/** What tasks, old and new, have answered since the first new task began to serve. */
 export interface Trial {
-  answered: number;
+  answers: number;
   errors: number;
-  /** the requests that reached new tasks, judged by their share of the tasks */
-  atNew: number;
-  /** the number of counts with an error */
-  badSeconds: number;
+  /** an estimate from the share of the serving tasks that are new */
+  answersOfNewTasks: number;
+  secondsWithErrors: number;
 }
 
-const LEAST = { errors: 5, seconds: 3, shareOfNew: 0.2 };
-/** Equal shares of errors give this value of the G-test about once in 100,000 tries. */
-const SIGNIFICANT = 20;
+/** A short burst of errors does not fail an update. */
+const MIN_SECONDS_WITH_ERRORS = 3;
+/** The errors beyond the baseline must reach this number, and this share of the answers of new tasks. */
+const MIN_EXTRA_ERRORS = 5;
+const MIN_EXTRA_ERROR_SHARE = 0.2;
+/** If the error rate has not changed, the G-test reaches this value about once in 100,000 tries. */
+const SIGNIFICANT_G = 20;
 
-/** True if new tasks fail requests, beyond chance and beyond what failed before. */
-export function failsRequests({ answered, errorShare }: Baseline, trial: Trial): boolean {
-  const excess = trial.errors - errorShare * trial.answered;
-  if (trial.badSeconds < LEAST.seconds || excess < Math.max(LEAST.errors, LEAST.shareOfNew * trial.atNew))
-    return false;
-  const errors = errorShare * answered;
-  const apart = logLikelihood(errors, answered) + logLikelihood(trial.errors, trial.answered);
-  return 2 * (apart - logLikelihood(errors + trial.errors, answered + trial.answered)) >= SIGNIFICANT;
+/** True if the new tasks fail more requests than the baseline and chance can explain. */
+export function failsRequests(baseline: Baseline, trial: Trial): boolean {
+  if (trial.secondsWithErrors < MIN_SECONDS_WITH_ERRORS) return false;
+  const expectedErrors = baseline.errorShare * trial.answers;
+  const extraErrors = trial.errors - expectedErrors;
+  if (extraErrors < MIN_EXTRA_ERRORS) return false;
+  if (extraErrors < MIN_EXTRA_ERROR_SHARE * trial.answersOfNewTasks) return false;
+  return gTest(baseline, trial) >= SIGNIFICANT_G;
 }
 
-const logLikelihood = (errors: number, all: number): number =>
-  [errors, all - errors].reduce((sum, part) => sum + (part > 0 ? part * Math.log(part / all) : 0), 0);
+/** Measures how much better two error rates, one before the update and one during it, explain the counts than a single rate. */
+function gTest(baseline: Baseline, trial: Trial): number {
+  const errorsBefore = baseline.errorShare * baseline.answers;
+  const before = logLikelihood(errorsBefore, baseline.answers);
+  const during = logLikelihood(trial.errors, trial.answers);
+  const pooled = logLikelihood(errorsBefore + trial.errors, baseline.answers + trial.answers);
+  return 2 * (before + during - pooled);
+}
+
+function logLikelihood(errors: number, answers: number): number {
+  const term = (count: number): number => (count > 0 ? count * Math.log(count / answers) : 0);
+  const successes = answers - errors;
+  return term(errors) + term(successes);
+}
 
 const VERDICT = 'failed with the new release';
 
-export const verdictText = (domain: string, { errorShare }: Baseline, { errors, answered }: Trial): string =>
-  `${errors} of ${answered} requests for ${domain} ${VERDICT}, and ${Math.round(errorShare * 100)} % before`;
+export function verdictText(domain: string, baseline: Baseline, trial: Trial): string {
+  const percentBefore = Math.round(baseline.errorShare * 100);
+  return `${trial.errors} of ${trial.answers} requests for ${domain} ${VERDICT}, and ${percentBefore} % before`;
+}
 
-/** True if a reason has that text. The row of a rollback keeps nothing else of its cause. */
+/** True if the reason for a rollback came from `verdictText`. The text is all that the rollback's row keeps of its cause. */
 export const isOfRequests = (why: string): boolean => why.includes(VERDICT);

@@ -4,6 +4,7 @@ import {
   failsRequests,
   isMostlyFailing,
   type RequestCount,
+  type Trial,
   verdictText,
 } from '../domains/requests.ts';
 import { routesOf } from '../domains/routes.ts';
@@ -103,18 +104,13 @@ function watchUpdate(
     const past = state.local.requests.domains.get(name);
     const seen = watch.domains.get(name) ?? {
       before: past?.counts ?? [],
-      trial: { answered: 0, errors: 0, atNew: 0, badSeconds: 0 },
+      trial: { answers: 0, errors: 0, answersOfNewTasks: 0, secondsWithErrors: 0 },
     };
     watch.domains.set(name, seen);
     const count = counts[name];
     if (!count || state.now < watch.countsFrom) continue;
     const { trial } = seen;
-    const errors = count.regressions - (mayStart ? count.unavailable : 0);
-    const answered = count.answered - count.errors + errors;
-    trial.answered += answered;
-    trial.errors += errors;
-    trial.atNew += (answered * fresh.length) / serving.length;
-    trial.badSeconds += Number(errors > 0);
+    addToTrial(trial, count, { fresh: fresh.length, serving: serving.length, mayStart });
     const baseline = baselineOf(seen.before);
     if (!failsRequests(baseline, trial)) continue;
     const why = verdictText(name, baseline, trial);
@@ -123,6 +119,22 @@ function watchUpdate(
     writeUpdate(state, service, { requests: { config: configStamp(state.table, service), why } });
     return;
   }
+}
+
+/** Adds one second to a trial. Errors that cannot be blamed on the update count neither as errors nor as answers. */
+function addToTrial(
+  trial: Trial,
+  count: RequestCount,
+  tasks: { fresh: number; serving: number; mayStart: boolean },
+): void {
+  const excused = tasks.mayStart ? count.gatewayRegressions : 0;
+  const errors = count.regressions - excused;
+  const successes = count.taskAnswers - count.taskErrors;
+  const answers = successes + errors;
+  trial.answers += answers;
+  trial.errors += errors;
+  trial.answersOfNewTasks += (answers * tasks.fresh) / tasks.serving;
+  if (errors > 0) trial.secondsWithErrors += 1;
 }
 
 /** True while requests may fail for another reason: a host is lost, or a task of the stack is down or goes back. */

@@ -58,13 +58,15 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
     counts.set(domain, count);
     const isError = isOfTask && status >= 500 && !UNSUPPORTED.includes(status);
+    const isSuccess = isOfTask && status < 400;
+    const isRegression = isError && working.has(place);
     count.all += 1;
     count.ms += isOfTask ? waited : Number(duration) * 1_000 || 0;
-    count.failed += Number(status >= 500 || hasHung);
-    count.answered += Number(isError || (isOfTask && status < 400));
-    count.errors += Number(isError);
-    count.regressions += Number(isError && working.has(place));
-    count.unavailable += Number(isError && working.has(place) && status >= 502 && status <= 504);
+    if (status >= 500 || hasHung) count.failed += 1;
+    if (isSuccess || isError) count.taskAnswers += 1;
+    if (isError) count.taskErrors += 1;
+    if (isRegression) count.regressions += 1;
+    if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
   });
 
   async function tell(): Promise<void> {

@@ -37,7 +37,7 @@ it('counts a request as failed if its visitor gave up waiting, but not if the vi
   appendFileSync(path, abandoned.join('') + line('/report', 200, 40_000, 40));
   await expect
     .poll(() => posted)
-    .toMatchObject([{ counts: { 'a.test': { all: 4, failed: 2, answered: 1, errors: 0 } } }]);
+    .toMatchObject([{ counts: { 'a.test': { all: 4, failed: 2, taskAnswers: 1, taskErrors: 0 } } }]);
 });
 
 it('counts as regressions only the errors of tasks at paths that have worked, also across a new file', async () => {
@@ -48,7 +48,18 @@ it('counts as regressions only the errors of tasks at paths that have worked, al
   await expect
     .poll(() => posted)
     .toMatchObject([
-      { counts: { 'a.test': { all: 5, failed: 4, answered: 3, errors: 3, regressions: 2, unavailable: 1 } } },
+      {
+        counts: {
+          'a.test': {
+            all: 5,
+            failed: 4,
+            taskAnswers: 3,
+            taskErrors: 3,
+            regressions: 2,
+            gatewayRegressions: 1,
+          },
+        },
+      },
     ]);
   expect(requests.lastMinute()).toEqual([{ domain: 'a.test', all: 5, failed: 4, ms: 18 }]);
 });

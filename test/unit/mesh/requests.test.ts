@@ -29,13 +29,13 @@ function load(mesh: Mesh, seconds: number, scans = 0): number {
     const regressions = Array.from({ length: 10 }, fails).filter(Boolean).length;
     const count = {
       all: 10 + scans,
-      answered: 10 + scans,
+      taskAnswers: 10 + scans,
       failed: regressions + scans,
-      errors: regressions + scans,
+      taskErrors: regressions + scans,
     };
     hostOf(mesh, 2).agent?.loop.post({
       kind: 'requests',
-      counts: { 'a.test': { ...count, regressions, unavailable: 0 } },
+      counts: { 'a.test': { ...count, regressions, gatewayRegressions: 0 } },
     });
     runFor(mesh, 1_000);
     errors += regressions;
