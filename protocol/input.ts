@@ -3,8 +3,6 @@
 import type { Edit } from './commands/edit-service.ts';
 import type { GuestChange } from './commands/guests.ts';
 import type { InviteOrder } from './commands/invites.ts';
-import type { TagFindings } from './commands/pin.ts';
-import type { PlatformFindings } from './commands/platforms.ts';
 import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { User } from './contract/rights.ts';
@@ -24,6 +22,8 @@ import type { DataDisk, DiskSpace } from './load.ts';
 import type { Message } from './message.ts';
 import type { HostNetwork } from './network/state.ts';
 import type { Content } from './objects/files/content.ts';
+import type { PlatformFindings } from './queries/platforms.ts';
+import type { TagFindings } from './queries/tags.ts';
 import type { Hostnames } from './records/hostname.ts';
 import type { Availability } from './records/node.ts';
 import type { Route } from './shared/route.ts';

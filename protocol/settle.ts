@@ -3,9 +3,9 @@
  * and DNS records. Repeats this until nothing more changes.
  */
 
+import { advanceReleases } from './change/release.ts';
 import { carryOut } from './commands/execute.ts';
 import { hideLockedRoutes } from './commands/locks.ts';
-import { advanceReleases } from './commands/release.ts';
 import { keepFences } from './data/standby/fence.ts';
 import { reviewStandbys } from './data/standby/review.ts';
 import { runDuties } from './duties/run.ts';

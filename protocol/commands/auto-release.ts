@@ -1,20 +1,23 @@
 /** Gives services a new image in the order of `depends_on`, with stamps that lose against every command of an operator (rule I2). */
+
 import { dependenciesAmong, followersOf } from '../autoupdate/followers.ts';
-import type { ServiceSpec } from '../contract/spec.ts';
+import { applyChange } from '../change/apply.ts';
+import { forced } from '../change/followers.ts';
+import type { Findings, Step } from '../guards/change.ts';
+import { checkChange } from '../guards/index.ts';
 import { HOST_PORTS_GROUP, TASK_GROUP } from '../records/generation.ts';
 import { writingAsOf } from '../records/write.ts';
 import { AUTO_GROUP, type AutoValue, ENDED_GROUP, MAX_TRIED } from '../services/auto-release.ts';
+import { isFailure } from '../services/find.ts';
+import { withImage } from '../services/image.ts';
 import { NEXT_GROUP } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
-import { beginCommand, specSizeFault, writeGroup } from '../services/write.ts';
+import { beginCommand, writeGroup } from '../services/write.ts';
 import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import type { Hlc } from '../time.ts';
-import { forced } from './followers.ts';
-import { withImage } from './pin.ts';
-import { type PlatformFindings, processorFault, storePlatforms } from './platforms.ts';
-import { releaseSizeFault, writeRelease } from './release.ts';
+import { storePlatforms } from './platforms.ts';
 
 /** An image with tag and digest. No platforms: they are not known. */
 interface NewImage {
@@ -29,49 +32,40 @@ const OF_CONTAINERS = [TASK_GROUP, HOST_PORTS_GROUP, NEXT_GROUP, AUTO_GROUP, END
 export const lastStamp = ({ table }: State, { id }: Service): Hlc =>
   Math.max(...OF_CONTAINERS.map((group) => groupRow(table, id, group)?.row.hlc ?? 0));
 
-const wantedOf = (held: Service, image: string) => ({
-  held,
-  spec: withImage({ ...held.spec, Name: held.ownName }, image),
-  pin: null,
+const stepTo = (held: Service, image: string): Step => ({ held, spec: withImage(held.spec, image) });
+
+const findingsOf = ({ image, platforms }: NewImage): Findings => ({
+  platforms: { images: { [digestOf(image) ?? image]: platforms } },
 });
 
-const findingsOf = ({ image, platforms }: NewImage): PlatformFindings => ({
-  images: { [digestOf(image) ?? image]: platforms },
-});
-
-/** Returns why a deploy of this image would be refused, or null. */
+/** Returns why this image would be refused, or null. */
 export function whyUnfit(state: State, service: Service, found: NewImage): string | null {
-  const wanted = wantedOf(service, found.image);
-  return (
-    processorFault(state, wanted, findingsOf(found)) ??
-    specSizeFault(state, wanted.spec) ??
-    releaseSizeFault(state, wanted)
-  );
+  const services = [stepTo(service, found.image)];
+  const checked = checkChange(state, { origin: 'automatic', services, findings: findingsOf(found) });
+  return isFailure(checked) ? checked.message : null;
 }
 
 export function releaseImage(state: State, services: readonly Service[], found: NewImage): void {
   const { image } = found;
-  beginCommand(state);
-  for (const one of services) storePlatforms(state, one.id, wantedOf(one, image), findingsOf(found));
-  const specs = new Map<Service, ServiceSpec>([
-    ...services.map((one) => [one, wantedOf(one, image).spec] as const),
-    ...followersOf(state, services).map((one) => [one, forced(one)] as const),
-  ]);
-  const stamps = new Map([...specs.keys()].map((one) => [one.name, lastStamp(state, one) + 1]));
+  const all = [...services, ...followersOf(state, services)];
+  const stamps = new Map(all.map((one) => [one.name, lastStamp(state, one) + 1]));
   const stampOf = (name: string): Hlc => stamps.get(name) ?? 0;
-  for (const [held, spec] of specs) {
+  const steps = all.map((held): Step => {
+    const spec = services.includes(held) ? withImage(held.spec, image) : forced(held);
     const awaits = dependenciesAmong(state, held, new Set(stamps.keys())).map(
       ({ service, condition, required }) => ({ service, condition, required, since: stampOf(service) }),
     );
+    return { held, spec, awaits, stamp: stampOf(held.name) };
+  });
+  const findings = findingsOf(found);
+  beginCommand(state);
+  // The next check of the tag records the reason of a refusal.
+  if (isFailure(applyChange(state, { origin: 'automatic', services: steps, findings }))) return;
+  for (const held of services) storePlatforms(state, held.id, stepTo(held, image), findings.platforms);
+  for (const held of all) {
     const own = services.includes(held) ? [digestOf(image) ?? ''] : [];
     const tried = [...own, ...(held.auto?.tried ?? [])].slice(0, MAX_TRIED);
-    writingAsOf(state, stampOf(held.name), () => {
-      writeGroup(state, held.id, AUTO_GROUP, {
-        image,
-        at: Math.floor(state.wall),
-        tried,
-      } satisfies AutoValue);
-      writeRelease(state, held, spec, awaits);
-    });
+    const value: AutoValue = { image, at: Math.floor(state.wall), tried };
+    writingAsOf(state, stampOf(held.name), () => writeGroup(state, held.id, AUTO_GROUP, value));
   }
 }

@@ -1,6 +1,9 @@
 /** Takes an automatic update back as a whole once one of its services has failed (rule I3). */
+
 import { imageOf, runsToEnd } from '../autoupdate/sets.ts';
+import { applyChange } from '../change/apply.ts';
 import { isOfRequests } from '../domains/requests.ts';
+import type { Step } from '../guards/change.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { obstacleToReturn } from '../placement/return.ts';
 import { isStopped, keepsData, updateFailures, wantedClaims } from '../placement/rollout-rows.ts';
@@ -10,7 +13,6 @@ import { writeReturn } from '../reconcile/rollout.ts';
 import { MAX_LINE } from '../records/claim.ts';
 import { currentGeneration, type Generation } from '../records/generation.ts';
 import { isComplete } from '../records/rollout.ts';
-import { writingAsOf } from '../records/write.ts';
 import { isSameRelease, keptDespite } from '../services/auto-release.ts';
 import { keptGenerations } from '../services/history.ts';
 import { droppedImage } from '../services/next-release.ts';
@@ -21,7 +23,6 @@ import { shorten } from '../shared/shorten.ts';
 import type { State } from '../state.ts';
 import { stampedAt } from '../time.ts';
 import { lastStamp } from './auto-release.ts';
-import { dropRelease } from './release.ts';
 
 const isInPlace = ({ table }: State, { id, auto }: Service): boolean =>
   auto?.stamp === stampedAt(currentGeneration(table, id));
@@ -43,7 +44,13 @@ export function reviewRelease(state: State, service: Service): void {
   const [failure] = all.flatMap((one) => failureOf(state, one, all) ?? []);
   if (isWaiting(service)) {
     const isOver = all.some((one) => (isInPlace(state, one) && one.back) || isWithdrawn(state, one));
-    if (isOver) writingAsOf(state, lastStamp(state, service) + 1, () => dropRelease(state, service));
+    const drop: Step = {
+      held: service,
+      spec: service.spec,
+      part: 'drop',
+      stamp: lastStamp(state, service) + 1,
+    };
+    if (isOver) applyChange(state, { origin: 'automatic', services: [drop] });
     return;
   }
   // A migration must not be interrupted, and the former one must not run on the new data.

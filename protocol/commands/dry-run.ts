@@ -3,6 +3,7 @@
  * real deploy.
  */
 
+import { putInPlace } from '../change/release.ts';
 import { isLost } from '../claims/status.ts';
 import { reasonText } from '../claims/texts.ts';
 import type { Failure } from '../contract/errors.ts';
@@ -27,7 +28,6 @@ import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
-import { putInPlace } from './release.ts';
 import { readOnlyRefusal } from './state.ts';
 
 export function planDeploy(

@@ -32,7 +32,8 @@ export function editService(
   const isChanged = results.some(({ result }) => result === 'updated');
   if (held && edit !== 'new') writeEdit(state, held.id, isChanged ? held.spec : earlier, edit.isRollback);
   const notes = services.flatMap((spec) => portNotes(state, spec));
-  return results.map((result) => ({ ...result, notes: [...(result.notes ?? []), ...notes] }));
+  results[0]?.notes?.push(...notes);
+  return results;
 }
 
 /** Gives a number to each port that is to open on every host and has none. A port keeps the number that it got before. */

@@ -1,34 +1,23 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
-import type { Failure } from '../contract/errors.ts';
+
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { homeOf, isCreated } from '../data/volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../data/volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../data/volumes/search.ts';
+import { howToKeep } from '../guards/other-folder.ts';
 import type { Command } from '../input.ts';
 import { hostName, sortedNames } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { listVolumes } from '../queries/volumes.ts';
+import { serviceNamed } from '../services/find.ts';
+import { imageIn } from '../services/image.ts';
 import { isGlobal, type Service, shortName } from '../services/read.ts';
-import { failure } from '../shared/errors.ts';
 import { fewOf } from '../shared/few-of.ts';
 import { isFolder } from '../shared/folder.ts';
 import { repositoryOf } from '../shared/image-name.ts';
 import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
-import { imageIn, serviceNamed } from './pin.ts';
-
-/** Refuses a deploy with an `external` volume that no host has, as Compose does. A misspelt name would start a database empty. */
-export function refuseAbsent(state: State, { absent = [], silent }: VolumeFindings): Failure | null {
-  const [name] = absent;
-  if (name === undefined) return null;
-  const hosts = sortedNames(state, silent);
-  const unsure = hosts.length > 0 ? ` that answered (${hosts.join(', ')} did not)` : '';
-  return failure(
-    'BAD_SPEC',
-    `external volume ${name} exists on no host${unsure}: correct its name, or run \`docker volume create ${name}\` on a host to begin empty`,
-  );
-}
 
 /**
  * Returns the notes on data that the deployed services leave aside, by service name. Call this before the command writes its rows.
@@ -52,12 +41,6 @@ export function formerNameNotes(state: State, command: Command): Map<string, str
   }
   return notes;
 }
-
-/** Tells how a compose file mounts existing data. */
-export const howToKeep = (volume: string): string =>
-  isFolder(volume)
-    ? `mount ${volume} to keep the data`
-    : `write \`name: ${volume}\` at the volume to keep the data`;
 
 /** Tells of each path at which a service gets another volume in place of one with data. `told`: paths that have a note already. */
 export function swapNotes(

@@ -1,4 +1,4 @@
-/** Turns encryption between hosts on or off, and refuses networks that ask for it while the mesh cannot give it. */
+/** Turns encryption between hosts on or off. */
 
 import type { Failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
@@ -8,8 +8,6 @@ import { isEncrypted } from '../network/encrypted.ts';
 import { networksNeedingEncryption } from '../network/needs-encryption.ts';
 import { put } from '../objects/store.ts';
 import { encryption } from '../objects/types/encryption.ts';
-import { encryptionInfo, unmetText } from '../queries/encryption.ts';
-import { mixedText } from '../shared/encryption.ts';
 import { failure } from '../shared/errors.ts';
 import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
@@ -40,20 +38,5 @@ function refuseOff(state: State): Failure | null {
   return failure(
     'BUSY',
     `encryption stays on for the option \`encrypted\` of ${fewOf(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
-  );
-}
-
-/** Refuses networks with the option `encrypted` unless their traffic would be. Those that exist already wait for no pair. */
-export function refuseUnencrypted(state: State, networks: readonly string[]): Failure | null {
-  if (networks.length === 0) return null;
-  const unmet = unmetText(state, networks);
-  if (unmet !== null) return failure('NOT_ALLOWED', `${unmet} first`);
-  const present = networksNeedingEncryption(state);
-  const added = networks.filter((name) => !present.includes(name));
-  const info = encryptionInfo(state);
-  if (added.length === 0 || info.pairs.every(({ isAway }) => isAway)) return null;
-  return failure(
-    'BUSY',
-    `the option \`encrypted\` of ${fewOf(added)} would not hold, since ${mixedText(info)}`,
   );
 }

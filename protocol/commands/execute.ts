@@ -1,8 +1,8 @@
 /** Executes a command by writing rows. The answer waits for the disk, and briefly for neighbours (rule R9). */
 
+import { chooseHomes } from '../change/homes.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
-import type { ServiceSpec } from '../contract/spec.ts';
 import { noteHeld } from '../data/standby/keeper.ts';
 import { noteSent } from '../data/standby/sender.ts';
 import { takeOver } from '../data/standby/take-over.ts';
@@ -10,20 +10,14 @@ import { noteArrived } from '../data/volumes/arrived.ts';
 import { noteAside } from '../data/volumes/aside.ts';
 import { giveUpCopy, noteGone } from '../data/volumes/home.ts';
 import { writeHostnames } from '../data/volumes/hostnames.ts';
-import { replicaNotes } from '../data/volumes/replicas.ts';
-import { refuseSeveral, silenceNotes } from '../data/volumes/search.ts';
 import { happened } from '../events.ts';
 import type { Command, RequestId } from '../input.ts';
 import { invariant } from '../invariants.ts';
 import { clockOffsets } from '../membership/clocks.ts';
 import { publishHost } from '../membership/self.ts';
 import { hostName } from '../membership/view.ts';
-import { serviceInfo } from '../queries/services.ts';
-import { checkStored } from '../services/check.ts';
-import { findService, isFailure } from '../services/find.ts';
-import { readService, scaledTo } from '../services/read.ts';
-import { scheduleFault } from '../services/schedule.ts';
-import { beginCommand, writeMode } from '../services/write.ts';
+import { isFailure } from '../services/find.ts';
+import { beginCommand } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
 import { limited } from '../shared/rights.ts';
 import { emit, type State } from '../state.ts';
@@ -32,21 +26,17 @@ import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts
 import { refuseChanges } from '../users/changes.ts';
 import { awaitStored } from './ack.ts';
 import { acceptTakeover, revertTo } from './aside.ts';
-import { refuseClones } from './clones.ts';
 import { copyOf } from './copy-state.ts';
-import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
 import { editCluster } from './edit-cluster.ts';
 import { editFile } from './edit-file.ts';
 import { editService } from './edit-service.ts';
-import { addDataNotes, formerNameNotes, refuseAbsent } from './empty-start.ts';
-import { refuseExpiry, volumeRecorder } from './expiry.ts';
+import { addDataNotes, formerNameNotes } from './empty-start.ts';
+import { volumeRecorder } from './expiry.ts';
 import { expose, unexpose } from './expose.ts';
 import { removeFile, setFile } from './files.ts';
-import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
 import { setGuest } from './guests.ts';
 import { recordHandovers } from './handovers.ts';
-import { chooseHomes } from './homes.ts';
 import { editHost, labelHost, setAvailability } from './host-settings.ts';
 import { executeOnInvites } from './invites.ts';
 import { leave } from './leave.ts';
@@ -54,7 +44,6 @@ import { moveVolumes } from './move.ts';
 import { dismissRisks, muteTroubles } from './mutes.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
 import { putObject, removeObject } from './objects.ts';
-import { refuseOtherFolder } from './other-folder.ts';
 import { removeServices, removeStack } from './remove.ts';
 import { removeHosts } from './remove-host.ts';
 import { completeResults } from './renewal.ts';
@@ -63,11 +52,10 @@ import { loseVolume, restoreSuccessions } from './restore.ts';
 import { runJob } from './run-job.ts';
 import { deployRecorder, storeStackFile } from './stack-records.ts';
 import { rollbackStack } from './stack-rollback.ts';
-import { addStandbyNotes, refuseStandbys } from './standbys.ts';
+import { addStandbyNotes } from './standbys.ts';
 import { startServices, stopServices } from './stop.ts';
-import { refuseTags } from './tags.ts';
 import { refuseBesideTooOld } from './too-old.ts';
-import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
+import { rollbackService, scaleService, updateService } from './update.ts';
 import { addUser, removeUser } from './users.ts';
 import { forgetVolume, useVolume } from './volumes.ts';
 
@@ -111,15 +99,7 @@ export function carryOut(state: State, given: Decision): unknown | Failure {
 
 function write(state: State, command: Decision): unknown | Failure {
   const findings = 'volumes' in command ? command.volumes : undefined;
-  const refusal =
-    refuseNow(state, command) ??
-    refuseBesideTooOld(state, command) ??
-    refuseClones(state, command) ??
-    refuseExpiry(state, command) ??
-    (findings ? (refuseAbsent(state, findings) ?? refuseSeveral(state, findings)) : null) ??
-    refuseOtherFolder(state, command) ??
-    refuseStandbys(state, command) ??
-    refuseApart(state, command);
+  const refusal = refuseNow(state, command) ?? refuseBesideTooOld(state, command);
   if (refusal) return refusal;
   const former = formerNameNotes(state, command);
   const recorders = [deployRecorder(state, command), volumeRecorder(state, command)];
@@ -262,17 +242,13 @@ type OnServices = Of<
 function executeOnServices(state: State, command: OnServices | OnVolume): unknown | Failure {
   switch (command.command) {
     case 'deploy':
-      return restartAfterDeploy(
-        state,
-        refuseTags(state, command) ??
-          (command.edit ? editService(state, command, command.edit) : deploy(state, command)),
-      );
+      return command.edit ? editService(state, command, command.edit) : deploy(state, command);
     case 'scale':
-      return scale(state, command);
+      return scaleService(state, command);
     case 'update':
-      return restartAfterUpdate(state, refuseTags(state, command) ?? updateService(state, command));
+      return updateService(state, command);
     case 'rollback':
-      return restartAfterUpdate(state, rollbackService(state, command));
+      return rollbackService(state, command);
     case 'rollbackStack':
       return rollbackStack(state, command);
     case 'storeStackFile':
@@ -327,24 +303,4 @@ function sayGoodbye(state: State): null {
   state.membership.isAway = true;
   publishHost(state);
   return null;
-}
-
-function scale(
-  state: State,
-  { service: name, replicas, version, volumes }: Extract<Command, { command: 'scale' }>,
-): unknown | Failure {
-  const service = findService(state, name);
-  if (isFailure(service)) return service;
-  const refusal = staleRefusal(service, version) ?? scalingRefusal(service);
-  if (refusal) return refusal;
-  const mode = scaledTo(service.spec, replicas);
-  const spec: ServiceSpec = { ...service.spec, Mode: mode };
-  const checked = checkStored({ ...spec, Name: service.ownName });
-  if ('why' in checked) return failure('BAD_SPEC', checked.why);
-  const fault = scheduleFault(state.calendar, spec);
-  if (fault) return failure('BAD_SPEC', fault);
-  writeMode(state, service.id, mode);
-  const after = readService(state.table, service.id);
-  const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];
-  return after ? { ...serviceInfo(state, after), notes } : failure('NOT_FOUND', `no such service: ${name}`);
 }

@@ -1,10 +1,8 @@
 /** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
 
-import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
-import type { ServiceSpec } from '../contract/spec.ts';
-import { foundVolumes, isFresh, isUnanswered, recordedVolumes } from '../data/volumes/fresh.ts';
-import { isOfSource, madeOf } from '../data/volumes/of-slot.ts';
+import { foundVolumes, isFresh, plainVolumes } from '../data/volumes/fresh.ts';
+import { isOfSource } from '../data/volumes/of-slot.ts';
 import { specsAfter } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
 import { list, put, read, remove } from '../objects/store.ts';
@@ -12,53 +10,12 @@ import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../objects/types/s
 import { minuteText } from '../queries/domains.ts';
 import { membersOf } from '../queries/stacks.ts';
 import { jobTime } from '../schedules/ticks.ts';
-import { failure } from '../shared/errors.ts';
-import { EXTERNAL_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
+import { ONE_OFF_LABEL } from '../shared/labels.ts';
 import { limited } from '../shared/rights.ts';
 import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
-import { UNANSWERED } from '../users/changes.ts';
-import { serviceNamed } from './pin.ts';
 
 const NONE: StackVolumes = { volumes: [], expiry: null };
-
-/** Leaves out external volumes, and those whose files lie elsewhere. */
-const plainVolumes = (spec: ServiceSpec): string[] =>
-  madeOf(spec).flatMap(([name, made]) =>
-    made || spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(name) ? [] : name,
-  );
-
-export function refuseExpiry(state: State, command: Command): Failure | null {
-  if (command.command !== 'deploy') return null;
-  if (command.handovers && read(state, stackVolumes, command.stack ?? '')?.expiry)
-    return failure(
-      'BAD_REQUEST',
-      `${command.stack} expires, and would delete the project's data: choose another name`,
-    );
-  if (!command.expiresMs) return null;
-  const { stack, volumes: findings } = command;
-  if (stack === null || command.exact)
-    return failure('BAD_REQUEST', 'only the deploy of a stack can expire: name it');
-  const held = read(state, stackVolumes, stack) ?? NONE;
-  const isThere =
-    membersOf(state, stack).length > 0 ||
-    specsAfter(state, command).some(({ Name }) => serviceNamed(state, Name));
-  const exists = (source: string): boolean =>
-    !(held.expiry && held.volumes.includes(source)) &&
-    (recordedVolumes(state, source).length > 0 ||
-      foundVolumes(findings).some((name) => isOfSource(source, name)));
-  const volume = isThere ? undefined : specsAfter(state, command).flatMap(plainVolumes).find(exists);
-  const fault =
-    isThere && !held.expiry
-      ? `${stack} exists without --expires`
-      : volume && `the volume ${volume} exists already`;
-  if (fault)
-    return failure(
-      'BAD_REQUEST',
-      `${fault}, and no expiry may take its data: leave out --expires, or choose another name for the stack`,
-    );
-  return isUnanswered(state, findings) ? UNANSWERED : null;
-}
 
 /** Returns how long the stack lives from now on; null: for ever. */
 function lifetimeOf(state: State, command: Command, stack: string, { expiry }: StackVolumes): number | null {

@@ -1,11 +1,12 @@
 /** Gives services the versions of their configs and secrets, and removes such files. */
 
-import type { DeployResult } from '../contract/api.ts';
+import { applyChange, withRestarted } from '../change/apply.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { FileKind } from '../contract/files.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import { type Use, usesOf, withVersions } from '../files/uses.ts';
+import type { Step } from '../guards/change.ts';
 import type { Command } from '../input.ts';
 import { newestOf, readVersion, versions } from '../objects/files/versions.ts';
 import { FILE_TYPES } from '../objects/index.ts';
@@ -13,15 +14,12 @@ import { remove } from '../objects/store.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { fileInfo } from '../queries/files.ts';
 import { changesOf } from '../services/changes.ts';
-import { notFound } from '../services/find.ts';
-import { GROUPS, isJob, type Service } from '../services/read.ts';
-import { writeChanges } from '../services/write.ts';
+import { isFailure, notFound } from '../services/find.ts';
+import { isJob, type Service } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
 import { hint } from '../shared/nearest.ts';
 import type { State } from '../state.ts';
-import { restartAfterDeploy } from './followers.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
-import { amendRelease } from './release.ts';
 
 /**
  * Returns the specification with a version id for each config and secret: the new version if the command
@@ -52,14 +50,6 @@ export function chooseVersions(
   );
 }
 
-/** Returns why a service cannot roll back to this specification, or null. */
-export function refuseLostFiles({ table }: State, spec: ServiceSpec): Failure | null {
-  const lost = usesOf(spec).find(({ id }) => !readVersion(table, id));
-  return lost
-    ? failure('BAD_REQUEST', `${spec.Name}: the ${lost.kind} ${lost.name} of that version is no longer kept`)
-    : null;
-}
-
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
 /** Stores one file. All services that use it get the new version, one task after the other. */
@@ -67,41 +57,29 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   const prepared = prepareFiles(state, [file], stack);
   if ('code' in prepared) return prepared;
   const before = newestOf(state.table, file.kind, file.name);
-  prepared.write();
+  const id = prepared.ids.get(keyOf(file)) ?? '';
+  const choose = (use: Use): string => (keyOf(use) === keyOf(file) ? id : use.id);
+  const users = [...state.services.values()].filter(
+    (service) => !isOneOff(service) && !keepsFiles(state, service),
+  );
+  const services = users.flatMap((service) => stepTo(service, choose) ?? []);
+  const applied = applyChange(state, { origin: 'secret', services, files: prepared });
+  if (isFailure(applied)) return applied;
   const { ends } = FILE_TYPES[file.kind];
   if (ends) remove(state, ends, file.name);
-  const id = prepared.ids.get(keyOf(file)) ?? '';
   if (id !== before?.id) tellFile(state, file, before ? 'updated' : 'created');
-  const updated: DeployResult[] = [];
-  for (const service of state.services.values()) {
-    if (isOneOff(service) || keepsFiles(state, service)) continue;
-    const { changed, changes } = giveVersions(state, service, (use) =>
-      keyOf(use) === keyOf(file) ? id : use.id,
-    );
-    if (changed.length > 0)
-      updated.push({ service: service.name, id: service.id, result: 'updated', changed, changes, notes: [] });
-  }
   const version = readVersion(state.table, id);
-  return version
-    ? { ...fileInfo(state, version), updated: restartAfterDeploy(state, updated) }
-    : failure('INTERNAL', 'not stored');
+  if (!version) return failure('INTERNAL', 'not stored');
+  return { ...fileInfo(state, version), updated: withRestarted(applied) };
 }
 
 /** Changes the present release if it has such a file, and otherwise the release that waits (rule C27). */
-function giveVersions(
-  state: State,
-  service: Service,
-  choose: (use: Use) => string,
-): { changed: string[]; changes: string[] } {
-  const spec = withVersions(service.spec, choose);
-  const changes = changesOf(service.spec, spec);
-  if (changes.length > 0)
-    return { changes, changed: writeChanges(state, service.id, { ...spec, Name: service.ownName }) };
-  const waiting = service.next?.spec;
-  if (!waiting || usesOf(waiting).every((use) => choose(use) === use.id)) return { changed: [], changes };
-  const amended = withVersions(waiting, choose);
-  amendRelease(state, service, amended);
-  return { changed: [GROUPS.task], changes: changesOf(waiting, amended) };
+function stepTo(held: Service, choose: (use: Use) => string): Step | null {
+  const spec = withVersions(held.spec, choose);
+  if (changesOf(held.spec, spec).length > 0) return { held, spec };
+  const waiting = held.next?.spec;
+  if (!waiting || usesOf(waiting).every((use) => choose(use) === use.id)) return null;
+  return { held, spec: withVersions(waiting, choose), part: 'waiting' };
 }
 
 /** A job that has its files runs only once, and must not begin again because a password has changed. A scheduled job needs the new one. */

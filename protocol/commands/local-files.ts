@@ -1,5 +1,6 @@
 /** Keeps a task from getting an empty folder in place of files that the machine of the command line has (rule D6). */
 
+import { putInPlace } from '../change/release.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { LocalFile } from '../contract/local-files.ts';
 import type { DeployResult } from '../contract/results.ts';
@@ -21,7 +22,6 @@ import { slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
-import { putInPlace } from './release.ts';
 
 /** A file or folder of the client, with the answers of the hosts about its path. */
 export interface Compared extends LocalFile {

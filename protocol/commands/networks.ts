@@ -4,6 +4,7 @@ import type { NetworkInput } from '../contract/backup.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
+import { refuseUnencrypted } from '../guards/encryption.ts';
 import { put, read, remove } from '../objects/store.ts';
 import { network } from '../objects/types/network.ts';
 import { attachableOf } from '../services/attachments.ts';
@@ -13,7 +14,6 @@ import { ATTACHABLE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { BUILT_IN, meshNetworksOf } from '../swarm/networks.ts';
 import { inUse, missing } from '../swarm/objects.ts';
-import { refuseUnencrypted } from './encryption.ts';
 
 /** Services may be on the network already, as when `docker stack deploy` follows `shoal deploy`. */
 export function createNetwork(state: State, wanted: NetworkInput): Failure | null {

@@ -1,6 +1,7 @@
 /** Checks the files of a command, and chooses the versions that they become. Nothing is written before the whole command is checked. */
 
 import type { Failure } from '../contract/errors.ts';
+import type { FileKind } from '../contract/files.ts';
 import { type Content, readContent, writeVersion } from '../objects/files/content.ts';
 import { unneededVersions } from '../objects/files/needed.ts';
 import { newestOf, type Version, versions } from '../objects/files/versions.ts';
@@ -21,6 +22,7 @@ const MAX_MESH_BYTES = 16 * 1024 * 1024;
 export interface Prepared {
   /** by kind and name */
   ids: ReadonlyMap<string, string>;
+  has(kind: FileKind, name: string): boolean;
   write(): void;
 }
 
@@ -49,6 +51,7 @@ export function prepareFiles(
   if (full !== null) return failure('BAD_REQUEST', full);
   return {
     ids,
+    has: (kind, name) => ids.has(keyOf({ kind, name })),
     write() {
       for (const { id } of ended ?? []) removeService(state, id);
       for (const { id, content } of added) writeVersion(state, id, content, stack);

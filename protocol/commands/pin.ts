@@ -5,28 +5,12 @@
 
 import type { ServiceSpec } from '../contract/spec.ts';
 import { runningClaims } from '../placement/slots.ts';
+import type { TagFindings } from '../queries/tags.ts';
+import { imageIn, isFixed, isOfTag, withImage } from '../services/image.ts';
 import type { Service } from '../services/read.ts';
-import { digestOf, familiarImage, isImageId, withoutDigest } from '../shared/image-name.ts';
+import { familiarImage, withoutDigest } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
-
-/**
- * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as `linux/amd64` and
- * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
- * `isPresent`: it has the image, from wherever.
- */
-export type TagFinding =
-  { digest: string; platforms?: string[] } | { why: string; isLocal: boolean; isPresent?: boolean };
-/** findings by image name, as written in the command */
-export type TagFindings = Record<string, TagFinding>;
-
-export const serviceNamed = (state: State, name: string): Service | undefined =>
-  [...state.services.values()].find((service) => service.name === name);
-
-export const isFixed = (image: string): boolean => digestOf(image) !== null || isImageId(image);
-export const imageIn = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
-export const isOfTag = (image: string, tag: string): boolean =>
-  familiarImage(withoutDigest(image)) === familiarImage(tag);
 
 export interface Settled {
   spec: ServiceSpec;
@@ -74,12 +58,6 @@ function noteOf(
   const tag = familiarImage(withoutDigest(image));
   if (isFixed(image)) return `${Name} keeps its present release of ${tag} (${why})`;
   return isLocal ? null : `${Name}: each host runs the ${tag} that it has or can pull (${why})`;
-}
-
-export function withImage(spec: ServiceSpec, Image: string): ServiceSpec {
-  const { TaskTemplate } = spec;
-  const ContainerSpec = { ...TaskTemplate.ContainerSpec, Image };
-  return { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec } };
 }
 
 /** True if all containers of the service run this digest; null if some hosts do not report their image. */

@@ -1,9 +1,9 @@
 /** Removes services, or all of a stack. The data of their volumes stays. */
+import { applyChange } from '../change/apply.ts';
 import type { Failure } from '../contract/errors.ts';
 import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
 import { findService, findStack, isFailure } from '../services/find.ts';
 import type { Service } from '../services/read.ts';
-import { removeService } from '../services/write.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { forgetStacks } from './stack-records.ts';
@@ -30,11 +30,12 @@ export function removeStack(state: State, stack: string): { removed: string[] } 
 function remove(
   state: State,
   services: Service[],
-): { removed: string[]; volumes: string[]; outside?: string[] } {
+): { removed: string[]; volumes: string[]; outside?: string[] } | Failure {
   const volumes = volumesLeftBy(state, services);
   const outside = volumesOutside(state, volumes);
+  const applied = applyChange(state, { origin: 'remove', services: [], removed: services });
+  if (isFailure(applied)) return applied;
   forgetStacks(state, services);
-  for (const service of services) removeService(state, service.id);
   return {
     removed: services.map((service) => service.name),
     volumes,

@@ -1,4 +1,7 @@
-/** Finds the services whose containers a deploy renews, and completes the results of commands that make releases. */
+/** Runs failed tasks again, and completes the results of commands that make releases. */
+
+import { DROPPED } from '../change/release.ts';
+import { renewed } from '../change/renewal.ts';
 import type { DeployResult, Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
@@ -7,25 +10,12 @@ import { wantedClaims } from '../placement/rollout-rows.ts';
 import { lastingSlots } from '../placement/slots.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../services/read.ts';
-import { groupsToWrite, writeGroup } from '../services/write.ts';
-import { makesVersion } from '../shared/standing.ts';
+import { writeGroup } from '../services/write.ts';
 import type { State } from '../state.ts';
-import type { Deployed } from './addresses.ts';
-import { DROPPED, type Renewal } from './release.ts';
-
-export const renewalOf = (state: State, given: readonly Deployed[], found: Renewal['found']): Renewal => ({
-  names: new Set(
-    given.flatMap(({ held, spec }) =>
-      held && makesVersion(groupsToWrite(state, held.id, spec)) ? spec.Name : [],
-    ),
-  ),
-  added: new Set(given.flatMap(({ held, spec }) => (held ? [] : spec.Name))),
-  since: state.meta.hlc,
-  found,
-});
+import type { Hlc } from '../time.ts';
 
 /** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
-export function pruneNotes(state: State, results: readonly DeployResult[], { since }: Renewal): string[] {
+export function pruneNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
   const waiting = results.find(({ id }) =>
     nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
   );
@@ -43,13 +33,6 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
       wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
     );
   return hasFailed ? renewed(state, held, spec) : spec;
-}
-
-/** Returns the specification so that it replaces the containers, if it does not do that anyway. */
-export function renewed(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
-  if (makesVersion(groupsToWrite(state, held.id, spec))) return spec;
-  const { TaskTemplate } = spec;
-  return { ...spec, TaskTemplate: { ...TaskTemplate, ForceUpdate: (TaskTemplate.ForceUpdate ?? 0) + 1 } };
 }
 
 /** Adds its release to each result, and stores how long the command wants new tasks watched (rule C28). */

@@ -10,7 +10,7 @@ import { isScratchPath } from '../data/volumes/unnamed.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
-import { isFailure } from '../services/find.ts';
+import { isFailure, serviceNamed } from '../services/find.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import { isAnonymous, type Mount, mounts } from '../services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../services/read.ts';
@@ -21,7 +21,6 @@ import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { readStored } from '../wire/shape.ts';
 import { planDeploy } from './dry-run.ts';
-import { serviceNamed } from './pin.ts';
 
 export type StackDeploy = Extract<Command, { command: 'deploy' }> & { stack: string };
 

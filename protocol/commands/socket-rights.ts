@@ -1,21 +1,12 @@
-/** Tells operators what a service may do through `docker.sock`, and refuses a limit that would not hold (rule A3). */
+/** Tells operators what a service may do through `docker.sock` (rule A3). */
 
 import type { ServiceSpec } from '../contract/spec.ts';
 import { asksReadOnly, isDockerSocket, mountsOf } from '../services/options/mesh-socket.ts';
 import type { Mount } from '../services/options/mounts.ts';
 import { cleanPath } from '../shared/folder.ts';
-import { ENGINE_SOCKET_LABEL, SOCKET_LABEL } from '../shared/labels.ts';
+import { SOCKET_LABEL } from '../shared/labels.ts';
 
 const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
-
-export function socketFault(spec: ServiceSpec): string | null {
-  if (!asksReadOnly(labelsOf(spec))) return null;
-  if (labelsOf(spec)?.[ENGINE_SOCKET_LABEL] === 'true')
-    return `service ${spec.Name}: the engine's own socket cannot be read-only: remove engine-socket or socket`;
-  return mountsOf(spec).some(isDockerSocket)
-    ? null
-    : `service ${spec.Name}: ${SOCKET_LABEL} limits a bind mount of /var/run/docker.sock: add that mount`;
-}
 
 /** Folders of a host that contain the engine's or the agent's socket. */
 const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;

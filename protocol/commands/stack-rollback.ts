@@ -1,14 +1,15 @@
 /** Takes back the containers of a stack's last deploy (rule C51). */
 
 import { runsToEnd } from '../autoupdate/sets.ts';
+import { applyChange, withRestarted } from '../change/apply.ts';
+import { DROPPED } from '../change/release.ts';
 import type { Failure } from '../contract/errors.ts';
-import type { DeployResult, Wanted } from '../contract/results.ts';
+import type { Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { StackRollback } from '../contract/stacks.ts';
 import { writesData } from '../data/volumes/of-slot.ts';
 import { unnamedOf } from '../data/volumes/unnamed.ts';
-import { bypassOf } from '../domains/access/guards.ts';
-import { happened } from '../events.ts';
+import { refuseLostFiles } from '../guards/lost-files.ts';
 import type { Command } from '../input.ts';
 import { read } from '../objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../objects/types/stack-deploys.ts';
@@ -18,16 +19,14 @@ import { entriesOf } from '../records/table.ts';
 import { changesOf } from '../services/changes.ts';
 import { findStack, isFailure } from '../services/find.ts';
 import { versionNumbered, versionsOf, withMade } from '../services/history.ts';
-import { type Awaited, NEXT_GROUP } from '../services/next-release.ts';
+import type { Awaited } from '../services/next-release.ts';
 import { isAtStop, portsOf, readService, type Service } from '../services/read.ts';
 import { checkOf } from '../shared/check.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { swapNotes } from './empty-start.ts';
-import { refuseLostFiles } from './files.ts';
-import { restartAfterDeploy } from './followers.ts';
-import { DROPPED, dropRelease, writeRelease } from './release.ts';
+import { tellRollback } from './update.ts';
 
 type Touched = StoredDeploy['services'][number];
 
@@ -168,28 +167,25 @@ export function rollbackStack(
       'NOT_ALLOWED',
       `${plan.asks.join(', ')} would get another image or other mounts for the same data: confirm that with force`,
     );
-  const open = steps.find(({ spec }) => spec && bypassOf(spec))?.spec;
-  if (open) return failure('BAD_SPEC', `the former version of ${open.Name}: ${bypassOf(open)}`);
-  const results = steps.map((step, at): DeployResult => {
-    const { service, spec } = step;
-    const { id, name } = service;
-    const about = { service: name, id, result: 'updated', changes: plan.returns[at]?.changes ?? [] } as const;
-    if (!spec) return { ...about, changed: dropRelease(state, service) ? [NEXT_GROUP] : [] };
-    const cause = about.changes.join(', ');
-    happened(state, {
-      kind: 'service.rolled-back',
-      service: name,
-      serviceId: id,
-      host: null,
-      by: state.self,
-      cause,
-    });
-    const changed = writeRelease(state, service, spec, awaitedBy(state, step, steps));
-    return { ...about, changed, notes: swapNotes(state, service.spec, spec) };
-  });
   const members = [...state.services.values()];
-  const all = restartAfterDeploy(state, results, (one) => runsOnce(state, one, members));
-  const services = (isFailure(all) ? [] : all).flatMap((result) => {
+  const applied = applyChange(state, {
+    origin: 'rollback',
+    services: steps.map((step) => {
+      const { service: held, spec } = step;
+      return spec
+        ? { held, spec, awaits: awaitedBy(state, step, steps) }
+        : { held, spec: held.spec, part: 'drop' };
+    }),
+    spares: (service) => runsOnce(state, service, members),
+  });
+  if (isFailure(applied)) return applied;
+  for (const [at, { service, spec }] of steps.entries()) {
+    const result = applied.results[at]!;
+    if (!spec) continue;
+    tellRollback(state, result);
+    result.notes?.push(...swapNotes(state, service.spec, spec));
+  }
+  const services = withRestarted(applied).flatMap((result) => {
     const after = readService(state.table, result.id);
     return after ? { result, spec: after.next?.spec ?? after.spec } : [];
   });

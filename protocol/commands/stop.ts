@@ -1,4 +1,5 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
+import { applyChange } from '../change/apply.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { Wanted } from '../contract/results.ts';
 import { holdersOf } from '../data/volumes/home.ts';
@@ -9,7 +10,7 @@ import { dataOf } from '../placement/stopped-data.ts';
 import { serviceInfo } from '../queries/services.ts';
 import { findServices, isFailure } from '../services/find.ts';
 import { idOfName, isAtStop, releaseOf, type Service, STOPPED_GROUP } from '../services/read.ts';
-import { writeLabel } from '../services/write.ts';
+import { withLabels } from '../services/write.ts';
 import { fewOf } from '../shared/few-of.ts';
 import { isFolder } from '../shared/folder.ts';
 import { STOPPED_LABEL } from '../shared/labels.ts';
@@ -31,7 +32,7 @@ export function stopServices(state: State, names: readonly string[]): Wanted[] |
     ...updateNotes(state, services),
     ...pruneNotes(state, services),
   ];
-  return services.map((service, at) => write(state, service, true, at === 0 ? notes : []));
+  return setStopped(state, services, true, notes);
 }
 
 /** Also starts the stopped services that these depend on, for which they would wait. */
@@ -45,18 +46,29 @@ export function startServices(state: State, names: readonly string[]): Wanted[] 
       if (other && isAtStop(other)) all.add(other);
     }
   const notes = namesakeNotes(state, names, [...all]);
-  return [...all].map((service, at) => write(state, service, false, at === 0 ? notes : []));
+  return setStopped(state, [...all], false, notes);
 }
 
-/** Writes the label even if this host has it so. It may have missed the opposite command, which would otherwise win. */
-function write(state: State, service: Service, isStop: boolean, notes: string[]): Wanted {
-  const { id, name, spec } = service;
-  const isChanged = isAtStop(service) !== isStop;
-  if (isChanged || !isEverybodyAlive(state)) writeLabel(state, id, STOPPED_LABEL, isStop ? 'true' : null);
-  const outcome = isChanged
-    ? { result: 'updated' as const, changed: [STOPPED_GROUP], changes: [isStop ? 'stopped' : 'started'] }
-    : { result: 'unchanged' as const, changed: [], changes: [] };
-  return { spec, result: { service: name, id, notes, release: releaseOf(service), ...outcome } };
+function setStopped(state: State, services: Service[], isStop: boolean, notes: string[]): Wanted[] | Failure {
+  const isChanged = (service: Service): boolean => isAtStop(service) !== isStop;
+  // While a host is away, the label is written even if it is so already. That host may have taken the opposite command, which would win.
+  const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
+  const labels = { [STOPPED_LABEL]: isStop ? 'true' : undefined };
+  const applied = applyChange(state, {
+    origin: 'label',
+    services: written.map((held) => ({ held, spec: withLabels(held.spec, labels), part: 'stop' })),
+  });
+  if (isFailure(applied)) return applied;
+  return services.map((service, at) => {
+    const { id, name, spec } = service;
+    const outcome = isChanged(service)
+      ? { result: 'updated' as const, changed: [STOPPED_GROUP], changes: [isStop ? 'stopped' : 'started'] }
+      : { result: 'unchanged' as const, changed: [], changes: [] };
+    return {
+      spec,
+      result: { service: name, id, notes: at === 0 ? notes : [], release: releaseOf(service), ...outcome },
+    };
+  });
 }
 
 const isEverybodyAlive = (state: State): boolean =>

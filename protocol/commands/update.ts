@@ -1,58 +1,88 @@
-/** Changes one service, and rolls its containers back to an earlier version. */
+/** Updates and scales one service, and rolls its containers back to an earlier version. */
 
+import type { Applied } from '../change/apply.ts';
+import { applyChange } from '../change/apply.ts';
 import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { ContainerTemplate, ServiceChange, ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import { replicaNotes } from '../data/volumes/replicas.ts';
 import { silenceNotes } from '../data/volumes/search.ts';
-import { bypassOf } from '../domains/access/guards.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
-import { changesOf } from '../services/changes.ts';
-import { checkImage, checkStored } from '../services/check.ts';
+import { serviceInfo } from '../queries/services.ts';
+import { tagUsesIn } from '../queries/tags.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { historyOf, previousVersion, versionNumbered, withMade } from '../services/history.ts';
-import { NEXT_GROUP } from '../services/next-release.ts';
-import { isGlobal, type Service, scaledTo } from '../services/read.ts';
-import { scheduleFault } from '../services/schedule.ts';
-import { specSizeFault, writeChanges, writePin } from '../services/write.ts';
+import { isGlobal, readService, type Service, scaledTo } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
 import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { swapNotes } from './empty-start.ts';
-import { refuseLostFiles } from './files.ts';
 import { settleTag } from './pin.ts';
-import { refuseProcessors, storePlatforms } from './platforms.ts';
-import { DROPPED, dropRelease } from './release.ts';
+import { storePlatforms } from './platforms.ts';
 
 export function updateService(
   state: State,
-  { service: name, change, tags = {}, platforms, volumes }: Extract<Command, { command: 'update' }>,
+  command: Extract<Command, { command: 'update' }>,
 ): DeployResult | Failure {
-  const service = findService(state, name);
-  if (isFailure(service)) return service;
+  const { change, tags = {}, platforms, volumes } = command;
+  const held = findService(state, command.service);
+  if (isFailure(held)) return held;
   const refusal =
-    staleRefusal(service, change.version) ?? (change.replicas === undefined ? null : scalingRefusal(service));
+    staleRefusal(held, change.version) ?? (change.replicas === undefined ? null : scalingRefusal(held));
   if (refusal) return refusal;
-  const spec = changedSpec(service.spec, change);
-  const fault = change.image === undefined ? null : checkImage(spec);
-  if (fault) return failure('BAD_SPEC', fault);
-  const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];
-  if (change.image === undefined) return withNotes(write(state, service, spec), notes);
-  const settled = settleTag(state, service, spec, tags);
-  const wanted = { ...settled, held: service };
-  const result = refuseProcessors(state, [wanted], platforms) ?? write(state, service, settled.spec);
-  if (isFailure(result)) return result;
-  notes.push(...storePlatforms(state, service.id, wanted, platforms));
-  if (settled.pin !== null) writePin(state, service.id, settled.pin);
-  return withNotes(result, settled.note === null ? notes : [settled.note, ...notes]);
+  const given = changedSpec(held.spec, change);
+  const hasImage = change.image !== undefined;
+  const { spec, pin, note } = hasImage
+    ? settleTag(state, held, given, tags)
+    : { spec: given, pin: null, note: null };
+  const step = { held, spec, pin };
+  const findings = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
+  const applied = applyChange(state, { origin: 'update', services: [step], findings });
+  if (isFailure(applied)) return applied;
+  return resultOf(applied, [
+    ...(note === null ? [] : [note]),
+    ...silenceNotes(state, spec, volumes),
+    ...replicaNotes(state, held.spec, spec),
+    ...(hasImage ? storePlatforms(state, held.id, step, platforms) : []),
+  ]);
 }
 
-const withNotes = (result: DeployResult | Failure, notes: string[]): DeployResult | Failure =>
-  isFailure(result) ? result : { ...result, notes };
+export function scaleService(
+  state: State,
+  { service: name, replicas, version, volumes }: Extract<Command, { command: 'scale' }>,
+): unknown | Failure {
+  const held = findService(state, name);
+  if (isFailure(held)) return held;
+  const refusal = staleRefusal(held, version) ?? scalingRefusal(held);
+  if (refusal) return refusal;
+  const spec: ServiceSpec = { ...held.spec, Mode: scaledTo(held.spec, replicas) };
+  const applied = applyChange(state, {
+    origin: 'scale',
+    services: [{ held, spec, part: 'replicas' }],
+    findings: { volumes },
+  });
+  if (isFailure(applied)) return applied;
+  const { notes } = resultOf(applied, [
+    ...silenceNotes(state, spec, volumes),
+    ...replicaNotes(state, held.spec, spec),
+  ]);
+  const after = readService(state.table, held.id);
+  return after ? { ...serviceInfo(state, after), notes } : failure('NOT_FOUND', `no such service: ${name}`);
+}
+
+/** Returns the result of a change to one service, with more notes. The last one names the restarted dependants. */
+function resultOf({ results, restarted }: Applied, more: string[] = []): DeployResult {
+  const result = results[0]!;
+  const notes = [...(result.notes ?? []), ...more];
+  const names = restarted.map(({ service }) => service);
+  if (names.length > 0)
+    notes.push(`${names.join(', ')} restart${names.length === 1 ? 's' : ''} after ${result.service}`);
+  return { ...result, notes };
+}
 
 /** Refuses a change by a client that has read another version than the present one (rule R4). */
-export const staleRefusal = ({ name, version }: Service, read: number | undefined): Failure | null =>
+const staleRefusal = ({ name, version }: Service, read: number | undefined): Failure | null =>
   read === undefined || read === version
     ? null
     : failure(
@@ -60,7 +90,7 @@ export const staleRefusal = ({ name, version }: Service, read: number | undefine
         `${name} is no longer at version ${read}, it is ${version} now: read it again, then change it`,
       );
 
-export const scalingRefusal = (service: Service): Failure | null =>
+const scalingRefusal = (service: Service): Failure | null =>
   isGlobal(service.spec)
     ? failure('BAD_REQUEST', `${service.name} runs once on every host (mode global): it cannot be scaled`)
     : null;
@@ -78,23 +108,27 @@ export function rollbackService(
   const stale = staleRefusal(service, version);
   if (stale) return stale;
   // The last change is the release that still waits.
-  if (to === undefined && dropRelease(state, service))
-    return {
-      service: service.name,
-      id: service.id,
-      result: 'updated',
-      changed: [NEXT_GROUP],
-      changes: [DROPPED],
-    };
+  if (to === undefined && service.next?.spec) {
+    const dropped = applyChange(state, {
+      origin: 'rollback',
+      services: [{ held: service, spec: service.spec, part: 'drop' }],
+    });
+    return isFailure(dropped) ? dropped : resultOf(dropped);
+  }
   const made =
     to === undefined ? previousVersion(state.table, service.id) : versionNumbered(state, service.id, to);
   if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
   const spec = withMade(service.spec, made);
-  const result = refuseLostFiles(state, spec) ?? write(state, service, spec);
-  if (isFailure(result) || result.result === 'unchanged') return result;
-  const about = { service: service.name, serviceId: service.id, host: null, by: state.self };
-  happened(state, { kind: 'service.rolled-back', ...about, cause: result.changes?.join(', ') || null });
-  return { ...result, notes: [...(result.notes ?? []), ...swapNotes(state, service.spec, spec)] };
+  const applied = applyChange(state, { origin: 'rollback', services: [{ held: service, spec }] });
+  if (isFailure(applied)) return applied;
+  const result = resultOf(applied, swapNotes(state, service.spec, spec));
+  if (result.result !== 'unchanged') tellRollback(state, result);
+  return result;
+}
+
+export function tellRollback(state: State, { service, id, changes }: DeployResult): void {
+  const cause = changes?.join(', ') || null;
+  happened(state, { kind: 'service.rolled-back', service, serviceId: id, host: null, by: state.self, cause });
 }
 
 function missing(state: State, { id }: Service, to: number | undefined): string {
@@ -102,17 +136,6 @@ function missing(state: State, { id }: Service, to: number | undefined): string 
     return 'earlier version: its image and container settings have not changed since it was created';
   const numbers = historyOf(state, id).map(({ number }) => number);
   return `version ${to}: its history has ${numbers.join(', ')}`;
-}
-
-function write(state: State, service: Service, spec: ServiceSpec): DeployResult | Failure {
-  const checked = checkStored({ ...spec, Name: service.ownName });
-  if ('why' in checked) return failure('BAD_SPEC', checked.why);
-  const misfit = scheduleFault(state.calendar, spec) ?? specSizeFault(state, spec) ?? bypassOf(spec);
-  if (misfit) return failure('BAD_SPEC', misfit);
-  const changes = changesOf(service.spec, spec);
-  const changed = writeChanges(state, service.id, spec);
-  const result = changed.length > 0 ? 'updated' : 'unchanged';
-  return { service: service.name, id: service.id, result, changed, changes, notes: [] };
 }
 
 function changedSpec(spec: ServiceSpec, change: ServiceChange): ServiceSpec {

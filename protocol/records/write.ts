@@ -69,10 +69,10 @@ export function writeAt<K extends Kind>(
 }
 
 /** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since stay. */
-export function writingAsOf(state: State, stamp: Hlc, write: () => void): void {
+export function writingAsOf<T>(state: State, stamp: Hlc, write: () => T): T {
   state.out.asOf = stamp;
   try {
-    write();
+    return write();
   } finally {
     state.out.asOf = undefined;
   }

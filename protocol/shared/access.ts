@@ -63,3 +63,10 @@ export function optionsFault(text: string | undefined): string | null {
   if (wrong === undefined) return null;
   return `'${wrong.slice(0, 100)}' is none of ${PROXY_OPTIONS.join(', ')}${hint(wrong, PROXY_OPTIONS)}`;
 }
+
+export const accessOf = (spec: ServiceSpec | undefined): string | undefined =>
+  spec && writtenLabel(spec, ACCESS_LABEL);
+
+/** Lists the keys of a service's labels and of its containers' labels. */
+export const labelKeysOf = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
+  Object.keys({ ...Labels, ...TaskTemplate.ContainerSpec.Labels });

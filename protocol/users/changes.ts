@@ -6,7 +6,7 @@
 import type { Failure } from '../contract/errors.ts';
 import type { User } from '../contract/rights.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { foundVolumes, isUnanswered } from '../data/volumes/fresh.ts';
+import { foundVolumes, isUnanswered, UNANSWERED } from '../data/volumes/fresh.ts';
 import type { VolumeFindings } from '../data/volumes/search.ts';
 import { SHARES_GROUP } from '../data/volumes/strangers.ts';
 import { SUCCEEDS_GROUP } from '../data/volumes/writers.ts';
@@ -18,7 +18,6 @@ import { GROUPS, readService, type Service } from '../services/read.ts';
 import { isServiceRow } from '../services/rows.ts';
 import { withLabels } from '../services/write.ts';
 import { lockText } from '../shared/access.ts';
-import { failure } from '../shared/errors.ts';
 import { isFolder } from '../shared/folder.ts';
 import { EXTERNAL_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
 import { hasStack } from '../shared/rights.ts';
@@ -32,11 +31,6 @@ import { ownsFile, type Place, sharedThings } from './shared-things.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
 const NOTES = [PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
-
-export const UNANSWERED = failure(
-  'UNREACHABLE',
-  'a host has not said in time whether it has the new volumes already: try again',
-);
 
 /** A command of `shoal run` may have what its service has, but for ports. Its containers' label takes all domains from it. */
 function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec) {

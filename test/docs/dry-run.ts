@@ -2,14 +2,15 @@
  * Runs the real `shoal deploy --dry-run` in a folder. The core plans the deploy on a simulated mesh, so no Docker is needed. Files
  * and secrets that the reader of a page has to provide are made first.
  */
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { contentOf } from '../../agent/features/inputs/file-input.ts';
 import { parseRange } from '../../protocol/addresses/range.ts';
 import { planDeploy } from '../../protocol/commands/dry-run.ts';
-import { tagsToRead } from '../../protocol/commands/tags.ts';
 import type { Routes } from '../../protocol/contract/api.ts';
+import { tagsToRead } from '../../protocol/queries/tags.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import { commandOk, type Mesh, stateOf } from '../../sim/mesh/mesh.ts';
 import { refuse, startFakeAgent } from '../cli/fake-agent.ts';

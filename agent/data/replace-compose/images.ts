@@ -1,11 +1,12 @@
 /** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
-import { serviceNamed, settleTag } from '../../../protocol/commands/pin.ts';
+
+import { settleTag } from '../../../protocol/commands/pin.ts';
 import type { ReplacePlan } from '../../../protocol/commands/replace-compose.ts';
 import type { WaitRow } from '../../../protocol/contract/operations.ts';
 import { specsAfter } from '../../../protocol/data/volumes/search.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { pullOf } from '../../../protocol/placement/images.ts';
-import { findHost, isFailure } from '../../../protocol/services/find.ts';
+import { findHost, isFailure, serviceNamed } from '../../../protocol/services/find.ts';
 import { withoutDigest } from '../../../protocol/shared/image-name.ts';
 import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/shared/waiting.ts';
 import { ApiError } from '../../base/api-error.ts';

@@ -3,7 +3,6 @@
  * D3).
  */
 
-import { serviceNamed } from '../../../protocol/commands/pin.ts';
 import { foldersOf } from '../../../protocol/data/volumes/folders.ts';
 import {
   externalToFind,
@@ -14,6 +13,7 @@ import {
 } from '../../../protocol/data/volumes/search.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
+import { serviceNamed } from '../../../protocol/services/find.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { foldersCall } from './call-folders.ts';

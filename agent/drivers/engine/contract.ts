@@ -1,6 +1,4 @@
 import type { Readable } from 'node:stream';
-import type { TagFinding } from '../../../protocol/commands/pin.ts';
-import type { TagQuery } from '../../../protocol/commands/tags.ts';
 import type {
   ContainerOptions,
   EngineEvent,
@@ -8,6 +6,7 @@ import type {
   FolderFindings,
   Writer,
 } from '../../../protocol/engine.ts';
+import type { TagFinding, TagQuery } from '../../../protocol/queries/tags.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Counters } from './counters.ts';
 import type { DockerTarget } from './docker/connection.ts';

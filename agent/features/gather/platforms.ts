@@ -1,16 +1,14 @@
 /** Finds the platforms of a command's images: at their registries, or on the hosts if no registry has them (rule N23). */
-import { serviceNamed, type TagFindings } from '../../../protocol/commands/pin.ts';
-import {
-  foreignPlatform,
-  listedPlatforms,
-  type PlatformFindings,
-} from '../../../protocol/commands/platforms.ts';
+
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
+import type { PlatformFindings } from '../../../protocol/queries/platforms.ts';
+import { foreignPlatform, listedPlatforms } from '../../../protocol/queries/platforms.ts';
+import type { TagFindings } from '../../../protocol/queries/tags.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
 import { describeHost } from '../../../protocol/services/constraints/describe.ts';
-import { findService, isFailure } from '../../../protocol/services/find.ts';
+import { findService, isFailure, serviceNamed } from '../../../protocol/services/find.ts';
 import { isBuilt } from '../../../protocol/services/options/built.ts';
 import { storedPlatforms } from '../../../protocol/services/platforms.ts';
 import { digestOf, familiarImage, imageFault, withoutDigest } from '../../../protocol/shared/image-name.ts';

@@ -1,9 +1,13 @@
 /** Tells a volume that a command will create from one that may have data already (rules A8, A9). */
+
+import type { ServiceSpec } from '../../contract/spec.ts';
 import { hostState } from '../../membership/view.ts';
+import { failure } from '../../shared/errors.ts';
+import { EXTERNAL_LABEL } from '../../shared/labels.ts';
 import type { State } from '../../state.ts';
 import { copiesOf, homeOf } from './home.ts';
 import { namesOfVolumes } from './known.ts';
-import { isOfSource, nameOfReplica } from './of-slot.ts';
+import { isOfSource, madeOf, nameOfReplica } from './of-slot.ts';
 import type { VolumeFindings } from './search.ts';
 
 /** Lists the volumes of all replicas that the records know with data, or with a host that is to create them. */
@@ -27,3 +31,14 @@ export const isFresh = (state: State, findings: VolumeFindings | undefined, sour
   !isUnanswered(state, findings) &&
   !foundVolumes(findings).some((name) => isOfSource(source, name)) &&
   recordedVolumes(state, source).length === 0;
+
+/** Leaves out external volumes, and those whose files lie elsewhere. */
+export const plainVolumes = (spec: ServiceSpec): string[] =>
+  madeOf(spec).flatMap(([name, made]) =>
+    made || spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(name) ? [] : name,
+  );
+
+export const UNANSWERED = failure(
+  'UNREACHABLE',
+  'a host has not said in time whether it has the new volumes already: try again',
+);

@@ -1,5 +1,3 @@
-/** Looks for volumes that exist already, before a command makes new ones (rule D3). Otherwise a database would start empty. */
-import type { Failure } from '../../contract/errors.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { FolderFindings, Writer } from '../../engine.ts';
 import type { HostId } from '../../identity.ts';
@@ -9,8 +7,6 @@ import { isVolumeName } from '../../records/volume.ts';
 import { checkStored } from '../../services/check.ts';
 import { findService, isFailure } from '../../services/find.ts';
 import { isGlobal, replicasOf, scaledTo } from '../../services/read.ts';
-import { failure } from '../../shared/errors.ts';
-import { isFolder } from '../../shared/folder.ts';
 import { EXTERNAL_LABEL } from '../../shared/labels.ts';
 import type { State } from '../../state.ts';
 import { homeOf } from './home.ts';
@@ -94,29 +90,6 @@ function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[
     const length = decideSharing(state, source, all) ? Math.min(1, replicasOf(spec)) : replicasOf(spec);
     return Array.from({ length }, (_, at) => nameOfReplica(source, at + 1));
   });
-}
-
-/**
- * Refuses a command if several hosts have a volume of one name: only the operator can tell which data counts.
- * For a bind mount, the folder on the host that gets the command counts, unless it is empty and another one is not.
- */
-export function refuseSeveral(state: State, findings: VolumeFindings): Failure | null {
-  const isOwnFolder = (name: string, hosts: HostId[]): boolean => {
-    const filled = filledHosts(findings, name);
-    return isFolder(name) && (filled.length > 0 ? filled : hosts).includes(state.self);
-  };
-  const [several] = Object.entries(findings.found).filter(
-    ([name, hosts]) => hosts.length > 1 && !isOwnFolder(name, hosts),
-  );
-  if (!several) return null;
-  const [name, hosts] = several;
-  const namesOf = (some: HostId[]): string[] => sortedNames(state, some);
-  const filled = namesOf(filledHosts(findings, name));
-  const empty = namesOf(findings.empty?.[name] ?? []);
-  const what = `${isFolder(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
-  const but = empty.length > 0 && filled.length > 0 ? `, and is empty on ${empty.join(' and ')}` : '';
-  const ways = (filled.length > 0 ? filled : empty).map((host) => `\`shoal volume use ${name} ${host}\``);
-  return failure('BAD_REQUEST', `${what}${but}: choose one with ${ways.join(' or ')}, then try again`);
 }
 
 /** Names the hosts that may have older data of this service, one line for the operator. */

@@ -11,9 +11,9 @@ import {
 import { hasDigest, refusalOf } from '../../autoupdate/refused.ts';
 import { imageOf, type UpdateSet, updateSets } from '../../autoupdate/sets.ts';
 import { lastStamp, releaseImage, whyUnfit } from '../../commands/auto-release.ts';
-import type { TagQuery } from '../../commands/tags.ts';
 import { hostBody, hostName } from '../../membership/view.ts';
 import { standingOf } from '../../queries/auto-updates.ts';
+import type { TagQuery } from '../../queries/tags.ts';
 import { MAX_PLATFORMS } from '../../services/platforms.ts';
 import { isAtStop } from '../../services/read.ts';
 import { digestOf } from '../../shared/image-name.ts';

@@ -2,6 +2,7 @@
  * A mesh of any size with one real core, which holds the rows of all hosts. The others are stand-ins. This file has what they do in
  * place of deciding, which is all that is modelled: when they accuse, what they write after a boot, and how they fill slots.
  */
+import { createService } from '../../../protocol/change/spec-rows.ts';
 import { DEFAULTS, defaultConfig } from '../../../protocol/config.ts';
 import { TICK_MS } from '../../../protocol/heartbeat/timing.ts';
 import type { HostId } from '../../../protocol/identity.ts';
@@ -12,7 +13,7 @@ import { nextFraction } from '../../../protocol/random.ts';
 import { KINDS } from '../../../protocol/records/index.ts';
 import type { Row } from '../../../protocol/records/row.ts';
 import { readService } from '../../../protocol/services/read.ts';
-import { beginCommand, createService } from '../../../protocol/services/write.ts';
+import { beginCommand } from '../../../protocol/services/write.ts';
 import { type Slot, slotOf } from '../../../protocol/slot.ts';
 import { decode } from '../../../protocol/wire/codec.ts';
 import { createHost, startAgent } from '../../../sim/machine/host.ts';

@@ -1,6 +1,8 @@
 // Measures `whatif` with 100 hosts and 2,000 tasks, and how long the agent's other work has to wait meanwhile.
+
 import { expect, it } from 'vitest';
 import { inSlices } from '../../../agent/data/standby/whatif.ts';
+import { createService } from '../../../protocol/change/spec-rows.ts';
 import type { WhatIf } from '../../../protocol/contract/whatif.ts';
 import { hostBody } from '../../../protocol/membership/view.ts';
 import { bidBody } from '../../../protocol/placement/auction.ts';
@@ -8,7 +10,7 @@ import { nominate } from '../../../protocol/placement/nominate.ts';
 import { viewSlot } from '../../../protocol/placement/slots.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
 import { readService } from '../../../protocol/services/read.ts';
-import { beginCommand, createService } from '../../../protocol/services/write.ts';
+import { beginCommand } from '../../../protocol/services/write.ts';
 import type { State } from '../../../protocol/state.ts';
 import { questionsOf, whatIf } from '../../../protocol/whatif/answer.ts';
 import type { Question } from '../../../protocol/whatif/trial.ts';

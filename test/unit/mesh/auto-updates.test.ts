@@ -1,12 +1,13 @@
 /** Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to I4). */
+
 import { describe, expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import { tagsToRead } from '../../../protocol/commands/tags.ts';
 import type { BackupService } from '../../../protocol/contract/backup.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { backupServices } from '../../../protocol/queries/backup.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
+import { tagsToRead } from '../../../protocol/queries/tags.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import { UPDATE_LABEL } from '../../../protocol/shared/labels.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';

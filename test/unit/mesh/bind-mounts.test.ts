@@ -46,9 +46,9 @@ describe('a deploy beside a folder that has changed', () => {
     [true, 'replaced', /BAD_SPEC.*on h1 was replaced.*`shoal volume accept \/srv\/nas\/uploads --host h1`/],
     [true, 'gone', /BAD_SPEC.*is gone/],
     [true, 'bare', /BAD_SPEC.*mount its disk again/],
-    [true, 'accepted', /get new containers.*"updated"/],
-    [false, 'replaced', /get new containers.*"updated"/],
-    [false, 'bare', /keep the former files.*"unchanged"/],
+    [true, 'accepted', /"updated".*get new containers/],
+    [false, 'replaced', /"updated".*get new containers/],
+    [false, 'bare', /"unchanged".*keep the former files/],
   ])('that is written: %s, and %s', (isWritten, change, answer) => {
     const mesh = readyMesh(1);
     const spec = web({ ReadOnly: !isWritten });

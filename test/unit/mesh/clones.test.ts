@@ -1,4 +1,5 @@
 /** Clones and drills in virtual time. test/long/data/clones.test.ts has real data and real firewalls. */
+
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import type { CloneChoice } from '../../../protocol/contract/clones.ts';
@@ -7,6 +8,7 @@ import { drillStackOf, listDrills } from '../../../protocol/data/clone/drills.ts
 import { breachOf } from '../../../protocol/data/clone/isolation.ts';
 import { type ClonePlan, planClone } from '../../../protocol/data/clone/plan.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { type Route, readRoutes } from '../../../protocol/shared/route.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { alive, command, commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -99,7 +101,8 @@ describe('a clone', () => {
     );
     expect(deploy(container({ Mounts: [volume('shop_data')] }))).toContain('mounts shop_data');
     expect(deploy(container({ Mounts: [bind('/srv/uploads')] }))).toContain('mounts /srv/uploads');
-    expect(refusalOf({ command: 'expose', service: 'try_app', routes: [] })).toContain('gets no domain');
+    const routes = readRoutes('try.example.test') as Route[];
+    expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toContain('gets no domain');
     expect(deploy(container({ Env: ['A=1'] }))).toBeUndefined();
   });
 

@@ -1,10 +1,11 @@
 // All containers of a service run the same release of a tag, which each deploy looks up (rules N4, N5).
+
 import { describe, expect, it } from 'vitest';
-import type { TagFinding } from '../../../protocol/commands/pin.ts';
-import { tagsToRead } from '../../../protocol/commands/tags.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { serviceDetail } from '../../../protocol/queries/services.ts';
+import type { TagFinding } from '../../../protocol/queries/tags.ts';
+import { tagsToRead } from '../../../protocol/queries/tags.ts';
 import type { Service } from '../../../protocol/services/read.ts';
 import {
   command,

@@ -1,12 +1,13 @@
 /** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
 
 import { z } from 'zod';
-import { serviceNamed } from '../../../../protocol/commands/pin.ts';
-import { hostsFor, processorFault } from '../../../../protocol/commands/platforms.ts';
 import type { ImageFit, ImageList } from '../../../../protocol/contract/images.ts';
+import { processorFault } from '../../../../protocol/guards/processors.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
 import { listAutoUpdates } from '../../../../protocol/queries/auto-updates.ts';
+import { hostsFor } from '../../../../protocol/queries/platforms.ts';
 import { checkSpec } from '../../../../protocol/services/check.ts';
+import { serviceNamed } from '../../../../protocol/services/find.ts';
 import { platformOf } from '../../../../protocol/shared/platform.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';

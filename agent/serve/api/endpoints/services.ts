@@ -2,15 +2,15 @@
 
 import { z } from 'zod';
 import { planDeploy } from '../../../../protocol/commands/dry-run.ts';
-import type { TagFindings } from '../../../../protocol/commands/pin.ts';
-import type { PlatformFindings } from '../../../../protocol/commands/platforms.ts';
 import type { DeployResult, ServiceInfo } from '../../../../protocol/contract/api.ts';
 import { PULL_CHOICES } from '../../../../protocol/contract/spec.ts';
 import type { VolumeFindings } from '../../../../protocol/data/volumes/search.ts';
 import type { Command } from '../../../../protocol/input.ts';
 import { isOneOff } from '../../../../protocol/placement/one-off.ts';
 import { withRunNote } from '../../../../protocol/queries/job-room.ts';
+import type { PlatformFindings } from '../../../../protocol/queries/platforms.ts';
 import { listServices, serviceDetail } from '../../../../protocol/queries/services.ts';
+import type { TagFindings } from '../../../../protocol/queries/tags.ts';
 import { detailedHistory } from '../../../../protocol/queries/versions.ts';
 import { findStack } from '../../../../protocol/services/find.ts';
 import { historyOf } from '../../../../protocol/services/history.ts';

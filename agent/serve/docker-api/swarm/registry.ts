@@ -1,8 +1,9 @@
 /** Looks up images for clients, and reads the logins that they send along. */
+
 import { z } from 'zod';
-import type { TagFinding, TagFindings } from '../../../../protocol/commands/pin.ts';
-import { clientQuery } from '../../../../protocol/commands/tags.ts';
 import type { Content } from '../../../../protocol/objects/files/content.ts';
+import type { TagFinding, TagFindings } from '../../../../protocol/queries/tags.ts';
+import { clientQuery } from '../../../../protocol/queries/tags.ts';
 import { familiarImage, imageFault, registryIn } from '../../../../protocol/shared/image-name.ts';
 import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Core } from '../../../loop/core.ts';

@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Edit } from '../../../../protocol/commands/edit-service.ts';
-import { refuseLostFiles } from '../../../../protocol/commands/files.ts';
 import type { DeployResult } from '../../../../protocol/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/contract/spec.ts';
+import { refuseLostFiles } from '../../../../protocol/guards/lost-files.ts';
 import type { Command } from '../../../../protocol/input.ts';
 import { lastEdit } from '../../../../protocol/services/last-edit.ts';
 import type { Service } from '../../../../protocol/services/read.ts';

@@ -13,27 +13,20 @@ import { liveHosts } from '../membership/view.ts';
 import { unmetOf } from '../placement/awaited.ts';
 import { hasRun, waitFor } from '../placement/order.ts';
 import type { ReasonOf } from '../reasons/reason.ts';
-import { rowSizeFault, writingAsOf } from '../records/write.ts';
+import { writingAsOf } from '../records/write.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease, type NextValue } from '../services/next-release.ts';
 import { modeOf } from '../services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
-import {
-  beginCommand,
-  groupsToWrite,
-  writeChanges,
-  writeGroup,
-  writeLabels,
-  writeMode,
-} from '../services/write.ts';
+import { beginCommand, writeGroup } from '../services/write.ts';
 import { readDependsOn } from '../shared/depends-on.ts';
 import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../shared/labels.ts';
 import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
 import { type Hlc, stampedAt } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
-import { withExposed } from './expose.ts';
 import { chooseHomes } from './homes.ts';
-import { withLockOf } from './locks.ts';
+import { withExposed, withLockOf } from './labels.ts';
+import { groupsToWrite, writeChanges, writeLabels, writeMode } from './spec-rows.ts';
 
 /** The services whose containers one deploy renews, by name, and the stamp at which it began. */
 export interface Renewal {
@@ -117,23 +110,6 @@ export function amendRelease(state: State, { id, spec: held, next }: Service, sp
     ...callerOf(state),
   } satisfies NextValue);
 }
-
-/** A release that waits stands in one row. Returns why it would not fit, or null. */
-export function releaseSizeFault(
-  state: State,
-  { held, spec }: { held?: Service; spec: ServiceSpec },
-): string | null {
-  const order = spec.Labels?.[DEPENDS_ON_LABEL];
-  if (!held || order === undefined) return null;
-  const room = { spec, awaits: ' '.repeat(4 * order.length + FOUND_BYTES) };
-  const misfit = rowSizeFault(state.config.tunables, NEXT_GROUP, room);
-  return (
-    misfit && `service ${spec.Name} is too large for depends_on (${misfit}): move long values into a config`
-  );
-}
-
-/** Room for the hosts that have the release's new volumes, and for the caller's name. */
-const FOUND_BYTES = 2_000;
 
 /** Gives up a release that waits. Returns false if there is none. */
 export function dropRelease(state: State, { id, next }: Service): boolean {

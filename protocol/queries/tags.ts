@@ -1,22 +1,29 @@
-/**
- * Decides which tags a command needs looked up, and refuses the command if the registry of a running release gave no
- * digest (rule N4).
- */
+/** Decides which tags a command needs looked up, and whether it can do without their digests (rule N4). */
+
 import { asksUpdates } from '../autoupdate/sets.ts';
-import type { Failure } from '../contract/errors.ts';
 import type { PullChoice, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { runningClaims } from '../placement/slots.ts';
 import { hasRegistryDigest } from '../records/claim.ts';
 import { checkStored } from '../services/check.ts';
-import { findService, isFailure } from '../services/find.ts';
+import { findService, isFailure, serviceNamed } from '../services/find.ts';
+import { imageIn, isFixed, isOfTag } from '../services/image.ts';
 import { isBuilt } from '../services/options/built.ts';
 import type { Service } from '../services/read.ts';
-import { failure } from '../shared/errors.ts';
-import { digestOf, familiarImage, imageFault, registryIn, repositoryOf } from '../shared/image-name.ts';
+import { digestOf, imageFault, registryIn, repositoryOf } from '../shared/image-name.ts';
 import { PULL_POLICY_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
-import { imageIn, isFixed, isOfTag, serviceNamed } from './pin.ts';
+
+/**
+ * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as `linux/amd64` and
+ * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
+ * `isPresent`: it has the image, from wherever.
+ */
+export type TagFinding =
+  { digest: string; platforms?: string[] } | { why: string; isLocal: boolean; isPresent?: boolean };
+
+/** findings by image name, as written in the command */
+export type TagFindings = Record<string, TagFinding>;
 
 export interface TagQuery {
   image: string;
@@ -27,7 +34,7 @@ export interface TagQuery {
 }
 
 /** A tag that a command gives to a service. */
-interface Use {
+export interface TagUse {
   service: string;
   image: string;
   held: Service | undefined;
@@ -38,7 +45,7 @@ interface Use {
 
 /** Lists the tags that must be looked up before this command. Only deploys and new images need that. */
 export function tagsToRead(state: State, command: Command): TagQuery[] {
-  const uses = usesIn(state, command);
+  const uses = tagUsesIn(state, command);
   return [...new Set(uses.map(({ image }) => image))].map((image) =>
     queryOf(
       state,
@@ -60,7 +67,7 @@ export function clientQuery(state: State, image: string): TagQuery {
   return { image, ...(need && { need }) };
 }
 
-function queryOf(state: State, image: string, uses: readonly Use[]): TagQuery {
+function queryOf(state: State, image: string, uses: readonly TagUse[]): TagQuery {
   const digests = new Set(uses.map((use) => (isSameTag(use) ? digestOf(imageIn(use.held!.spec)) : null)));
   const [known] = digests.size === 1 ? digests : [];
   const needs = uses.map((use) => (use.isFollowed ? 'always' : needOf(state, use)));
@@ -68,7 +75,7 @@ function queryOf(state: State, image: string, uses: readonly Use[]): TagQuery {
   return { image, ...(known && { known }), ...(need && { need }) };
 }
 
-function usesIn(state: State, command: Command): Use[] {
+export function tagUsesIn(state: State, command: Command): TagUse[] {
   if (command.command === 'deploy')
     return command.services.flatMap((candidate) => {
       const checked = checkStored(candidate);
@@ -81,7 +88,7 @@ function usesIn(state: State, command: Command): Use[] {
   return isFailure(service) ? [] : useOf(service, service.spec, command.change.image, command.change.pull);
 }
 
-function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): Use[] {
+function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): TagUse[] {
   const isOwn = isBuilt(spec) && image === imageIn(spec);
   if (imageFault(image) !== null || isFixed(image) || isOwn) return [];
   const written = spec.Labels?.[PULL_POLICY_LABEL];
@@ -96,9 +103,10 @@ function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull
   return use.policy === 'never' || (use.policy === 'missing' && isSameTag(use)) ? [] : [use];
 }
 
-const isSameTag = ({ held, image }: Use): boolean => held !== undefined && isOfTag(imageIn(held.spec), image);
+export const isSameTag = ({ held, image }: TagUse): boolean =>
+  held !== undefined && isOfTag(imageIn(held.spec), image);
 
-function needOf(state: State, { held, image, policy }: Use): TagQuery['need'] {
+export function needOf(state: State, { held, image, policy }: TagUse): TagQuery['need'] {
   if (!held || isBuilt(held.spec)) return undefined;
   const [former, next] = [repositoryOf(imageIn(held.spec)), repositoryOf(image)];
   if (registryIn(former) !== registryIn(next)) return undefined;
@@ -106,42 +114,4 @@ function needOf(state: State, { held, image, policy }: Use): TagQuery['need'] {
     return former === next && policy !== 'missing' ? 'always' : 'unlessLocal';
   const isPulled = runningClaims(state, held).some(({ body }) => hasRegistryDigest(body));
   return isPulled ? 'unlessLocal' : undefined;
-}
-
-/** Refuses the whole command if one of its services needs a digest and got none. Otherwise half a release would run. */
-export function refuseTags(
-  state: State,
-  command: Extract<Command, { command: 'deploy' | 'update' }>,
-): Failure | null {
-  // A restore asks for the release of its backup, and not for the newest one.
-  if (command.command === 'deploy' && command.exact) return null;
-  const findings = new Map(Object.entries(command.tags ?? {}));
-  if (![...findings.values()].some((finding) => 'why' in finding)) return null;
-  const replacesCompose = command.command === 'deploy' && command.handovers !== undefined;
-  const failed = usesIn(state, command).flatMap((use) => {
-    const [finding, need] = [findings.get(use.image), needOf(state, use)];
-    if (!finding || !('why' in finding)) return [];
-    const willDo = finding.isLocal || (use.policy === 'missing' && finding.isPresent);
-    // The present release of a Compose project is the image that its host has.
-    const hasRelease = need === 'unlessLocal' || (replacesCompose && !use.held && finding.isPresent);
-    return need === 'always' || (hasRelease && !willDo) ? [{ ...use, why: finding.why }] : [];
-  });
-  const [first] = failed;
-  if (!first) return null;
-  const others = [...new Set(failed.map(({ image }) => familiarImage(image)))].slice(1);
-  const also = others.length > 0 ? `, nor for ${others.join(', ')}` : '';
-  const fault = `the registry gave no digest for ${familiarImage(first.image)} of ${first.service} (${first.why})${also}`;
-  const isDockers = command.command === 'deploy' && command.edit !== undefined;
-  return failure('REGISTRY_FAILED', `nothing was changed: ${fault}; ${wayOut(failed, isDockers)}`);
-}
-
-function wayOut(failed: readonly Use[], isDockers: boolean): string {
-  const missing = isDockers
-    ? `give the service the label ${PULL_POLICY_LABEL}=missing`
-    : 'add `--pull missing` or write `pull_policy: missing`';
-  if (failed.every((use) => !use.held || isSameTag(use)))
-    return `try again, or ${missing} if the present release will do`;
-  if (failed.some(({ policy }) => policy === 'missing'))
-    return 'correct the tag, try again, or load the image on the hosts, this one too';
-  return `correct the tag or try again; if the hosts have the image already, ${missing}`;
 }

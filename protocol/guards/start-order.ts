@@ -1,33 +1,36 @@
 /** Checks what services wait for before they start (rules C25, C40). */
 
-import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import { findCircle, readDependsOn } from '../shared/depends-on.ts';
 import { failure } from '../shared/errors.ts';
 import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
+import type { Change, Fault } from './change.ts';
+import { namedFaultsOfEach } from './change.ts';
 
-/** Refuses services that depend on an unknown one, or that wait for each other in a circle. */
-export function refuseOrder(state: State, specs: readonly ServiceSpec[]): Failure | null {
-  const held = [...state.services.values()].map(({ ownName, spec }) => [ownName, spec] as const);
-  const all = new Map([...held, ...specs.map((spec) => [spec.Name, spec] as const)]);
-  for (const spec of specs) {
-    const fault = faultOf(spec, all);
-    if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}${fault}`);
-  }
+/** Finds services that depend on an unknown one, or that wait for each other in a circle. */
+export function startOrder(state: State, change: Change): Fault[] {
+  const specs = change.services.map(({ spec }) => spec);
+  const present = [...state.services.values()].map(({ spec }) => spec);
+  const all = new Map([...present, ...specs].map((spec) => [spec.Name, spec]));
+  const faults = namedFaultsOfEach(change, ({ spec }) => faultOf(spec, all));
   const names = specs.map(({ Name }) => Name);
   const circle = findCircle(names, (name) => awaitedBy(all.get(name)));
-  return circle && failure('BAD_SPEC', `services depend on each other in a circle: ${circle.join(' -> ')}`);
+  if (!circle) return faults;
+  return [
+    ...faults,
+    failure('BAD_SPEC', `services depend on each other in a circle: ${circle.join(' -> ')}`),
+  ];
 }
 
-function faultOf({ Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string | null {
+function faultOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string | null {
   const text = Labels?.[DEPENDS_ON_LABEL];
   const dependsOn = text === undefined ? [] : readDependsOn(text);
   if (!dependsOn)
-    return `: label ${DEPENDS_ON_LABEL}: expected a list such as db:service_healthy, found '${text}'`;
+    return `service ${Name}: label ${DEPENDS_ON_LABEL}: expected a list such as db:service_healthy, found '${text}'`;
   const unknown = dependsOn.find(({ service, required }) => required && !all.has(service));
-  return unknown ? ` depends on ${unknown.service}, which does not exist` : null;
+  return unknown ? `service ${Name} depends on ${unknown.service}, which does not exist` : null;
 }
 
 /**

@@ -1,13 +1,11 @@
-/** Refuses a deploy of tasks that could never reach their data (rule D9). Otherwise they would wait for ever. */
+/** Finds tasks that could never reach their data (rule D9). Otherwise they would wait for ever. */
 
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { homeOf, isCreated } from '../data/volumes/home.ts';
 import { isLostHome } from '../data/volumes/lost.ts';
 import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../data/volumes/of-slot.ts';
-import { specsAfter } from '../data/volumes/search.ts';
 import type { HostId } from '../identity.ts';
-import type { Command } from '../input.ts';
 import { hostBody, hostName, knownHosts } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint } from '../placement/constraints/expression.ts';
@@ -15,36 +13,39 @@ import { isGlobal, replicasOf } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
 import { isFolder } from '../shared/folder.ts';
 import type { State } from '../state.ts';
+import type { Change, Fault } from './change.ts';
+import { faultsOfEach } from './change.ts';
 
 interface Data {
   volume: string;
   host: HostId;
 }
 
-export function refuseApart(state: State, command: Command): Failure | null {
-  // Do not check a restore: its services have run before.
-  if (command.command !== 'deploy' || command.exact) return null;
-  const found = command.volumes?.found ?? {};
-  const specs = specsAfter(state, command).filter((spec) => !isGlobal(spec) && sourcesOf(spec).length > 0);
-  for (const spec of specs) {
+export function dataApart(state: State, change: Change): Fault[] {
+  const found = change.findings?.volumes?.found ?? {};
+  const services = change.services.filter(({ spec }) => !isGlobal(spec) && sourcesOf(spec).length > 0);
+  const ofReplicas = faultsOfEach({ ...change, services }, ({ spec }) => {
     const shared = new Set(sourcesOf(spec).filter((source) => decideSharing(state, source)));
-    for (let index = 1; index <= replicasOf(spec); index++) {
-      // Volumes on a file server can go to another host.
-      const names = sourcesOf(spec)
-        .filter((source) => !remoteVolumesOf({ spec }).includes(nameOfReplica(source, 1)))
-        .map((source) => (shared.has(source) ? source : nameOfReplica(source, index)));
-      const fault = faultOf(state, spec, dataOf(state, names, found));
-      if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}: ${fault}`);
-    }
-  }
-  return refuseNowhere(state, specs);
+    // Volumes on a file server can go to another host.
+    const remote = remoteVolumesOf({ spec });
+    const local = sourcesOf(spec).filter((source) => !remote.includes(nameOfReplica(source, 1)));
+    return Array.from({ length: replicasOf(spec) }, (_, at) => {
+      const names = local.map((source) => (shared.has(source) ? source : nameOfReplica(source, at + 1)));
+      return faultOf(state, spec, dataOf(state, names, found));
+    });
+  });
+  const nowhere = nowhereFault(
+    state,
+    services.map(({ spec }) => spec),
+  );
+  return nowhere ? [...ofReplicas, nowhere] : ofReplicas;
 }
 
 /**
- * Refuses services that share a new volume if no single host meets the constraints of all of them. A service
+ * Finds services that share a new volume if no single host meets the constraints of all of them. A service
  * that suits no host at all is accepted, since it may wait for a new host.
  */
-function refuseNowhere(state: State, specs: ServiceSpec[]): Failure | null {
+function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
   for (const source of new Set(specs.flatMap(sourcesOf))) {
     const users = specs.filter((spec) => sourcesOf(spec).includes(source));
     if (users.length < 2 || isCreated(state, source) || !decideSharing(state, source, specs)) continue;

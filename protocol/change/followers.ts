@@ -4,50 +4,15 @@
  */
 
 import type { DeployResult } from '../contract/api.ts';
-import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { isFailure } from '../services/find.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { idOfName, readService, type Service } from '../services/read.ts';
 import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
 import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
 
-/** Restarts the dependants of deployed services, and adds them to the results of the deploy. */
-export function restartAfterDeploy(
-  state: State,
-  results: DeployResult[] | Failure,
-  isSpared?: (service: Service) => boolean,
-): DeployResult[] | Failure {
-  if (isFailure(results)) return results;
-  const restarted = new Map(restartFollowers(state, results, isSpared).map((result) => [result.id, result]));
-  const given = results.map((result) => ({ ...result, ...merged(result, restarted.get(result.id)) }));
-  return [...given, ...[...restarted.values()].filter(({ id }) => !results.some((one) => one.id === id))];
-}
-
-/**
- * Like `restartAfterDeploy`, for a command about one service. A note in the result names the restarted
- * dependants.
- */
-export function restartAfterUpdate(state: State, result: DeployResult | Failure): DeployResult | Failure {
-  if (isFailure(result)) return result;
-  const names = restartFollowers(state, [result]).map(({ service }) => service);
-  if (names.length === 0) return result;
-  const note = `${names.join(', ')} restart${names.length === 1 ? 's' : ''} after ${result.service}`;
-  return { ...result, notes: [...(result.notes ?? []), note] };
-}
-
-const merged = (given: DeployResult, restarted: DeployResult | undefined): Partial<DeployResult> =>
-  restarted
-    ? {
-        result: 'updated',
-        changed: [...given.changed, ...restarted.changed],
-        changes: [...(given.changes ?? []), ...(restarted.changes ?? [])],
-      }
-    : {};
-
 /** Restarts dependants transitively: a restarted service counts as replaced for its own dependants. */
-function restartFollowers(
+export function restartFollowers(
   state: State,
   results: readonly DeployResult[],
   isSpared?: (service: Service) => boolean,

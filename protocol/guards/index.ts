@@ -1,0 +1,104 @@
+/** Lists all guards, and what each does about a change of each origin. To add one, write its file and add a line here. */
+
+import type { Failure } from '../contract/errors.ts';
+import { failure } from '../shared/errors.ts';
+import type { State } from '../state.ts';
+import { accessRules } from './access-rules.ts';
+import { agentChecks } from './agent-checks.ts';
+import { autoUpdates } from './auto-updates.ts';
+import { backups } from './backups.ts';
+import { bypass } from './bypass.ts';
+import { type Change, type Fault, type Guard, ORIGINS } from './change.ts';
+import { dataApart } from './data-apart.ts';
+import { domains } from './domains.ts';
+import { drills } from './drills.ts';
+import { encryptedNetworks } from './encryption.ts';
+import { expiry } from './expiry.ts';
+import { folders } from './folders.ts';
+import { imageName } from './image-name.ts';
+import { isolation } from './isolation.ts';
+import { lostFiles } from './lost-files.ts';
+import { otherFolder } from './other-folder.ts';
+import { otherStack } from './other-stack.ts';
+import { ports } from './ports.ts';
+import { processors } from './processors.ts';
+import { registry } from './registry.ts';
+import { releaseSize } from './release-size.ts';
+import { rowSize } from './row-size.ts';
+import { schedule } from './schedule.ts';
+import { shape } from './shape.ts';
+import { socket } from './socket.ts';
+import { standbys } from './standbys.ts';
+import { startOrder } from './start-order.ts';
+import { volumeSearch } from './volume-search.ts';
+
+const REFUSE = 'refuse';
+const WARN = 'warn';
+const SKIP = 'skip';
+type Answer = typeof REFUSE | typeof WARN | typeof SKIP;
+
+type OneForEach<Origins> = { [Column in keyof Origins]: Answer };
+type Line = [Guard, ...OneForEach<typeof ORIGINS>];
+
+/** The guards run in this order, and the first refusal is the answer. */
+// biome-ignore format: the columns stay aligned
+export const GUARDS: readonly Line[] = [
+  //                  file    docker  restore update  scale   label   rollback secret  automatic remove
+  [shape,             SKIP,   SKIP,   SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  SKIP,   SKIP,     SKIP],
+  [isolation,         REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
+  [drills,            REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [expiry,            REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [volumeSearch,      REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [otherFolder,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [standbys,          REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [dataApart,         REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [registry,          REFUSE, REFUSE, SKIP,   REFUSE, SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [otherStack,        REFUSE, SKIP,   REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [imageName,         REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [schedule,          REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+  [socket,            REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [rowSize,           REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   REFUSE,  SKIP,   REFUSE,   SKIP],
+  [releaseSize,       REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   REFUSE,   SKIP],
+  [startOrder,        REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [ports,             REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [agentChecks,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [autoUpdates,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [folders,           REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [backups,           REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [processors,        REFUSE, REFUSE, SKIP,   REFUSE, SKIP,   SKIP,   SKIP,    SKIP,   REFUSE,   SKIP],
+  [domains,           REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
+  [accessRules,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
+  [bypass,            REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   REFUSE, REFUSE,  SKIP,   SKIP,     SKIP],
+  [encryptedNetworks, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [lostFiles,         SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+];
+
+/** Returns the first refusal of a change, or else its warnings. It writes nothing. */
+export function checkChange(state: State, change: Change): Failure | { warnings: Fault[] } {
+  const column = ORIGINS.indexOf(change.origin);
+  const warnings: Fault[] = [];
+  for (const [guard, ...answers] of GUARDS) {
+    const answer = answers[column];
+    if (answer === SKIP) continue;
+    const faults = guard(state, change);
+    if (faults.length === 0) continue;
+    const old = guard(state, unchanged(change));
+    const added = faults.filter((fault) => !old.some((one) => isSame(one, fault)));
+    const [first] = added;
+    if (first && answer === REFUSE) return failure(first.code, first.message);
+    // The author of a file also hears of its old faults, and can mend them there.
+    warnings.push(...(change.origin === 'file' ? faults : added));
+  }
+  return { warnings };
+}
+
+/** Makes the change that leaves the same services as they are. Its faults are the old ones, which block nothing. */
+function unchanged({ origin, stack, services }: Change): Change {
+  const steps = services.flatMap(({ held, part }) => {
+    const spec = part === 'waiting' ? held?.next?.spec : held?.spec;
+    return spec ? { held, spec, part } : [];
+  });
+  return { origin, stack, services: steps };
+}
+
+const isSame = (a: Fault, b: Fault): boolean => a.service === b.service && a.message === b.message;
