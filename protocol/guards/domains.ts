@@ -8,9 +8,14 @@ import { DOMAINS_LABEL, EXPOSED_LABEL } from '../shared/labels.ts';
 import { type Route, readRoutes, routeKey, routeText } from '../shared/route.ts';
 import type { State } from '../state.ts';
 import { type Change, type Fault, faultsOfEach, untouchedBy } from './change.ts';
+import { upcomingSpecs } from './upcoming.ts';
 
 export function domains(state: State, change: Change): Fault[] {
-  const all = [...untouchedBy(state, change), ...change.services].map(({ spec }) => spec);
+  const others = untouchedBy(state, change).flatMap((service) => [
+    service.spec,
+    ...upcomingSpecs(state, service),
+  ]);
+  const all = [...others, ...change.services.map(({ spec }) => spec)];
   return faultsOfEach(change, ({ spec }) => [
     labelFault(spec),
     ...takenNames(spec, all),

@@ -31,6 +31,7 @@ import { socket } from './socket.ts';
 import { standbys } from './standbys.ts';
 import { startOrder } from './start-order.ts';
 import { volumeSearch } from './volume-search.ts';
+import { wayBack } from './way-back.ts';
 
 const REFUSE = 'refuse';
 const WARN = 'warn';
@@ -40,36 +41,48 @@ type Answer = typeof REFUSE | typeof WARN | typeof SKIP;
 type OneForEach<Origins> = { [Column in keyof Origins]: Answer };
 type Line = [Guard, ...OneForEach<typeof ORIGINS>];
 
-/** The guards run in this order, and the first refusal is the answer. */
+/**
+ * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason against it:
+ *
+ * - A restore brings back services that have run, one after the other, so what they need may still be missing. It warns only of
+ *   what it takes from another service.
+ * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
+ *   It has a note of its own for another volume.
+ * - `wayBack` only warns, because the update that it concerns may be the very repair.
+ * - Docker's clients may move a service to another stack.
+ * - A release waits in one row only after a deploy, and `lostFiles` concerns only earlier versions.
+ * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
+ */
 // biome-ignore format: the columns stay aligned
 export const GUARDS: readonly Line[] = [
   //                  file    docker  restore update  scale   label   rollback secret  automatic remove
-  [shape,             SKIP,   SKIP,   SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  SKIP,   SKIP,     SKIP],
-  [isolation,         REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
-  [drills,            REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [expiry,            REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [volumeSearch,      REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [otherFolder,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [standbys,          REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [dataApart,         REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [registry,          REFUSE, REFUSE, SKIP,   REFUSE, SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [otherStack,        REFUSE, SKIP,   REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [imageName,         REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [schedule,          REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
-  [socket,            REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [rowSize,           REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   REFUSE,  SKIP,   REFUSE,   SKIP],
-  [releaseSize,       REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   REFUSE,   SKIP],
-  [startOrder,        REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [ports,             REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [agentChecks,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [autoUpdates,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [folders,           REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [backups,           REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [processors,        REFUSE, REFUSE, SKIP,   REFUSE, SKIP,   SKIP,   SKIP,    SKIP,   REFUSE,   SKIP],
-  [domains,           REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
-  [accessRules,       REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
-  [bypass,            REFUSE, REFUSE, REFUSE, REFUSE, SKIP,   REFUSE, REFUSE,  SKIP,   SKIP,     SKIP],
-  [encryptedNetworks, REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [shape,             REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [isolation,         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [drills,            REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [expiry,            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [volumeSearch,      REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherFolder,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [standbys,          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [dataApart,         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [registry,          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherStack,        REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [imageName,         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [schedule,          REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [socket,            REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [rowSize,           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [releaseSize,       REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
+  [startOrder,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [ports,             REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [agentChecks,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoUpdates,       REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
+  [folders,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [backups,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [processors,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [domains,           REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [wayBack,           WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
+  [accessRules,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [bypass,            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [encryptedNetworks, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [lostFiles,         SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
 ];
 
@@ -89,7 +102,7 @@ export function checkChange(state: State, change: Change): Failure | { warnings:
     // The author of a file also hears of its old faults, and can mend them there.
     warnings.push(...(change.origin === 'file' ? faults : added));
   }
-  return { warnings };
+  return { warnings: warnings.filter((fault, at) => warnings.findIndex((one) => isSame(one, fault)) === at) };
 }
 
 /** Makes the change that leaves the same services as they are. Its faults are the old ones, which block nothing. */

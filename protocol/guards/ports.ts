@@ -6,6 +6,7 @@ import type { Service } from '../services/read.ts';
 import { portsOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { type Change, type Fault, faultsOfEach, untouchedBy } from './change.ts';
+import { upcomingSpecs } from './upcoming.ts';
 
 /** Two services may share a port only if both use `mode: host`, since placement then keeps them apart. */
 const clash = (one: PortConfig, other: PortConfig): boolean =>
@@ -15,22 +16,32 @@ const clash = (one: PortConfig, other: PortConfig): boolean =>
   !(one.PublishMode === 'host' && other.PublishMode === 'host');
 
 export function ports(state: State, change: Change): Fault[] {
-  const others = untouchedBy(state, change);
-  return faultsOfEach(change, (step) => {
-    const earlier = change.services.slice(0, change.services.indexOf(step));
+  const publishing = change.services.filter(({ spec }) => portsOf(spec).length > 0);
+  if (publishing.length === 0) return [];
+  const others = untouchedBy(state, change).map((service) => ({
+    service,
+    upcoming: upcomingSpecs(state, service),
+  }));
+  return faultsOfEach({ ...change, services: publishing }, (step) => {
+    const earlier = publishing.slice(0, publishing.indexOf(step));
     return portsOf(step.spec).flatMap((port) => {
-      const hasPort = ({ spec }: { spec: ServiceSpec }): boolean =>
-        portsOf(spec).some((one) => clash(one, port));
+      const hasPort = (spec: ServiceSpec): boolean => portsOf(spec).some((one) => clash(one, port));
       const taken = `port ${port.PublishedPort}/${port.Protocol ?? 'tcp'} belongs to service`;
-      return [
-        ...earlier.filter(hasPort).map(({ spec }) => `${taken} ${spec.Name}: choose another port`),
-        ...others.filter(hasPort).map((holder) => `${taken} ${holder.name}${adviceOn(holder, change)}`),
-      ];
+      const inChange = earlier.map(({ spec }) =>
+        hasPort(spec) ? `${taken} ${spec.Name}: choose another port` : null,
+      );
+      const inMesh = others.map(({ service, upcoming }) => {
+        if (hasPort(service.spec)) return `${taken} ${service.name}${adviceOn(service, change)}`;
+        if (!upcoming.some(hasPort)) return null;
+        return `${taken} ${service.name}, whose update has not ended: wait for that, or choose another port`;
+      });
+      return [...inChange, ...inMesh];
     });
   });
 }
 
-function adviceOn(holder: Service, { stack }: Change): string {
+function adviceOn(holder: Service, { origin, stack }: Change): string {
+  if (origin === 'rollback' || origin === 'restore') return ': deploy one of the two with another port';
   if (stack && holder.stack === stack && !isOneOff(holder))
     return ', which is no longer in the file: repeat the command with --prune to remove it';
   return ': choose another port';

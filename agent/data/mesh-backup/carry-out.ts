@@ -1,6 +1,6 @@
 /** Makes the changes of a restore, by the same requests that operators send. */
 
-import type { Envelope } from '../../../protocol/contract/api.ts';
+import type { DeployResult, Envelope } from '../../../protocol/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { lostAdvice } from '../../../protocol/shared/lost-advice.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -28,12 +28,9 @@ export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: 
   return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds, ...refused } });
 };
 
-const restoreService = (
-  routes: OwnRoutes,
-  stored: StoredBackup,
-  { at }: Change,
-  changes: readonly Change[],
-) => deployStored(routes, stored, withSharers(stored, at, changes));
+/** Finds a warning of the guards among the notes, such as that a port is taken. Only those begin with the word `service`. */
+const warningIn = (results: readonly DeployResult[]): string | undefined =>
+  results.flatMap(({ notes = [] }) => notes).find((note) => note.startsWith('service '));
 
 const restoreHost = async (routes: OwnRoutes, { hosts }: StoredBackup, { at, host = '' }: Change) => {
   const stored = hosts[at]!;
@@ -68,7 +65,6 @@ const restoreObject = (routes: OwnRoutes, { objects = [] }: StoredBackup, { at }
 };
 
 const restorerOf = ({ type }: Change) => {
-  if (type === 'service') return restoreService;
   if (type === 'host') return restoreHost;
   if (type === 'object') return restoreObject;
   return type === 'network' ? restoreNetwork : restoreFile;
@@ -134,8 +130,12 @@ export async function carryOut(
       const specs = withSharers(stored, change.at, changes);
       const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
       if (missing !== undefined) return { ...change, error: `its data: ${failed.get(missing)}` };
+      if (dryRun) return { ...change, error: null };
+      const answer = await deployStored(routes, stored, specs);
+      kept = answer.kept ?? kept;
+      return { ...change, detail: warningIn(answer.data) ?? change.detail, error: null };
     }
-    if (!dryRun) kept = (await restorerOf(change)(routes, stored, change, changes)).kept ?? kept;
+    if (!dryRun) kept = (await restorerOf(change)(routes, stored, change)).kept ?? kept;
     return { ...change, error: null };
   };
   for (const change of changes) {

@@ -17,12 +17,14 @@ import { storedKind } from './stored-kind.ts';
 import { syntax } from './syntax.ts';
 import { wings } from './wings.ts';
 import { words } from './words.ts';
+import { writers } from './writers.ts';
 
 export const RULES: Rule[] = [
   boundaries,
   cycles,
   wings,
   layers,
+  writers,
   contract,
   storedKind,
   ambient,

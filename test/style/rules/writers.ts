@@ -1,0 +1,58 @@
+import type { Plant, Rule } from '../rule.ts';
+import { type Source, sourceOf } from '../source.ts';
+import { lineOf, scripts } from '../tree.ts';
+
+const CHANGE = 'protocol/change/';
+/** The functions that write a specification. */
+const WRITERS = [
+  'createService',
+  'writeChanges',
+  'writeLabels',
+  'writeMode',
+  'writePin',
+  'resumeUpdate',
+  'writeRelease',
+  'amendRelease',
+  'dropRelease',
+  'restartFollowers',
+  'writeStep',
+];
+/** Objects are stored in rows of the same kind, so their code removes them by the same function. */
+const REMOVERS = /\/objects\/|\/new-files\.ts$/;
+/** A write of one field group of a specification. The monitoring period is no part of it. */
+const GROUP_WRITE = /writeGroup\([^;]*?(GROUPS\.(?!monitor)\w+|NEXT_GROUP|STOPPED_GROUP|labelGroup)/g;
+
+function faultsOf({ path, text, code, imports }: Source): string[] {
+  const isForbidden = (name: string): boolean =>
+    WRITERS.includes(name) || (name === 'removeService' && !REMOVERS.test(path));
+  const ofCore = imports.filter(({ target }) => target?.startsWith('protocol/'));
+  const imported = ofCore.flatMap(({ names, line }) =>
+    names.filter(isForbidden).map((name) => ({ name, line })),
+  );
+  const written = [...code.matchAll(GROUP_WRITE)].map(({ index, 1: name }) => ({
+    name,
+    line: lineOf(text, index),
+  }));
+  return [...imported, ...written].map(
+    ({ name, line }) =>
+      `${path}:${line}: writes a service by ${name}: describe a change, and call applyChange`,
+  );
+}
+
+/** Rule C52. */
+export const writers: Rule = {
+  name: 'only applyChange writes the specification of a service',
+  check: (tree) => {
+    const others = scripts(tree, 'protocol', 'agent').filter(([path]) => !path.startsWith(CHANGE));
+    return { faults: others.flatMap(([path, text]) => faultsOf(sourceOf(path, text))), seen: others.length };
+  },
+  plants: [
+    plant("import { writeChanges } from './b.ts';", /a\.ts:1: writes a service by writeChanges/),
+    plant("import { removeService } from './b.ts';", /a\.ts:1: writes a service by removeService/),
+    plant('writeGroup(state, id, GROUPS.mode, mode);', /a\.ts:1: writes a service by GROUPS\.mode/),
+  ],
+};
+
+function plant(text: string, fault: RegExp): Plant {
+  return { what: text, files: { 'protocol/a.ts': `${text}\n` }, fault };
+}
