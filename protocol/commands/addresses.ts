@@ -1,9 +1,10 @@
 /** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
+
 import { chooseBlock } from '../addresses/service-block.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { liveHosts } from '../membership/view.ts';
-import { blockOf } from '../network/lease.ts';
 import { ADDRESSES_GROUP, canHaveAddresses, saysDnsrr, storedBlock } from '../services/addresses.ts';
+import { blockOf } from '../services/leases.ts';
 import { liveServices, type Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
 import { METRICS_LABEL } from '../shared/labels.ts';

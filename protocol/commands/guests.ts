@@ -1,9 +1,10 @@
 /** Adds, changes and removes this host's plain containers on attachable networks (rule A4). */
+
 import type { Failure } from '../contract/errors.ts';
 import { guestOwner, takeAddress } from '../network/address-owners.ts';
-import { blockOf, leasesOf } from '../network/lease.ts';
 import { type GuestBody, lease } from '../records/lease.ts';
 import { rowSizeFault, writeRow } from '../records/write.ts';
+import { blockOf, leasesOf } from '../services/leases.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { readStored } from '../wire/shape.ts';

@@ -7,19 +7,12 @@ import { hasVolumes } from '../data/volumes/of-slot.ts';
 import { type Happening, happened } from '../events.ts';
 import { hostName, hostState, isDrained } from '../membership/view.ts';
 import { offerIn } from '../placement/moves.ts';
-import { taskName } from '../placement/task-name.ts';
+import { ofTask } from '../placement/task-name.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { type ClaimBody, RUN, ranTerm } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
-import { claimId, type Slot, slotService } from '../slot.ts';
+import { claimId, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-
-/** Returns the task's names for any event about a slot. */
-export function ofTask(state: State, slot: Slot): Pick<Happening, 'task' | 'service' | 'serviceId'> {
-  const serviceId = slotService(slot);
-  const service = state.services.get(serviceId)?.name ?? serviceId;
-  return { task: taskName(state, slot), service, serviceId };
-}
 
 export function tellClaim(state: State, before: ClaimBody | undefined, entry: ClaimEntry): void {
   const { body } = entry;

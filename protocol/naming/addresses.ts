@@ -1,10 +1,10 @@
 /** Derives the addresses of a service from the state, for DNS and for the kernel (rule L3). */
+
 import { MAX_SLOT_ADDRESSES } from '../addresses/service-block.ts';
 import { claimStatus } from '../claims/status.ts';
 import { volumesOf, writesVolumes } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
-import { leasesOf } from '../network/lease.ts';
 import type { Leases } from '../network/state.ts';
 import type { Translation } from '../network/translations.ts';
 import { lastingSlots } from '../placement/slots.ts';
@@ -12,6 +12,7 @@ import { hash32 } from '../random.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
 import { saysDnsrr, saysVip } from '../services/addresses.ts';
+import { leasesOf } from '../services/leases.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';

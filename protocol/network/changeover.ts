@@ -1,14 +1,15 @@
 /** Judges how far the hosts follow the setting for encryption, and names the hosts that cannot. */
+
 import type { HostEncryption } from '../contract/encryption.ts';
 import type { HostId } from '../identity.ts';
 import { refuseWhileTooOld } from '../membership/level.ts';
 import { hostState, presentHosts, sortedNames, viewOf } from '../membership/view.ts';
+import { leasesOf } from '../services/leases.ts';
 import { INSTALL_TEXT } from '../shared/encryption.ts';
 import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';
 import { pairEncryption, wireGuardOf } from './encryption.ts';
-import { leasesOf } from './lease.ts';
 
 interface Changeover {
   isOn: boolean;

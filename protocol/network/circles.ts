@@ -7,12 +7,12 @@ import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
 import { attachmentsOf, isEnclosed } from '../services/attachments.ts';
+import { isFlat } from '../services/leases.ts';
 import { portsOf, type Service } from '../services/read.ts';
 import { METRICS_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { fromNanos, type Millis } from '../time.ts';
 import { startingHere } from './address.ts';
-import { isFlat } from './lease.ts';
 
 /** The addresses of all containers on one network, in the whole mesh. */
 export interface Circle {

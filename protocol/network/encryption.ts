@@ -2,10 +2,11 @@
  * Decides for each pair of hosts whether its packets go through WireGuard (rule X2). The leases alone tell it, so a pair that has changed over
  * stays so after restarts, and every host knows the state of every pair.
  */
+
 import type { HostId } from '../identity.ts';
 import type { LeaseBody, WireGuardEnd } from '../records/lease.ts';
+import { leasesOf } from '../services/leases.ts';
 import type { State } from '../state.ts';
-import { leasesOf } from './lease.ts';
 import { allowsPlain } from './plain-with.ts';
 
 /** The use of WireGuard between this host and one other. */

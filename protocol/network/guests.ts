@@ -2,12 +2,13 @@
  * Guests are plain containers on attachable networks. Each has an address in its host's block, and stands in that host's lease. For
  * names and firewalls it counts as a service with one task (rule A4).
  */
+
 import { addressIn } from '../addresses/range.ts';
 import type { HostId } from '../identity.ts';
 import type { GuestBody } from '../records/lease.ts';
+import { blockOf, leasesOf } from '../services/leases.ts';
 import type { State } from '../state.ts';
 import type { Placed } from './circles.ts';
-import { blockOf, leasesOf } from './lease.ts';
 import type { Leases } from './state.ts';
 
 export interface Guest extends GuestBody {

@@ -6,6 +6,7 @@ import type { HostId } from '../identity.ts';
 import { addressOf, hostBody, hostState, knownHosts, viewOf } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
 import type { LeaseBody } from '../records/lease.ts';
+import { blockOf, isFlat, leasedBlocks, leasesOf } from '../services/leases.ts';
 import { emit, type State } from '../state.ts';
 import { noteOwners } from './address-owners.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
@@ -13,7 +14,6 @@ import { type Circle, drawCircles, type Placed, placeService, type Resident } fr
 import { type Encryption, encryptionWith } from './encryption.ts';
 import { type Entry, entriesHere } from './entries.ts';
 import { placeGuest } from './guests.ts';
-import { blockOf, isFlat, leasedBlocks, leasesOf } from './lease.ts';
 import { withoutSpare } from './spare-resolver.ts';
 import { type Translation, translationsFor } from './translations.ts';
 

@@ -5,8 +5,8 @@
 
 import { addressIn, type Block } from '../addresses/range.ts';
 import { liveHosts } from '../membership/view.ts';
+import { blockOf } from '../services/leases.ts';
 import type { State } from '../state.ts';
-import { blockOf } from './lease.ts';
 
 /**
  * Returns the first address of the next host's block, where its agent answers. If no other host can be reached, it names this host's

@@ -1,12 +1,12 @@
 /** Warns of an overlay network whose packets may cross the internet, while encryption is off. */
 
 import { addressOf, hostName, liveHosts } from '../membership/view.ts';
+import { blockOf } from '../services/leases.ts';
 import { ENCRYPT_COMMAND } from '../shared/encryption.ts';
 import { fewOf } from '../shared/few-of.ts';
 import { isPublic } from '../shared/public-address.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';
-import { blockOf } from './lease.ts';
 
 const NAMED = 3;
 

@@ -3,9 +3,9 @@
 import type { ProbeOutcome } from '../input.ts';
 import { connect } from '../membership/probe.ts';
 import { addressOf } from '../membership/view.ts';
-import { isFlat } from '../network/lease.ts';
 import type { ClaimBody } from '../records/claim.ts';
 import type { Entry } from '../records/kind.ts';
+import { isFlat } from '../services/leases.ts';
 import { splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 

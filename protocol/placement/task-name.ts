@@ -1,4 +1,5 @@
 /** Returns the name that people know a slot by: `shop_web.2`, or `shop_web.HOST` for a global service. */
+import type { Happening } from '../events.ts';
 import { hostName } from '../membership/view.ts';
 import { isGlobal } from '../services/read.ts';
 import { type Slot, slotIndex, slotService } from '../slot.ts';
@@ -9,4 +10,11 @@ export function taskName(state: State, slot: Slot): string {
   const service = state.services.get(id);
   const index = slotIndex(slot);
   return `${service?.name ?? id}.${service && isGlobal(service.spec) ? hostName(state, index) : index}`;
+}
+
+/** Returns the task's names for any event about a slot. */
+export function ofTask(state: State, slot: Slot): Pick<Happening, 'task' | 'service' | 'serviceId'> {
+  const serviceId = slotService(slot);
+  const service = state.services.get(serviceId)?.name ?? serviceId;
+  return { task: taskName(state, slot), service, serviceId };
 }

@@ -1,13 +1,14 @@
 /** Encryption between hosts as the API shows it, and its faults. */
+
 import type { EncryptionInfo } from '../contract/encryption.ts';
 import type { HostId } from '../identity.ts';
 import { isStarting } from '../membership/unproven.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { changeoverOf, hostEncryption, namesOf, obstacleOf, unableText } from '../network/changeover.ts';
-import { leasesOf } from '../network/lease.ts';
 import { networksNeedingEncryption } from '../network/needs-encryption.ts';
 import { list } from '../objects/store.ts';
 import { encryption } from '../objects/types/encryption.ts';
+import { leasesOf } from '../services/leases.ts';
 import { ENCRYPT_COMMAND, WIREGUARD_PORT } from '../shared/encryption.ts';
 import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';

@@ -1,7 +1,8 @@
 /** Notes that the kernel has killed a process for memory in a container that runs on. */
+
 import { ownClaim, updateClaim } from '../claims/write.ts';
-import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
+import { ofTask } from '../placement/task-name.ts';
 import { splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 

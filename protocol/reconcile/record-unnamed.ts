@@ -1,15 +1,15 @@
 /** Records the volumes without a name that this host's containers have, and marks those that their slot has left behind (rules D18, D19). */
+
 import type { ClaimEntry } from '../claims/order.ts';
 import { ownClaim } from '../claims/write.ts';
 import { sourcesOf } from '../data/volumes/of-slot.ts';
 import { allUnnamed, type Unnamed, unnamedOf } from '../data/volumes/unnamed.ts';
 import type { ObservedContainer, UnnamedVolume } from '../engine.ts';
-import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
 import { hostName } from '../membership/view.ts';
 import { mayReturn } from '../placement/rollout-rows.ts';
 import { viewSlot } from '../placement/slots.ts';
-import { taskName } from '../placement/task-name.ts';
+import { ofTask, taskName } from '../placement/task-name.ts';
 import { RUN } from '../records/claim.ts';
 import type { UnnamedUse } from '../records/copy.ts';
 import type { Generation } from '../records/generation.ts';

@@ -3,11 +3,11 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { reasonText } from '../claims/texts.ts';
 import type { Work } from '../claims/work.ts';
-import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
 import { release } from '../placement/auction.ts';
 import { desiredSlots, dueTaskIn } from '../placement/slots.ts';
+import { ofTask } from '../placement/task-name.ts';
 import type { Failure } from '../reasons/reason.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import { MAX_RUN_TASKS, MAX_RUN_TEXT, type RunRecord } from '../records/run.ts';

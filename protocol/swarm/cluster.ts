@@ -1,9 +1,9 @@
 /** The mesh as a swarm. Each of its settings is an object of the type `mesh-setting`. */
 
 import { BLOCK_BITS, type Range, rangeText } from '../addresses/range.ts';
-import { leasesOf } from '../network/lease.ts';
 import { list } from '../objects/store.ts';
 import { meshSetting } from '../objects/types/mesh-setting.ts';
+import { leasesOf } from '../services/leases.ts';
 import { LABEL_PREFIX, NAME_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { decodeChain } from '../trust/certificate.ts';

@@ -1,7 +1,8 @@
 /** A host has no overlay network, or this host does not reach another host over it. No host publishes its blocked paths. */
+
 import type { HostId } from '../identity.ts';
 import { hostBody, hostName, hostState } from '../membership/view.ts';
-import { blockOf } from '../network/lease.ts';
+import { blockOf } from '../services/leases.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const overlayFault: Check<HostId> = (state, host) => {

@@ -1,4 +1,4 @@
-import { blockOf } from '../../protocol/network/lease.ts';
+import { blockOf } from '../../protocol/services/leases.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -1,9 +1,10 @@
 /** Checks the network from one host: its own faults, and which hosts it reaches. */
+
 import { readFileSync } from 'node:fs';
 import { addressIn } from '../../../protocol/addresses/range.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { addressOf } from '../../../protocol/membership/view.ts';
-import { blockOf } from '../../../protocol/network/lease.ts';
+import { blockOf } from '../../../protocol/services/leases.ts';
 import type { State } from '../../../protocol/state.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { probeTcp } from '../mesh/probe.ts';

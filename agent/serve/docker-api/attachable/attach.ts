@@ -1,11 +1,12 @@
 /** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). */
+
 import { isIP } from 'node:net';
 import { addressIn, blockWith } from '../../../../protocol/addresses/range.ts';
 import type { GuestChange } from '../../../../protocol/commands/guests.ts';
 import { leftNames } from '../../../../protocol/naming/left-names.ts';
 import { guestAt } from '../../../../protocol/network/guests.ts';
-import { leasedBlocks } from '../../../../protocol/network/lease.ts';
 import { spareResolver } from '../../../../protocol/network/spare-resolver.ts';
+import { leasedBlocks } from '../../../../protocol/services/leases.ts';
 import { isLoopback } from '../../../../protocol/services/options/dns.ts';
 import { SERVICE_LABEL } from '../../../../protocol/shared/labels.ts';
 import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/swarm/networks.ts';

@@ -2,10 +2,11 @@
  * Gives running guests what their engine cannot: routes to the mesh, if another of their networks has the default route; and the
  * mesh's names, if they were connected after their creation, when their resolvers were fixed.
  */
+
 import { addressIn, blockWith, rangeText } from '../../../../protocol/addresses/range.ts';
 import { namesAround } from '../../../../protocol/naming/guests.ts';
 import { ownGuests } from '../../../../protocol/network/guests.ts';
-import { leasesOf } from '../../../../protocol/network/lease.ts';
+import { leasesOf } from '../../../../protocol/services/leases.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { run } from '../../../base/system/tools.ts';
 import { LOAD, redirectRules } from '../../../drivers/engine/docker/host-names.ts';

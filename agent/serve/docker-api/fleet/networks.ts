@@ -1,8 +1,8 @@
 /** Shows a container on its overlay networks. Its engine knows only the host's bridge, which carries them all. */
 
 import { guestAt } from '../../../../protocol/network/guests.ts';
-import { leasesOf } from '../../../../protocol/network/lease.ts';
 import { attachmentsOf } from '../../../../protocol/services/attachments.ts';
+import { leasesOf } from '../../../../protocol/services/leases.ts';
 import { SERVICE_ID_LABEL } from '../../../../protocol/shared/labels.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { meshNetworksOf } from '../../../../protocol/swarm/networks.ts';

@@ -1,9 +1,9 @@
 /** The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine. */
 
 import { rangeText } from '../../../../protocol/addresses/range.ts';
-import { leasesOf } from '../../../../protocol/network/lease.ts';
 import { labelsCheck } from '../../../../protocol/objects/types/shapes.ts';
 import { isFailure } from '../../../../protocol/services/find.ts';
+import { leasesOf } from '../../../../protocol/services/leases.ts';
 import { NETWORK_KEYS } from '../../../../protocol/swarm/api-keys.ts';
 import { meshRange } from '../../../../protocol/swarm/cluster.ts';
 import { isNetworkOutdone } from '../../../../protocol/swarm/lost-edits.ts';
