@@ -2,9 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import type { Envelope, Freshness } from '../protocol/contract/api.ts';
-import { CALLER_NAME } from '../protocol/contract/rights.ts';
-import { savedLine } from '../protocol/shared/saved-line.ts';
+import type { Envelope, Freshness } from '../protocol/base/contract/api.ts';
+import { CALLER_NAME } from '../protocol/base/contract/rights.ts';
 import { type Client, createClient, DEFAULT_SOCKET } from './client/client.ts';
 import { asCaller, bySocket, type Way } from './client/way.ts';
 import { currentOf, type Remembered, readContexts } from './contexts/store.ts';
@@ -15,6 +14,7 @@ import { endNow } from './process/ending.ts';
 import { exitCodeOf } from './process/interrupt.ts';
 import { readSshAddress } from './ssh/address.ts';
 import { bySsh } from './ssh/way.ts';
+import { savedLine } from './words/saved-line.ts';
 
 /** A stream of the process, or of a test. */
 export interface Sink {

@@ -1,5 +1,5 @@
 /** Errors that end a command. Each has one line for the user and decides the exit code. */
-import type { ErrorCode, Failure } from '../protocol/contract/errors.ts';
+import type { ErrorCode, Failure } from '../protocol/base/contract/errors.ts';
 
 /** The command could not do its work: exit code 1. */
 export class CommandError extends Error {

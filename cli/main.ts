@@ -1,7 +1,7 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
 
 import { Command, CommanderError } from 'commander';
-import { wordHint } from '../protocol/shared/nearest.ts';
+import { wordHint } from '../protocol/base/text/nearest.ts';
 import { firstHelp } from './arguments/first-help.ts';
 import { OTHER_WORDS, SYNONYMS, withGuess } from './arguments/other-words.ts';
 import { usageText } from './arguments/usage.ts';

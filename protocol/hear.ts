@@ -1,8 +1,13 @@
 /** Handles messages of other hosts and news of the network. A read-only host does all of this too. */
 
-import { onStored } from './commands/ack.ts';
-import { grantLease, onGranted } from './data/standby/lease.ts';
-import { tellRows } from './events/rows.ts';
+import { onRivalProbed } from './auction/placement/rivals.ts';
+import { grantLease, onGranted } from './auction/standby/lease.ts';
+import type { HostId } from './base/identity.ts';
+import type { Event, ProbeOutcome } from './base/input.ts';
+import { assertNever } from './base/invariants.ts';
+import type { Message } from './base/message.ts';
+import type { State } from './base/state.ts';
+import { onStored } from './control/commands/ack.ts';
 import { applyRows } from './gossip/apply.ts';
 import { noteStored } from './gossip/bid-delay.ts';
 import { mayRepair } from './gossip/limits.ts';
@@ -16,24 +21,19 @@ import {
   noteRepaired,
   startRepair,
 } from './gossip/repair.ts';
-import type { HeartbeatReport } from './heartbeat/types.ts';
-import type { HostId } from './identity.ts';
-import type { Event, ProbeOutcome } from './input.ts';
-import { assertNever } from './invariants.ts';
-import { onHostProbed, onLinkLost } from './membership/accuse.ts';
-import { hearAnnouncement, noteLinkedAt } from './membership/discovery.ts';
-import { onEndpointProbed } from './membership/endpoints.ts';
-import { answerPing, onHeartbeat, onPong } from './membership/news.ts';
-import { answeredProbe } from './membership/probe.ts';
-import { isRevoked } from './membership/revoked.ts';
-import { publishHost } from './membership/self.ts';
-import type { Message } from './message.ts';
-import { onNetwork } from './network/news.ts';
-import { onRivalProbed } from './placement/rivals.ts';
-import { shortenBidDelays } from './reconcile/work.ts';
-import type { Row } from './records/row.ts';
-import { onRequests } from './requests/judge.ts';
-import type { State } from './state.ts';
+import type { HeartbeatReport } from './membership/heartbeat/types.ts';
+import { onHostProbed, onLinkLost } from './membership/verdict/accuse.ts';
+import { hearAnnouncement, noteLinkedAt } from './membership/verdict/discovery.ts';
+import { onEndpointProbed } from './membership/verdict/endpoints.ts';
+import { answerPing, onHeartbeat, onPong } from './membership/verdict/news.ts';
+import { answeredProbe } from './membership/verdict/probe.ts';
+import { isRevoked } from './membership/verdict/revoked.ts';
+import { publishHost } from './membership/verdict/self.ts';
+import { onNetwork } from './network/overlay/news.ts';
+import { shortenBidDelays } from './reconcile/containers/work.ts';
+import type { Row } from './rows/records/row.ts';
+import { tellRows } from './views/events/rows.ts';
+import { onRequests } from './views/requests/judge.ts';
 
 type Heard = Exclude<Event, { kind: 'start' | 'timer' | 'engine' | 'command' | 'duty' | 'storeFailed' }>;
 

@@ -3,14 +3,14 @@
  * K4).
  */
 
-import type { Effect } from './effect.ts';
+import type { Effect } from './base/effect.ts';
+import type { HostId } from './base/identity.ts';
+import type { Input } from './base/input.ts';
+import { type State, startTimer } from './base/state.ts';
+import { untilRoundMs } from './base/time.ts';
 import { isFloodTimer } from './gossip/spread.ts';
-import type { HostId } from './identity.ts';
-import type { Input } from './input.ts';
-import { isUnsettled } from './membership/doubtful.ts';
-import { isServiceRow } from './services/rows.ts';
-import { type State, startTimer } from './state.ts';
-import { untilRoundMs } from './time.ts';
+import { isUnsettled } from './membership/verdict/doubtful.ts';
+import { isServiceRow } from './model/services/rows.ts';
 
 /**
  * The core goes idle after this time without news. Waits that must be exact are shorter, or have timers of

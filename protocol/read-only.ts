@@ -5,23 +5,23 @@
  * the core again.
  */
 
-import { readOnlyRefusal } from './commands/state.ts';
-import { keepFences } from './data/standby/fence.ts';
+import { keepFences } from './auction/standby/fence.ts';
+import type { Input } from './base/input.ts';
+import { emit, type State, startTimer } from './base/state.ts';
+import { readOnlyRefusal } from './control/commands/state.ts';
 import { learnStoredMembers, releaseAside, retryOrphans } from './gossip/apply.ts';
 import { startDueRepairs } from './gossip/repair.ts';
 import { flood, isFloodTimer } from './gossip/spread.ts';
 import { hear } from './hear.ts';
-import type { Input } from './input.ts';
-import { pingUnknownHosts } from './membership/accuse.ts';
-import { nextIncarnation } from './membership/self.ts';
-import { nonceOf } from './membership/twin.ts';
-import { hostBody } from './membership/view.ts';
-import { noteReady } from './reconcile/adopt.ts';
-import { watchContainers } from './reconcile/engine-events.ts';
-import { removeEnded } from './reconcile/sweep.ts';
-import { idsOf } from './records/table.ts';
+import { pingUnknownHosts } from './membership/verdict/accuse.ts';
+import { nextIncarnation } from './membership/verdict/self.ts';
+import { nonceOf } from './membership/verdict/twin.ts';
+import { hostBody } from './membership/verdict/view.ts';
+import { noteReady } from './reconcile/containers/adopt.ts';
+import { watchContainers } from './reconcile/containers/engine-events.ts';
+import { removeEnded } from './reconcile/containers/sweep.ts';
+import { idsOf } from './rows/records/table.ts';
 import { noteOwnLoad, settleViews } from './settle.ts';
-import { emit, type State, startTimer } from './state.ts';
 
 export function stepReadOnly(state: State, input: Input): void {
   switch (input.kind) {

@@ -4,7 +4,7 @@ import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'nod
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
-import type { AlertItem } from '../protocol/contract/notify.ts';
+import type { AlertItem } from '../protocol/base/contract/notify.ts';
 
 export interface Received {
   method: string;

@@ -14,11 +14,11 @@ const VOLUMES = [
   'cli/backup/',
   'cli/copy/',
 ];
-const BACKUPS = ['agent/data/backups/', 'agent/data/restore/', 'cli/recover/', 'protocol/data/backups/'];
-const STANDBYS = ['agent/data/standby/', 'protocol/data/standby/'];
-const DOMAINS = ['agent/features/domains/', 'cli/domains/', 'protocol/domains/'];
-const IMAGES = ['agent/features/images/', 'cli/build/', 'protocol/images/'];
-const NETWORK = ['agent/drivers/network/', 'protocol/network/'];
+const BACKUPS = ['agent/data/backups/', 'agent/data/restore/', 'cli/recover/', 'protocol/views/backups/'];
+const STANDBYS = ['agent/data/standby/', 'protocol/auction/standby/'];
+const DOMAINS = ['agent/features/domains/', 'cli/domains/', 'protocol/network/domains/'];
+const IMAGES = ['agent/features/images/', 'cli/build/', 'protocol/reconcile/images/'];
+const NETWORK = ['agent/drivers/network/', 'protocol/network/overlay/'];
 const INSTALL = ['cli/bundle/', 'cli/install/', 'cli/provision/', 'cli/ssh/'];
 
 export const TOPICS: Readonly<Record<string, readonly string[]>> = {
@@ -29,15 +29,15 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     'cli/demo/',
     'cli/ssh/',
     'agent/features/history/',
-    'protocol/whatif/',
-    'protocol/autoupdate/',
+    'protocol/control/whatif/',
+    'protocol/model/autoupdate/',
     ...VOLUMES,
     ...STANDBYS,
   ],
   data: [
     'examples/',
     'agent/data/clone/',
-    'protocol/data/clone/',
+    'protocol/views/clone/',
     ...VOLUMES,
     ...BACKUPS,
     ...STANDBYS,
@@ -48,7 +48,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   deploy: ['examples/', ...DOMAINS, ...IMAGES, ...NETWORK],
   'docker-api': ['agent/serve/docker-api/', ...IMAGES, ...NETWORK, ...INSTALL],
   domains: ['examples/', ...DOMAINS, ...NETWORK],
-  duties: ['agent/serve/docker-api/', 'agent/drivers/notify/', 'protocol/autoupdate/', ...IMAGES],
+  duties: ['agent/serve/docker-api/', 'agent/drivers/notify/', 'protocol/model/autoupdate/', ...IMAGES],
   engine: [],
   failures: [...IMAGES, ...NETWORK],
   hostile: ['agent/serve/docker-api/'],

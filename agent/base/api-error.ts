@@ -1,6 +1,6 @@
 /** The error that a client of the API gets as it is. */
-import type { ErrorCode, Failure } from '../../protocol/contract/errors.ts';
-import { failure } from '../../protocol/shared/errors.ts';
+import type { ErrorCode, Failure } from '../../protocol/base/contract/errors.ts';
+import { failure } from '../../protocol/base/failures/errors.ts';
 
 /** An error that a handler throws. The answer is `{ error }` with the error's HTTP status. */
 export class ApiError extends Error {

@@ -1,6 +1,6 @@
 /** The agent's settings. `startup/settings.ts` reads them. */
-import type { Range } from '../../protocol/addresses/range.ts';
-import type { Address } from '../../protocol/identity.ts';
+import type { Range } from '../../protocol/base/addresses/range.ts';
+import type { Address } from '../../protocol/base/identity.ts';
 
 export interface Settings {
   dataDir: string;

@@ -1,6 +1,6 @@
 /** Deletes the volumes of a stack that has expired (rule A9). The duty tries again until none is left. */
-import type { Outcome } from '../../protocol/duties/duty.ts';
-import { volumeInfo } from '../../protocol/queries/volumes.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import { volumeInfo } from '../../protocol/views/queries/volumes.ts';
 import { removeVolumes } from './clone/remove.ts';
 import type { Cloning } from './clone/steps.ts';
 import type { Keeping } from './standby/open.ts';

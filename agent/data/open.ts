@@ -1,6 +1,6 @@
 /** Opens what the procedures on data remember, and goes on with what an earlier agent has left. */
 import { join } from 'node:path';
-import type { HostId } from '../../protocol/identity.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import { removeMirror } from './mirror/copies.ts';

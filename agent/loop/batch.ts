@@ -1,6 +1,6 @@
 /** Makes one synced write of the rows that a turn of the loop stores. */
-import type { Effect, Meta } from '../../protocol/effect.ts';
-import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
+import type { Effect, Meta } from '../../protocol/base/effect.ts';
+import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Batch } from './loop.ts';
 
 /** Joins all persists of a turn into one batch, where later writes win. Null: the turn writes nothing. */

@@ -1,6 +1,6 @@
 /** Lets the later wings read the core's state, and give it commands. */
-import type { Kept } from '../../protocol/effect.ts';
-import type { Command } from '../../protocol/input.ts';
+import type { Kept } from '../../protocol/base/effect.ts';
+import type { Command } from '../../protocol/base/input.ts';
 import { ApiError } from '../base/api-error.ts';
 import type { Loop } from './loop.ts';
 

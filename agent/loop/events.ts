@@ -5,10 +5,10 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { appendFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { MeshEvent } from '../../protocol/events.ts';
-import { tryOr } from '../../protocol/shared/try-or.ts';
-import { hlcWall } from '../../protocol/time.ts';
-import { integer, nullable, object, text } from '../../protocol/wire/shape.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { hlcWall } from '../../protocol/base/time.ts';
+import { integer, nullable, object, text } from '../../protocol/base/wire/shape.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
 import type { Log } from '../base/system/log.ts';
 
 export interface EventRing {

@@ -2,7 +2,7 @@
  * Passes other hosts' messages to the loop. Each sender gets a fair share of a turn and a bounded queue, so that a
  * busy sender delays only itself.
  */
-import type { HostId } from '../../protocol/identity.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
 
 export interface Inbox {
   /** Queues a message. If a promise is returned, read no more from this sender until the promise resolves. */

@@ -5,24 +5,24 @@
  */
 
 import { createAgent, type Restored, step } from '../../protocol/agent.ts';
-import type { Config } from '../../protocol/config.ts';
-import type { Outcome } from '../../protocol/duties/duty.ts';
-import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/effect.ts';
-import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
-import type { MeshEvent } from '../../protocol/events.ts';
-import type { HeartbeatFeed } from '../../protocol/heartbeat/types.ts';
-import type { Address, HostId } from '../../protocol/identity.ts';
-import type { Command, Event, ProbeOutcome, RequestId } from '../../protocol/input.ts';
-import { liveHosts } from '../../protocol/membership/view.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { ZoneDelta } from '../../protocol/naming/zone-view.ts';
-import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import { NOTICES } from '../../protocol/notices.ts';
-import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
-import { failure } from '../../protocol/shared/errors.ts';
-import type { ReadState, State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
-import type { HostCrypto } from '../../protocol/trust/sealing.ts';
+import type { Config } from '../../protocol/base/config.ts';
+import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/base/effect.ts';
+import type { EngineEvent, EngineOp } from '../../protocol/base/engine.ts';
+import { failure } from '../../protocol/base/failures/errors.ts';
+import type { Address, HostId } from '../../protocol/base/identity.ts';
+import type { Command, Event, ProbeOutcome, RequestId } from '../../protocol/base/input.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import { NOTICES } from '../../protocol/base/notices.ts';
+import type { ReadState, State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { HeartbeatFeed } from '../../protocol/membership/heartbeat/types.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import { liveHosts } from '../../protocol/membership/verdict/view.ts';
+import type { ZoneDelta } from '../../protocol/network/dns/zone-view.ts';
+import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
+import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import { calendar as systemCalendar } from '../base/system/calendar.ts';
 import { joinBatches } from './batch.ts';
 

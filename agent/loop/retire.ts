@@ -4,9 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClaimId, EngineEvent } from '../../protocol/engine.ts';
-import { stopGraceOf } from '../../protocol/reconcile/plan.ts';
-import type { State } from '../../protocol/state.ts';
+import type { ClaimId, EngineEvent } from '../../protocol/base/engine.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { stopGraceOf } from '../../protocol/reconcile/containers/plan.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import type { Loop } from './loop.ts';

@@ -5,12 +5,12 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
-import type { Meta } from '../../protocol/effect.ts';
+import type { Meta } from '../../protocol/base/effect.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { decode, encode } from '../../protocol/base/wire/codec.ts';
+import { dictionary, integer, object, optional } from '../../protocol/base/wire/shape.ts';
 import { decodeRow, encodeRow } from '../../protocol/gossip/validate.ts';
-import { type Row, rowKey } from '../../protocol/records/row.ts';
-import { tryOr } from '../../protocol/shared/try-or.ts';
-import { decode, encode } from '../../protocol/wire/codec.ts';
-import { dictionary, integer, object, optional } from '../../protocol/wire/shape.ts';
+import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Batch } from './loop.ts';
 

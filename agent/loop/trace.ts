@@ -2,8 +2,9 @@
  * With `--log-level debug`, logs each stage of a task's start with the CPU time that the agent has used so far.
  * `npm run bench -- stages` makes a profile from these lines.
  */
-import type { Row } from '../../protocol/records/row.ts';
-import { decode } from '../../protocol/wire/codec.ts';
+
+import { decode } from '../../protocol/base/wire/codec.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Drivers } from './loop.ts';
 

@@ -1,14 +1,14 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
 
-import type { StandbyAction } from '../../protocol/contract/standby.ts';
-import { withLinks } from '../../protocol/domains/access/console.ts';
-import type { Outcome } from '../../protocol/duties/duty.ts';
-import type { BackupAction } from '../../protocol/duties/types/backup.ts';
-import type { Parcel } from '../../protocol/duties/types/delivery.ts';
-import type { DrillAction } from '../../protocol/duties/types/drill.ts';
-import type { CheckAction } from '../../protocol/duties/types/image-check.ts';
-import type { ZoneAction } from '../../protocol/duties/types/public-dns.ts';
-import type { Question } from '../../protocol/whatif/trial.ts';
+import type { StandbyAction } from '../../protocol/base/contract/standby.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { BackupAction } from '../../protocol/control/duties/types/backup.ts';
+import type { Parcel } from '../../protocol/control/duties/types/delivery.ts';
+import type { DrillAction } from '../../protocol/control/duties/types/drill.ts';
+import type { CheckAction } from '../../protocol/control/duties/types/image-check.ts';
+import type { ZoneAction } from '../../protocol/control/duties/types/public-dns.ts';
+import type { Question } from '../../protocol/control/whatif/trial.ts';
+import { withLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
 import type { BackingUp } from '../data/backups/request.ts';

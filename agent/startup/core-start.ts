@@ -1,10 +1,10 @@
 /** Collects what the core starts with: its configuration, the facts about this host, and the stored rows. */
 import { randomInt } from 'node:crypto';
 import type { Restored } from '../../protocol/agent.ts';
-import { type Config, defaultConfig } from '../../protocol/config.ts';
-import { nonceAt } from '../../protocol/membership/twin.ts';
-import { encodeChain, verifyChain } from '../../protocol/trust/certificate.ts';
-import type { HostCrypto } from '../../protocol/trust/sealing.ts';
+import { type Config, defaultConfig } from '../../protocol/base/config.ts';
+import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
+import { encodeChain, verifyChain } from '../../protocol/rows/trust/certificate.ts';
+import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import type { Identity } from '../base/keys/keys.ts';
 import type { Settings } from '../base/settings.ts';
 import { readBootId } from '../base/system/boot.ts';

@@ -1,7 +1,7 @@
 /** Makes the loop's drivers of a real host: each turns one effect into IO. */
 import { performance } from 'node:perf_hooks';
+import type { Message } from '../../protocol/base/message.ts';
 import { encodeMessage } from '../../protocol/gossip/validate.ts';
-import type { Message } from '../../protocol/message.ts';
 import { raiseStarts } from '../base/system/boot.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Dns } from '../drivers/dns/server.ts';

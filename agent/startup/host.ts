@@ -2,13 +2,13 @@
 
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Membership } from '../../protocol/contract/api.ts';
-import { noteOf } from '../../protocol/invites/uses.ts';
-import { meshLevel } from '../../protocol/membership/level.ts';
-import { addressOf, hostState, knownHosts } from '../../protocol/membership/view.ts';
-import { failure } from '../../protocol/shared/errors.ts';
-import type { State } from '../../protocol/state.ts';
-import { rotationOf } from '../../protocol/swarm/rotation.ts';
+import type { Membership } from '../../protocol/base/contract/api.ts';
+import { failure } from '../../protocol/base/failures/errors.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { noteOf } from '../../protocol/control/invites/uses.ts';
+import { meshLevel } from '../../protocol/membership/verdict/level.ts';
+import { addressOf, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { rotationOf } from '../../protocol/views/swarm/rotation.ts';
 import { ApiError } from '../base/api-error.ts';
 import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../base/keys/keys.ts';
 import { initMesh, joinMesh, makeInvite } from '../base/keys/membership-files.ts';

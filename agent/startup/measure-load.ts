@@ -1,6 +1,6 @@
-import { dataOnHost } from '../../protocol/data/volumes/folders.ts';
-import type { DataDisk } from '../../protocol/load.ts';
-import { isFolder } from '../../protocol/shared/folder.ts';
+import { isFolder } from '../../protocol/base/formats/folder.ts';
+import type { DataDisk } from '../../protocol/base/load.ts';
+import { dataOnHost } from '../../protocol/model/volumes/folders.ts';
 import type { Settings } from '../base/settings.ts';
 import { type DataPlace, dataDisks, diskSpaces } from '../base/system/disks.ts';
 import { everySeconds } from '../base/system/periodic.ts';

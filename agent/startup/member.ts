@@ -1,10 +1,10 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
 
-import { addressIn } from '../../protocol/addresses/range.ts';
 import type { Restored } from '../../protocol/agent.ts';
-import { defaultConfig } from '../../protocol/config.ts';
-import type { AgentStart } from '../../protocol/events/start.ts';
+import { addressIn } from '../../protocol/base/addresses/range.ts';
+import { defaultConfig } from '../../protocol/base/config.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
+import type { AgentStart } from '../../protocol/views/events/start.ts';
 import type { Identity } from '../base/keys/keys.ts';
 import { createNodeCrypto } from '../base/keys/node-crypto.ts';
 import { createSealing } from '../base/keys/sealing.ts';

@@ -1,7 +1,7 @@
 /** The running parts of a member of a mesh, and what they are made from. `member.ts` makes and connects them. */
 
-import type { Event } from '../../protocol/input.ts';
-import type { HostCrypto } from '../../protocol/trust/sealing.ts';
+import type { Event } from '../../protocol/base/input.ts';
+import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import type { Identity } from '../base/keys/keys.ts';
 import type { Settings } from '../base/settings.ts';
 import type { Log } from '../base/system/log.ts';

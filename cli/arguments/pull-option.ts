@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { PULL_CHOICES } from '../../protocol/contract/spec.ts';
+import { PULL_CHOICES } from '../../protocol/base/contract/spec.ts';
 
 /** `--pull` of `deploy` and `update`. */
 export const pullOption = (): Option =>

@@ -1,6 +1,6 @@
 /** Explains a wrong command line in one line: the mistake, and what was probably meant. */
 import type { Command, CommanderError } from 'commander';
-import { hint, wordHint } from '../../protocol/shared/nearest.ts';
+import { hint, wordHint } from '../../protocol/base/text/nearest.ts';
 
 /** `host drain` */
 const nameOf = (command: Command): string =>

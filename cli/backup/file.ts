@@ -1,9 +1,9 @@
 /** Writes and reads the file of a backup, which only its owner can read. The agent checks what the file contains. */
 import { hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
-import type { Backup } from '../../protocol/contract/api.ts';
-import type { BackupDocument } from '../../protocol/contract/backup.ts';
-import { documentOf, faultOfDocument, MAX_RESTORE_BYTES } from '../../protocol/shared/backup-file.ts';
+import type { Backup } from '../../protocol/base/contract/api.ts';
+import type { BackupDocument } from '../../protocol/base/contract/backup.ts';
+import { documentOf, faultOfDocument, MAX_RESTORE_BYTES } from '../../protocol/base/formats/backup-file.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { badRequest } from '../failure.ts';
 import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';

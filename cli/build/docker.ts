@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { layerFilter } from '../../protocol/shared/image-archive.ts';
+import { layerFilter } from '../../protocol/base/formats/image-archive.ts';
 import type { Io } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { harmlessChunks } from '../output/harmless.ts';

@@ -4,11 +4,11 @@
  */
 
 import { Readable } from 'node:stream';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { sharedLayers } from '../../protocol/shared/image-archive.ts';
-import { familiarImage } from '../../protocol/shared/image-name.ts';
-import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/shared/labels.ts';
-import { isFor, machineOf } from '../../protocol/shared/platform.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { sharedLayers } from '../../protocol/base/formats/image-archive.ts';
+import { familiarImage } from '../../protocol/base/formats/image-name.ts';
+import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/base/formats/labels.ts';
+import { isFor, machineOf } from '../../protocol/base/formats/platform.ts';
 import { exactName, type ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context, Io } from '../context.ts';
 import { joinCopy } from '../copy/there.ts';

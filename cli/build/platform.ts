@@ -1,7 +1,7 @@
 /** Chooses the platform to build for, and asks the agent whether the hosts can run an image (rule N23). */
-import type { ImageFit } from '../../protocol/contract/images.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { machineOf, runsOn } from '../../protocol/shared/platform.ts';
+import type { ImageFit } from '../../protocol/base/contract/images.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { machineOf, runsOn } from '../../protocol/base/formats/platform.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';

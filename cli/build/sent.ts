@@ -1,6 +1,6 @@
 /** Shows how much of an image has gone to the agent. */
 
-import { bytes } from '../../protocol/shared/bytes.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import type { Context } from '../context.ts';
 import { createProgress } from '../output/progress.ts';
 import { createWaitDisplay } from '../wait/wait-display.ts';

@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { reflogOf } from './build.ts';
 import { bundle } from './bundle.ts';
 

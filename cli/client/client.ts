@@ -17,9 +17,9 @@ import {
   type LogLine,
   type Routes,
   type VolumeDataRequest,
-} from '../../protocol/contract/api.ts';
-import { EXEC_PROTOCOL } from '../../protocol/shared/exec-frames.ts';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+} from '../../protocol/base/contract/api.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { EXEC_PROTOCOL } from '../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, unreachable } from '../failure.ts';
 import { bySocket, type Way } from './way.ts';
 
@@ -78,7 +78,7 @@ export interface Client {
   events(input: CallInput<'GET /events'>): AsyncIterable<EventInfo | EventGap>;
   /** Starts an operation of the agent, and yields its lines. The operation goes on when the reader leaves. */
   operation<R extends Route>(route: R, input: CallInput<R>): AsyncIterable<Routes[R]['out']>;
-  /** Starts a command in a task and returns its connection, see protocol/shared/exec-frames.ts. */
+  /** Starts a command in a task and returns its connection, see protocol/base/formats/exec-frames.ts. */
   exec(body: ExecRequest): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
   copy(body: CopyRequest): Promise<Duplex>;

@@ -1,7 +1,7 @@
 /** A transport for requests to an agent: its socket on this machine, or ssh to another machine (`ssh/way.ts`). */
 
 import type { RequestOptions } from 'node:https';
-import { CALLER_HEADER, type Caller, RIGHT_HEADER } from '../../protocol/contract/rights.ts';
+import { CALLER_HEADER, type Caller, RIGHT_HEADER } from '../../protocol/base/contract/rights.ts';
 
 export interface Way {
   /** name of the agent in messages: its socket or ssh address */

@@ -1,6 +1,6 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
-import type { AccessInfo } from '../../protocol/contract/access.ts';
-import { unconfirmedText } from '../../protocol/shared/domains.ts';
+import type { AccessInfo } from '../../protocol/base/contract/access.ts';
+import { unconfirmedText } from '../../protocol/base/formats/domains.ts';
 import { type Context, show } from '../context.ts';
 import { untilLocked } from '../domains/locks.ts';
 import { badRequest, UsageError } from '../failure.ts';

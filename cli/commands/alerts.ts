@@ -1,6 +1,6 @@
 /** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known troubles. */
-import { MAX_PAUSE_MS } from '../../protocol/contract/notify.ts';
-import type { Trouble } from '../../protocol/contract/troubles.ts';
+import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
+import type { Trouble } from '../../protocol/base/contract/troubles.ts';
 import { type Context, show } from '../context.ts';
 import { oneLine, type Style, span } from '../output/output.ts';
 import type { CommandModule } from './command.ts';

@@ -1,9 +1,9 @@
 /** `shoal backup [FILE] [--keys]`: writes everything that the answering host holds to one file. */
 
 import { resolve } from 'node:path';
-import type { Backup } from '../../protocol/contract/api.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
-import { titleOf } from '../../protocol/shared/files.ts';
+import type { Backup } from '../../protocol/base/contract/api.ts';
+import { titleOf } from '../../protocol/base/formats/files.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { escaped } from '../output/harmless.ts';

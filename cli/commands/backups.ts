@@ -1,8 +1,8 @@
 /** `shoal backups [ls|run]`: lists the backups on a schedule, or makes one now. */
 import { calendar } from '../../agent/base/system/calendar.ts';
-import type { BackupInfo } from '../../protocol/contract/backups.ts';
-import { deletedText, keepText, secondOf } from '../../protocol/shared/backups.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
+import type { BackupInfo } from '../../protocol/base/contract/backups.ts';
+import { deletedText, keepText, secondOf } from '../../protocol/base/formats/backups.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { showOperation } from '../output/operation.ts';
 import { count, oneLine, type Style, since, span } from '../output/output.ts';

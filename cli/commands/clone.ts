@@ -1,6 +1,6 @@
 /** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
 import { type Command, Option } from 'commander';
-import { type CloneChoice, DATA_SOURCES } from '../../protocol/contract/clones.ts';
+import { type CloneChoice, DATA_SOURCES } from '../../protocol/base/contract/clones.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { tellClone } from '../output/clone.ts';

@@ -1,7 +1,7 @@
 /** `shoal console`: serves the web console on this machine until Ctrl-C, or publishes it under a domain. */
 
 import { InvalidArgumentError } from 'commander';
-import { limited } from '../../protocol/shared/rights.ts';
+import { limited } from '../../protocol/base/formats/rights.ts';
 import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
 import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
 import { type Context, sayJson, show, userOf } from '../context.ts';

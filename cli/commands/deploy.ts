@@ -1,11 +1,11 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 
 import { Option } from 'commander';
-import type { DeployResult } from '../../protocol/contract/api.ts';
-import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
-import { lockText } from '../../protocol/shared/access.ts';
-import { stackFault } from '../../protocol/shared/stack-name.ts';
-import { wantedOf } from '../../protocol/shared/standing.ts';
+import type { DeployResult } from '../../protocol/base/contract/api.ts';
+import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { lockText } from '../../protocol/base/formats/access.ts';
+import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { placeOf } from '../compose/read/position.ts';

@@ -1,6 +1,6 @@
 /** `shoal dns NAME [--type TYPE]` asks the mesh's DNS and fails if the name does not exist. Also `shoal dns setup`. */
-import type { DnsAnswer, ServiceAddresses } from '../../protocol/contract/names.ts';
-import { hint } from '../../protocol/shared/nearest.ts';
+import type { DnsAnswer, ServiceAddresses } from '../../protocol/base/contract/names.ts';
+import { hint } from '../../protocol/base/text/nearest.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { table } from '../output/table.ts';

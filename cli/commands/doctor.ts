@@ -1,7 +1,7 @@
 /** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains answer. */
 
-import type { Envelope, Freshness, NetworkInfo } from '../../protocol/contract/api.ts';
-import type { EntryInfo } from '../../protocol/contract/domains.ts';
+import type { Envelope, Freshness, NetworkInfo } from '../../protocol/base/contract/api.ts';
+import type { EntryInfo } from '../../protocol/base/contract/domains.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { count, oneLine } from '../output/output.ts';

@@ -1,10 +1,10 @@
 /** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
 
 import { resolve } from 'node:path';
-import type { DomainSettings } from '../../protocol/contract/domains.ts';
-import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/shared/domains.ts';
-import { familiarImage } from '../../protocol/shared/image-name.ts';
-import { cleanName } from '../../protocol/shared/route.ts';
+import type { DomainSettings } from '../../protocol/base/contract/domains.ts';
+import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
+import { familiarImage } from '../../protocol/base/formats/image-name.ts';
+import { cleanName } from '../../protocol/base/formats/route.ts';
 import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';

@@ -1,8 +1,8 @@
 /** `shoal drill [STACK]`: proves that a stack recovers from its backups or standbys, or lists the last drills. */
 import { InvalidArgumentError, Option } from 'commander';
 import { calendar } from '../../agent/base/system/calendar.ts';
-import { type DrillChoice, type DrillInfo, SAVED_SOURCES } from '../../protocol/contract/clones.ts';
-import { figuresText } from '../../protocol/shared/clones.ts';
+import { type DrillChoice, type DrillInfo, SAVED_SOURCES } from '../../protocol/base/contract/clones.ts';
+import { figuresText } from '../../protocol/base/words/clones.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { tellClone } from '../output/clone.ts';

@@ -1,7 +1,6 @@
 /** `shoal events [-f]`: prints what happened in the mesh and why, as seen by all hosts that answer. */
 
-import type { EventGap, EventInfo } from '../../protocol/contract/api.ts';
-import { toneOfEvent } from '../../protocol/shared/event-tone.ts';
+import type { EventGap, EventInfo } from '../../protocol/base/contract/api.ts';
 import { type Context, writeTo } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { escaped } from '../output/harmless.ts';
@@ -9,6 +8,7 @@ import { oneLine, type Style } from '../output/output.ts';
 import { wrap } from '../output/table.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import { parseMoment } from '../text/moment.ts';
+import { toneOfEvent } from '../words/event-tone.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
 interface Options {

@@ -1,5 +1,5 @@
 /** `shoal exec [-it] TARGET COMMAND...`: runs a command in a task on any host, and ends with the command's exit code. */
-import type { ExecRequest } from '../../protocol/contract/api.ts';
+import type { ExecRequest } from '../../protocol/base/contract/api.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { joinExec } from '../process/exec-session.ts';

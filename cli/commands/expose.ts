@@ -1,7 +1,7 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 
-import { readLock } from '../../protocol/shared/access.ts';
-import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/shared/route.ts';
+import { readLock } from '../../protocol/base/formats/access.ts';
+import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { type Context, show } from '../context.ts';
 import { untilLocked } from '../domains/locks.ts';
 import { untilServed } from '../domains/wait.ts';

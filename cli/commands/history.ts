@@ -1,13 +1,13 @@
 /** `shoal history NAME`: lists the deploys of a stack, or the versions of a service that `shoal rollback --to` can go back to. */
 
-import type { VersionInfo } from '../../protocol/contract/api.ts';
-import type { StackDeploy } from '../../protocol/contract/stacks.ts';
-import { pinnedText } from '../../protocol/shared/image-name.ts';
-import { isImageGone } from '../../protocol/shared/images.ts';
+import type { VersionInfo } from '../../protocol/base/contract/api.ts';
+import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
+import { pinnedText } from '../../protocol/base/formats/image-name.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { since } from '../output/output.ts';
 import { table } from '../output/table.ts';
+import { isImageGone } from '../words/images.ts';
 import { type CommandModule, STACKS, stackNamed } from './command.ts';
 
 /** The history is shown without news of images if a host is slow. */

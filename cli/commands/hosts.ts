@@ -1,6 +1,6 @@
 /** `shoal hosts`: lists hosts with the columns that show trouble at a glance. `shoal host inspect` has the rest. */
-import type { HostInfo } from '../../protocol/contract/api.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
+import type { HostInfo } from '../../protocol/base/contract/api.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { mille, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';

@@ -1,10 +1,10 @@
 /** `shoal image ls|prune|updates`: commands for the images on all hosts, and for those that services wait for. */
 
 import { Option } from 'commander';
-import type { AutoUpdateInfo } from '../../protocol/contract/auto-update.ts';
-import type { ImageInfo, ImageList } from '../../protocol/contract/images.ts';
-import { timeWord } from '../../protocol/shared/auto-update.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
+import type { AutoUpdateInfo } from '../../protocol/base/contract/auto-update.ts';
+import type { ImageInfo, ImageList } from '../../protocol/base/contract/images.ts';
+import { timeWord } from '../../protocol/base/formats/auto-update.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine, since } from '../output/output.ts';

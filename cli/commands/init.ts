@@ -1,6 +1,6 @@
 /** `shoal init`: makes this host the first of a new mesh. */
 
-import { DEFAULT_TIMEOUT_MS } from '../../protocol/shared/waiting.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { publicAddressOption } from '../arguments/public-address.ts';
 import { awaitAgent } from '../client/await-agent.ts';
 import { type Context, show } from '../context.ts';

@@ -2,7 +2,7 @@
 
 import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { InviteInfo } from '../../protocol/contract/invites.ts';
+import type { InviteInfo } from '../../protocol/base/contract/invites.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { type Context, sayJson, show, tellFreshness } from '../context.ts';
 import { UsageError } from '../failure.ts';

@@ -1,8 +1,8 @@
 /** `shoal job ls|run`: lists the jobs that have a schedule, or runs one now. */
 
 import { calendar } from '../../agent/base/system/calendar.ts';
-import type { JobInfo, JobRun } from '../../protocol/contract/jobs.ts';
-import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/shared/job-words.ts';
+import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
+import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/base/words/job-words.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { withInspect } from '../output/inspect.ts';

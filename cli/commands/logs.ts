@@ -4,7 +4,7 @@
  */
 
 import { InvalidArgumentError } from 'commander';
-import type { LogLine } from '../../protocol/contract/api.ts';
+import type { LogLine } from '../../protocol/base/contract/api.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { logPrinter } from '../output/log-printer.ts';

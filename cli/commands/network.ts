@@ -1,8 +1,8 @@
 /** `shoal network ls|encrypt`: lists the networks, and turns encryption between hosts on or off. */
 
 import { Argument } from 'commander';
-import type { ListedNetwork, Traffic } from '../../protocol/contract/encryption.ts';
-import { mixedText } from '../../protocol/shared/encryption.ts';
+import type { ListedNetwork, Traffic } from '../../protocol/base/contract/encryption.ts';
+import { mixedText } from '../../protocol/base/words/encryption.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { withInspect } from '../output/inspect.ts';

@@ -6,8 +6,8 @@ import {
   MAX_PAUSE_MS,
   TARGET_KINDS,
   type TargetKind,
-} from '../../protocol/contract/notify.ts';
-import { FILE_NAME } from '../../protocol/shared/files.ts';
+} from '../../protocol/base/contract/notify.ts';
+import { FILE_NAME } from '../../protocol/base/formats/files.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { askHidden } from '../files/read.ts';

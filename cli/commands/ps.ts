@@ -1,12 +1,12 @@
 /** `shoal ps [NAME...] [-a]`: lists tasks. */
 
-import type { TaskInfo, TaskState } from '../../protocol/contract/api.ts';
-import { imageText } from '../../protocol/shared/image-name.ts';
-import { pastOf } from '../../protocol/shared/restarts.ts';
+import type { TaskInfo, TaskState } from '../../protocol/base/contract/api.ts';
+import { imageText } from '../../protocol/base/formats/image-name.ts';
 import { type Context, show } from '../context.ts';
 import { type Style, since } from '../output/output.ts';
 import { tellIfScheduled } from '../output/schedule-hint.ts';
 import { type Cell, table } from '../output/table.ts';
+import { pastOf } from '../words/restarts.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const HEAD = ['task', 'host', 'state', 'since', 'image', 'ports', 'message'];

@@ -3,12 +3,12 @@
  * one is ready, unless the two must not run side by side.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { TaskInfo } from '../../protocol/contract/api.ts';
-import { hasRestarted, isRestartable, notRestartedText } from '../../protocol/shared/restarting.ts';
+import type { TaskInfo } from '../../protocol/base/contract/api.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { orLast } from '../wait/look.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { hasRestarted, isRestartable, notRestartedText } from '../words/restarting.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const POLL_MS = 250;

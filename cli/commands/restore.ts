@@ -1,13 +1,13 @@
 /** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
 import { resolve } from 'node:path';
-import type { Envelope } from '../../protocol/contract/api.ts';
-import type { Restored, RestoreRequest } from '../../protocol/contract/restore.ts';
-import { isMissing } from '../../protocol/shared/restore.ts';
-import { savedLine } from '../../protocol/shared/saved-line.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { Restored, RestoreRequest } from '../../protocol/base/contract/restore.ts';
+import { isMissing } from '../../protocol/base/words/restore.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { table } from '../output/table.ts';
+import { savedLine } from '../words/saved-line.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

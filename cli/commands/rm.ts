@@ -1,6 +1,6 @@
 /** `shoal rm SERVICE...` and `shoal rm --stack STACK`: remove services. */
-import type { Envelope } from '../../protocol/contract/api.ts';
-import { isFolder } from '../../protocol/shared/folder.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import { isFolder } from '../../protocol/base/formats/folder.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import type { CommandModule } from './command.ts';

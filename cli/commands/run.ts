@@ -3,7 +3,7 @@
  * code.
  */
 
-import type { RunRequest } from '../../protocol/contract/run.ts';
+import type { RunRequest } from '../../protocol/base/contract/run.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { showRun } from '../output/run.ts';

@@ -1,6 +1,6 @@
 /** `shoal scale SERVICE=N ...`: sets the number of tasks and waits until they run. */
-import type { Envelope, Routes, ServiceInfo } from '../../protocol/contract/api.ts';
-import type { Wanted } from '../../protocol/contract/results.ts';
+import type { Envelope, Routes, ServiceInfo } from '../../protocol/base/contract/api.ts';
+import type { Wanted } from '../../protocol/base/contract/results.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';

@@ -1,8 +1,8 @@
 /** `shoal services`: lists services. */
 
-import type { ServiceInfo } from '../../protocol/contract/api.ts';
-import { imageText } from '../../protocol/shared/image-name.ts';
-import { isFailed } from '../../protocol/shared/job-words.ts';
+import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
+import { imageText } from '../../protocol/base/formats/image-name.ts';
+import { isFailed } from '../../protocol/base/words/job-words.ts';
 import { type Context, show } from '../context.ts';
 import { span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';

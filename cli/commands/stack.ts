@@ -1,6 +1,6 @@
 /** `shoal stack`: the compose file of a stack, its restore from a scheduled backup, and the spellings of `docker stack`. */
 import type { Command } from 'commander';
-import type { RestoredStack } from '../../protocol/contract/recover.ts';
+import type { RestoredStack } from '../../protocol/base/contract/recover.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';

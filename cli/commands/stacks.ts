@@ -1,7 +1,7 @@
 /** `shoal stacks`: derives stacks from the services, since a stack is only a label that they share. */
 
-import type { ServiceInfo } from '../../protocol/contract/api.ts';
-import { isFailed } from '../../protocol/shared/job-words.ts';
+import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
+import { isFailed } from '../../protocol/base/words/job-words.ts';
 import { show } from '../context.ts';
 import { count } from '../output/output.ts';
 import { table } from '../output/table.ts';

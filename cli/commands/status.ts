@@ -1,8 +1,8 @@
 /** `shoal status [STACK]`: says whether all is well, what is wrong, and what would hurt on a bad day. */
 
 import { Option } from 'commander';
-import type { Risk, StatusInfo } from '../../protocol/contract/status.ts';
-import { fewOf } from '../../protocol/shared/few-of.ts';
+import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
+import { fewOf } from '../../protocol/base/text/few-of.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { count, oneLine, type Style } from '../output/output.ts';

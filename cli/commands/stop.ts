@@ -1,6 +1,6 @@
 /** `shoal stop NAME...`: ends the tasks of stacks or services, and keeps everything else. */
-import type { ServiceInfo } from '../../protocol/contract/api.ts';
-import { endedText } from '../../protocol/shared/stopped.ts';
+import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
+import { endedText } from '../../protocol/base/words/stopped.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { detachable } from '../wait/detachable.ts';

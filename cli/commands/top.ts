@@ -5,9 +5,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
-import type { Envelope, UsageInfo } from '../../protocol/contract/api.ts';
-import type { HistoryInfo } from '../../protocol/contract/history.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
+import type { Envelope, UsageInfo } from '../../protocol/base/contract/api.ts';
+import type { HistoryInfo } from '../../protocol/base/contract/history.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { drawHistory } from '../output/history.ts';
 import { freshnessLine, mille, oneLine } from '../output/output.ts';

@@ -4,9 +4,9 @@
  */
 
 import { InvalidArgumentError } from 'commander';
-import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
-import type { Wanted } from '../../protocol/contract/results.ts';
-import type { PullChoice } from '../../protocol/contract/spec.ts';
+import type { DeployResult, Envelope } from '../../protocol/base/contract/api.ts';
+import type { Wanted } from '../../protocol/base/contract/results.ts';
+import type { PullChoice } from '../../protocol/base/contract/spec.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';

@@ -1,9 +1,9 @@
 /** `shoal user [ls|add|rm]`: people and CI jobs that come in by an ssh key, with limited rights. */
 import { resolve } from 'node:path';
 import { Option } from 'commander';
-import { RIGHTS, type Right } from '../../protocol/contract/rights.ts';
-import type { UserChange, UserInfo } from '../../protocol/contract/users.ts';
-import { readKeys } from '../../protocol/shared/ssh-keys.ts';
+import { RIGHTS, type Right } from '../../protocol/base/contract/rights.ts';
+import type { UserChange, UserInfo } from '../../protocol/base/contract/users.ts';
+import { readKeys } from '../../protocol/base/formats/ssh-keys.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { type Context, show } from '../context.ts';
 import { badRequest, EXIT } from '../failure.ts';

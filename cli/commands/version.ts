@@ -2,7 +2,7 @@
  * `shoal version`: prints the versions and commits of this program and the agent, and names hosts with another build.
  * Works without an agent.
  */
-import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
+import type { HostInfo, Ping } from '../../protocol/base/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { OWN, type Versioned, versionText } from '../process/own-version.ts';

@@ -1,10 +1,10 @@
 /** `shoal volume`: commands for the data of services. */
 import type { Command } from 'commander';
-import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
-import { isFolder } from '../../protocol/shared/folder.ts';
-import { isSetAside } from '../../protocol/shared/standby.ts';
-import { copyText, pauseWarning, standbyLines } from '../../protocol/shared/volume-info.ts';
+import type { Envelope, VolumeInfo } from '../../protocol/base/contract/api.ts';
+import { isFolder } from '../../protocol/base/formats/folder.ts';
+import { isSetAside } from '../../protocol/base/formats/standby.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
+import { copyText, pauseWarning, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';

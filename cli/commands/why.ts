@@ -1,6 +1,6 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
 
-import type { WhyInfo } from '../../protocol/contract/api.ts';
+import type { WhyInfo } from '../../protocol/base/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { mille, oneLine, type Style, span } from '../output/output.ts';
 import { tellIfScheduled } from '../output/schedule-hint.ts';

@@ -1,18 +1,18 @@
 /** The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not written are absent. */
 
-import type { BackupSettings, Keep } from '../../protocol/contract/backups.ts';
-import type { DrillSettings } from '../../protocol/contract/clones.ts';
-import type { FileInput } from '../../protocol/contract/files.ts';
-import type { Condition } from '../../protocol/contract/services.ts';
+import type { BackupSettings, Keep } from '../../protocol/base/contract/backups.ts';
+import type { DrillSettings } from '../../protocol/base/contract/clones.ts';
+import type { FileInput } from '../../protocol/base/contract/files.ts';
+import type { Condition } from '../../protocol/base/contract/services.ts';
 import type {
   Healthcheck,
   PortConfig,
   ResourceAmount,
   RestartPolicy,
   UpdateConfig,
-} from '../../protocol/contract/spec.ts';
-import type { StandbySettings } from '../../protocol/contract/standby.ts';
-import type { Relabel } from '../../protocol/shared/selinux.ts';
+} from '../../protocol/base/contract/spec.ts';
+import type { StandbySettings } from '../../protocol/base/contract/standby.ts';
+import type { Relabel } from '../../protocol/base/formats/selinux.ts';
 import type { Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
 

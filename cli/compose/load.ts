@@ -2,11 +2,11 @@
 
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { FileInput } from '../../protocol/contract/files.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { BUILT_ID_LABEL } from '../../protocol/shared/labels.ts';
-import { stackFault } from '../../protocol/shared/stack-name.ts';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import type { FileInput } from '../../protocol/base/contract/files.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
+import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { convertService } from './convert/service.ts';
 import type { ProjectDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';

@@ -1,5 +1,5 @@
 /** Collects all mistakes and notes about compose files, so that one run shows every mistake. */
-import { escapeBreaks } from '../../protocol/shared/line-breaks.ts';
+import { escapeBreaks } from '../../protocol/base/text/line-breaks.ts';
 import { type Position, placeOf } from './read/position.ts';
 
 export interface Remark {

@@ -1,10 +1,10 @@
 /** The messages between a tab and `shoal console`: JSON on one WebSocket, since a browser has only six connections for all tabs. */
 
-import type { ExecRequest } from '../../protocol/contract/api.ts';
-import type { Failure } from '../../protocol/contract/errors.ts';
-import type { User } from '../../protocol/contract/rights.ts';
-import type { RouteWith } from '../../protocol/contract/routes.ts';
-import type { StateLine } from '../../protocol/contract/state.ts';
+import type { ExecRequest } from '../../protocol/base/contract/api.ts';
+import type { Failure } from '../../protocol/base/contract/errors.ts';
+import type { User } from '../../protocol/base/contract/rights.ts';
+import type { RouteWith } from '../../protocol/base/contract/routes.ts';
+import type { StateLine } from '../../protocol/base/contract/state.ts';
 
 export const SOCKET_PATH = '/socket';
 /** The path of the printed link, whose fragment is the token. */

@@ -1,7 +1,7 @@
 /** The parts that `volume move` and `host drain --with-data` share. */
 import { InvalidArgumentError, Option } from 'commander';
-import type { Copied } from '../../protocol/contract/moves.ts';
-import { keptText, MIN_BYTES_PER_SECOND } from '../../protocol/shared/moves.ts';
+import type { Copied } from '../../protocol/base/contract/moves.ts';
+import { keptText, MIN_BYTES_PER_SECOND } from '../../protocol/base/words/moves.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import type { Context } from '../context.ts';
 

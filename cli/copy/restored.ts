@@ -1,7 +1,7 @@
 /** Waits until the tasks of a restored volume run on its new files. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope, TaskInfo } from '../../protocol/contract/api.ts';
-import type { RestoredTask } from '../../protocol/contract/sessions.ts';
+import type { Envelope, TaskInfo } from '../../protocol/base/contract/api.ts';
+import type { RestoredTask } from '../../protocol/base/contract/sessions.ts';
 import { taskTable } from '../commands/ps.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { EXIT } from '../failure.ts';

@@ -1,7 +1,7 @@
 /** Inspects, reads and writes files in a task's container through its agent. */
 import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
-import type { CopyRequest, FileInfo } from '../../protocol/contract/api.ts';
+import type { CopyRequest, FileInfo } from '../../protocol/base/contract/api.ts';
 import type { Context, Sink, Source } from '../context.ts';
 import { badRequest } from '../failure.ts';
 import { joinExec } from '../process/exec-session.ts';

@@ -1,9 +1,9 @@
 /** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
 
-import type { VolumeInfo } from '../../protocol/contract/api.ts';
-import type { Copied } from '../../protocol/contract/moves.ts';
-import type { RestoredTask, VolumeDataRequest } from '../../protocol/contract/sessions.ts';
-import { unknownOutcome } from '../../protocol/shared/backups.ts';
+import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
+import type { Copied } from '../../protocol/base/contract/moves.ts';
+import type { RestoredTask, VolumeDataRequest } from '../../protocol/base/contract/sessions.ts';
+import { unknownOutcome } from '../../protocol/base/formats/backups.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';

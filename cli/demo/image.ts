@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { DEMO_LABEL } from '../../protocol/shared/labels.ts';
+import { DEMO_LABEL } from '../../protocol/base/formats/labels.ts';
 import { archive, type Packed } from './archive.ts';
 import { callDocker, type Docker } from './docker.ts';
 

@@ -1,6 +1,6 @@
 /** Simulates the power loss of a host and cleans up a run, by killing agents and everything they run. */
 import { rmSync } from 'node:fs';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/shared/labels.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, containersWith, type Docker, dockerAt, volumesWith } from './docker.ts';
 import { commandLine, containedIn, killHard } from './processes.ts';
 import type { Host, Run } from './run.ts';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
 
 /** Command line of a process; empty if it has ended. */
 export const commandLine = (pid: number): string => {

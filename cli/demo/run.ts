@@ -5,7 +5,7 @@
 import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { commandLine } from './processes.ts';
 
 export const NAMES = ['ant', 'bee', 'cat'] as const;

@@ -1,6 +1,6 @@
 /** What `shoal deploy` does for the whole stack after its request: it stores the file, and names the way back after a failure. */
-import type { DeployResult } from '../../protocol/contract/results.ts';
-import { fewOf } from '../../protocol/shared/few-of.ts';
+import type { DeployResult } from '../../protocol/base/contract/results.ts';
+import { fewOf } from '../../protocol/base/text/few-of.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 

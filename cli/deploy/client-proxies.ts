@@ -1,6 +1,6 @@
 /** Gives containers the proxies of the Docker client's `config.json`, as `docker run` and Compose do. */
 import { join, resolve } from 'node:path';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { byText } from '../compose/convert/by-text.ts';
 import type { Context, Io } from '../context.ts';
 import { CommandError } from '../failure.ts';

@@ -1,6 +1,6 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
-import type { DeployPlan, Difference, PlannedTask } from '../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { DeployPlan, Difference, PlannedTask } from '../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine, type Style } from '../output/output.ts';

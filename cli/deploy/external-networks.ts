@@ -1,6 +1,6 @@
 /** Looks before a deploy for `external` networks that nothing else has, since a mistyped name would be made without a word. */
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { nearest } from '../../protocol/shared/nearest.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { nearest } from '../../protocol/base/text/nearest.ts';
 import type { Context } from '../context.ts';
 import { badRequest } from '../failure.ts';
 

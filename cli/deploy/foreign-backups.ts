@@ -1,7 +1,7 @@
 /** Tells that a new stack has backups from another mesh: whoever deploys after the loss of all hosts may expect the data to be back. */
-import type { DeployResult } from '../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { BACKUP_LABEL } from '../../protocol/shared/labels.ts';
+import type { DeployResult } from '../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Context } from '../context.ts';
 import { count } from '../output/output.ts';
 

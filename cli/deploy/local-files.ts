@@ -1,9 +1,9 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
 import { opendirSync, type Stats, statSync } from 'node:fs';
-import type { LocalFile, LocalFileRoutes } from '../../protocol/contract/local-files.ts';
-import { isEmptyFolder } from '../../protocol/shared/empty-folder.ts';
-import { inodeOf } from '../../protocol/shared/local-files.ts';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import type { LocalFile, LocalFileRoutes } from '../../protocol/base/contract/local-files.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { isEmptyFolder } from '../../protocol/base/formats/empty-folder.ts';
+import { inodeOf } from '../../protocol/base/formats/local-files.ts';
 import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
 import { oneLine } from '../output/output.ts';

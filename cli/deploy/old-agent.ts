@@ -1,6 +1,6 @@
 /** Refuses to deploy to an agent before the previous release. It would ignore access rules, schedules and backups in silence. */
-import { isOlder, PREVIOUS_RELEASE } from '../../protocol/shared/releases.ts';
-import { shellWord } from '../../protocol/shared/shell-word.ts';
+import { isOlder, PREVIOUS_RELEASE } from '../../protocol/base/formats/releases.ts';
+import { shellWord } from '../../protocol/base/text/shell-word.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { versionText } from '../process/own-version.ts';

@@ -1,6 +1,6 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
-import type { DeployPlan, DeployResult } from '../../protocol/contract/api.ts';
-import type { Replacement, ReplaceRequest } from '../../protocol/contract/operations.ts';
+import type { DeployPlan, DeployResult } from '../../protocol/base/contract/api.ts';
+import type { Replacement, ReplaceRequest } from '../../protocol/base/contract/operations.ts';
 import { type Context, sayJson } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';

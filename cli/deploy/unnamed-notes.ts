@@ -1,6 +1,6 @@
 /** Tells after a deploy what has become of volumes without a name. Only their hosts learn of them, once the tasks have started. */
-import type { DeployResult, VolumeInfo } from '../../protocol/contract/api.ts';
-import { unnamedNote } from '../../protocol/shared/unnamed-note.ts';
+import type { DeployResult, VolumeInfo } from '../../protocol/base/contract/api.ts';
+import { unnamedNote } from '../../protocol/base/words/unnamed-note.ts';
 import type { Context } from '../context.ts';
 import { oneLine } from '../output/output.ts';
 

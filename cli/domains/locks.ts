@@ -1,6 +1,6 @@
 /** Waits until every proxy has confirmed access rules. */
-import type { LockInfo } from '../../protocol/contract/access.ts';
-import { unconfirmedText } from '../../protocol/shared/domains.ts';
+import type { LockInfo } from '../../protocol/base/contract/access.ts';
+import { unconfirmedText } from '../../protocol/base/formats/domains.ts';
 import type { Context } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine } from '../output/output.ts';

@@ -1,9 +1,9 @@
 /** What `shoal deploy` and `shoal host drain` tell of public DNS. Without a zone they tell nothing. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { ZoneInfo } from '../../protocol/contract/zones.ts';
-import { DOMAINS_LABEL } from '../../protocol/shared/labels.ts';
-import { readRoutes } from '../../protocol/shared/route.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { ZoneInfo } from '../../protocol/base/contract/zones.ts';
+import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { readRoutes } from '../../protocol/base/formats/route.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { oneLine, span } from '../output/output.ts';

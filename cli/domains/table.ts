@@ -1,6 +1,6 @@
 /** Shows domains: one row for each route, and their faults below. */
-import type { CertificateInfo, DomainInfo } from '../../protocol/contract/domains.ts';
-import { faultLines, NO_PORT, shownRoutes } from '../../protocol/shared/domains.ts';
+import type { CertificateInfo, DomainInfo } from '../../protocol/base/contract/domains.ts';
+import { faultLines, NO_PORT, shownRoutes } from '../../protocol/base/formats/domains.ts';
 import { count, oneLine, type Style } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 

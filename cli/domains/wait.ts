@@ -1,7 +1,7 @@
 /** Waits until domains are served, and shows the progress. Ctrl-C ends only the wait. */
-import type { Envelope } from '../../protocol/contract/api.ts';
-import type { DomainInfo } from '../../protocol/contract/domains.ts';
-import { faultLines } from '../../protocol/shared/domains.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { DomainInfo } from '../../protocol/base/contract/domains.ts';
+import { faultLines } from '../../protocol/base/formats/domains.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine } from '../output/output.ts';

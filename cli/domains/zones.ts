@@ -1,7 +1,7 @@
 /** `shoal domains zone`: the DNS zones in which shoal keeps the records of domains. */
 import type { Command } from 'commander';
-import type { NewZone, ZoneInfo } from '../../protocol/contract/zones.ts';
-import { cleanName } from '../../protocol/shared/route.ts';
+import type { NewZone, ZoneInfo } from '../../protocol/base/contract/zones.ts';
+import { cleanName } from '../../protocol/base/formats/route.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { type Context, show } from '../context.ts';
 import { badRequest, EXIT, UsageError } from '../failure.ts';

@@ -1,7 +1,7 @@
 /** `shoal config` and `shoal secret` have the same subcommands: set, ls, inspect, rm. Only a config can be printed. */
 
-import type { StoredFile } from '../../protocol/contract/files.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
+import type { StoredFile } from '../../protocol/base/contract/files.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { resultTable } from '../commands/deploy.ts';
 import { settleAll } from '../commands/update.ts';

@@ -1,5 +1,5 @@
 /** Finds the config or secret that `set` means: a compose file's `pw` is stored as `STACK_pw`. */
-import type { StoredFile } from '../../protocol/contract/files.ts';
+import type { StoredFile } from '../../protocol/base/contract/files.ts';
 import { ComposeError } from '../compose/report.ts';
 import type { Context } from '../context.ts';
 import { badRequest, UsageError } from '../failure.ts';

@@ -1,5 +1,5 @@
 /** Shows where the data of a clone or drill has come from. */
-import type { Clone } from '../../protocol/contract/clones.ts';
+import type { Clone } from '../../protocol/base/contract/clones.ts';
 import type { Context } from '../context.ts';
 import { oneLine } from './output.ts';
 import { table } from './table.ts';

@@ -1,8 +1,8 @@
 /** The tables of `shoal top --since`: mean and peak usage of hosts and services, busiest first. */
 
-import type { HistoryInfo, RequestSeries, UsageSeries } from '../../protocol/contract/history.ts';
-import { bytes } from '../../protocol/shared/bytes.ts';
-import { percent, summaryOf } from '../../protocol/shared/history.ts';
+import type { HistoryInfo, RequestSeries, UsageSeries } from '../../protocol/base/contract/history.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
+import { percent, summaryOf } from '../words/history.ts';
 import { oneLine, type Style, span } from './output.ts';
 import { table } from './table.ts';
 

@@ -1,7 +1,7 @@
 /** Adds `inspect` to a kind of thing whose list has all its details. */
 import type { Command } from 'commander';
-import type { Envelope } from '../../protocol/contract/api.ts';
-import { hint } from '../../protocol/shared/nearest.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import { hint } from '../../protocol/base/text/nearest.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { tree } from './output.ts';

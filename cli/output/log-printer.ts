@@ -1,5 +1,5 @@
 /** Prints the log lines of tasks: unchanged into a pipe or file, and without escape sequences on a terminal. */
-import type { LogLine } from '../../protocol/contract/api.ts';
+import type { LogLine } from '../../protocol/base/contract/api.ts';
 import { type Context, type Sink, writeTo } from '../context.ts';
 import { escaped, harmless } from './harmless.ts';
 

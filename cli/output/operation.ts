@@ -1,8 +1,8 @@
 /** Shows an operation of the agent: its steps and notes on standard error, with its progress and the output of its jobs. */
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope } from '../../protocol/contract/api.ts';
-import type { OperationLine } from '../../protocol/contract/operations.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { OperationLine } from '../../protocol/base/contract/operations.ts';
 import type { Context } from '../context.ts';
 import { agentTooOld, CommandError, ConnectionFault, isUnknownRoute, unreachable } from '../failure.ts';
 import { endOnInterrupt, MAY_HAVE_ACTED } from '../process/interrupt.ts';

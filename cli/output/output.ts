@@ -1,7 +1,7 @@
 /** Texts for people: colours, trees, units, and the line that says how fresh an answer is. */
 
 import { styleText } from 'node:util';
-import type { Freshness } from '../../protocol/contract/api.ts';
+import type { Freshness } from '../../protocol/base/contract/api.ts';
 import { escaped, escapedInColour } from './harmless.ts';
 
 export interface Style {

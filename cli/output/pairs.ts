@@ -1,5 +1,5 @@
 /** The part of `shoal doctor` that shows the encryption of each pair of hosts. */
-import type { NetworkInfo } from '../../protocol/contract/api.ts';
+import type { NetworkInfo } from '../../protocol/base/contract/api.ts';
 import type { Style } from './output.ts';
 import { table } from './table.ts';
 

@@ -1,6 +1,6 @@
 /** Shows progress as lines that are redrawn in place. Prints nothing unless standard error is a terminal. */
 
-import { shorten } from '../../protocol/shared/shorten.ts';
+import { shorten } from '../../protocol/base/text/shorten.ts';
 import type { Io } from '../context.ts';
 
 export interface Progress {

@@ -1,7 +1,7 @@
 /** Shows a one-off command that the agent runs: its output, and its exit code even if the connection breaks in between. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Routes } from '../../protocol/contract/api.ts';
-import type { RunRequest } from '../../protocol/contract/run.ts';
+import type { Routes } from '../../protocol/base/contract/api.ts';
+import type { RunRequest } from '../../protocol/base/contract/run.ts';
 import type { Context } from '../context.ts';
 import { CommandError, ConnectionFault } from '../failure.ts';
 import { withUndo } from '../process/ending.ts';

@@ -1,6 +1,6 @@
 /** Explains an empty list of tasks, which would otherwise look like a fault of a scheduled job or a stopped service. */
-import type { StackDetail } from '../../protocol/contract/stacks.ts';
-import { stoppedText } from '../../protocol/shared/stopped.ts';
+import type { StackDetail } from '../../protocol/base/contract/stacks.ts';
+import { stoppedText } from '../../protocol/base/words/stopped.ts';
 import type { Context } from '../context.ts';
 
 export async function tellIfScheduled(context: Context, service: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** Formats a task as one line of the progress display. */
-import type { TaskInfo } from '../../protocol/contract/api.ts';
+import type { TaskInfo } from '../../protocol/base/contract/api.ts';
 import { oneLine } from './output.ts';
 
 export const taskLine = ({ name, host, state, message }: TaskInfo): string =>

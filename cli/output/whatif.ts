@@ -1,6 +1,6 @@
 /** Shows the answer of `shoal whatif`: one case in full, or the loss of each host in one table. */
-import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../protocol/contract/whatif.ts';
-import { HEADINGS, notesOf, supposing, TIGHT, verdictOf } from '../../protocol/shared/whatif-words.ts';
+import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../protocol/base/contract/whatif.ts';
+import { HEADINGS, notesOf, supposing, TIGHT, verdictOf } from '../words/whatif-words.ts';
 import { count, oneLine, type Style } from './output.ts';
 import { type Cell, table } from './table.ts';
 

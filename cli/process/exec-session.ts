@@ -7,7 +7,7 @@ import {
   execFrameReader,
   exitCodeOf,
   resizeFrame,
-} from '../../protocol/shared/exec-frames.ts';
+} from '../../protocol/base/formats/exec-frames.ts';
 import { type Io, type Sink, type Source, writeTo } from '../context.ts';
 import { CommandError, unreachable } from '../failure.ts';
 import { harmlessChunks } from '../output/harmless.ts';

@@ -1,8 +1,8 @@
 /** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
 
-import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
-import { WIREGUARD_PORT } from '../../protocol/shared/encryption.ts';
-import { isOlder } from '../../protocol/shared/releases.ts';
+import type { HostInfo, Ping } from '../../protocol/base/contract/api.ts';
+import { isOlder } from '../../protocol/base/formats/releases.ts';
+import { WIREGUARD_PORT } from '../../protocol/base/words/encryption.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';

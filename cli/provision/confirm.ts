@@ -1,6 +1,6 @@
 /** Confirms the name and labels that `shoal host add` has given to a worker, so that they count for secrets (rule S3). */
-import type { Ping } from '../../protocol/contract/api.ts';
-import { CONFIRMED_PREFIX } from '../../protocol/shared/labels.ts';
+import type { Ping } from '../../protocol/base/contract/api.ts';
+import { CONFIRMED_PREFIX } from '../../protocol/base/formats/labels.ts';
 import type { Context } from '../context.ts';
 import { flagValue, labelsIn } from './flags.ts';
 

@@ -1,7 +1,7 @@
 /** Decides whether the host that `host add` sets up must encrypt. */
 
-import type { HostInfo } from '../../protocol/contract/api.ts';
-import { isPublic } from '../../protocol/shared/public-address.ts';
+import type { HostInfo } from '../../protocol/base/contract/api.ts';
+import { isPublic } from '../../protocol/base/formats/public-address.ts';
 import { dataOf, type Facts, runWithAgent } from './facts.ts';
 import { flagValue } from './flags.ts';
 import type { Shell } from './shell.ts';

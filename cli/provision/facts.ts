@@ -1,6 +1,6 @@
 /** Reads what a host is and has, and runs `shoal` there. Reading changes nothing. */
-import type { Ping } from '../../protocol/contract/api.ts';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import type { Ping } from '../../protocol/base/contract/api.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
 import { oneLine } from '../output/output.ts';

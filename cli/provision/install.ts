@@ -1,6 +1,6 @@
 /** Runs the installer on a host. A failure leaves the version and the flags that ran before. */
 import { createReadStream, statSync } from 'node:fs';
-import { bytes } from '../../protocol/shared/bytes.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import type { Context } from '../context.ts';
 import { badRequest } from '../failure.ts';
 import type { Package } from '../install/archive.ts';

@@ -1,8 +1,8 @@
 /** Finds the mesh that a command means, and the way by ssh to each of its hosts. */
 
 import { existsSync } from 'node:fs';
-import type { HostInfo } from '../../protocol/contract/api.ts';
-import { hint } from '../../protocol/shared/nearest.ts';
+import type { HostInfo } from '../../protocol/base/contract/api.ts';
+import { hint } from '../../protocol/base/text/nearest.ts';
 import { DEFAULT_SOCKET } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { readContexts } from '../contexts/store.ts';

@@ -1,7 +1,7 @@
 /** Refuses to install a release that does not work in one mesh with the other hosts (rule K6). */
-import type { HostInfo } from '../../protocol/contract/api.ts';
-import { isOlder, oldestPartnerOf } from '../../protocol/shared/releases.ts';
-import { shellWord } from '../../protocol/shared/shell-word.ts';
+import type { HostInfo } from '../../protocol/base/contract/api.ts';
+import { isOlder, oldestPartnerOf } from '../../protocol/base/formats/releases.ts';
+import { shellWord } from '../../protocol/base/text/shell-word.ts';
 import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
 import { versionText } from '../process/own-version.ts';

@@ -1,8 +1,8 @@
 /** Judges whether a host can run shoal, and names the command that installs what is missing. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NO_CHAIN } from '../../protocol/shared/docker-chains.ts';
-import { isOlder } from '../../protocol/shared/releases.ts';
+import { isOlder } from '../../protocol/base/formats/releases.ts';
+import { NO_CHAIN } from '../../protocol/base/words/docker-chains.ts';
 import type { Context } from '../context.ts';
 import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';

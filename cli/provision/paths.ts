@@ -1,6 +1,6 @@
 /** Tries the paths between one host and the others, by `shoal doctor`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostInfo, NetworkInfo } from '../../protocol/contract/api.ts';
+import type { HostInfo, NetworkInfo } from '../../protocol/base/contract/api.ts';
 import { oneLine } from '../output/output.ts';
 import { dataOf, runWithAgent } from './facts.ts';
 import type { Reached } from './members.ts';

@@ -1,6 +1,6 @@
 /** Labels a new host with its public address, by which public DNS names it. */
-import { PUBLIC_ADDRESS_LABEL } from '../../protocol/shared/labels.ts';
-import { isPublic } from '../../protocol/shared/public-address.ts';
+import { PUBLIC_ADDRESS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { isPublic } from '../../protocol/base/formats/public-address.ts';
 import type { Context } from '../context.ts';
 import { runWithAgent } from './facts.ts';
 import type { Reached } from './members.ts';

@@ -1,8 +1,8 @@
 /** `shoal host upgrade`: checks all hosts, then upgrades one after the other, and stops at the first that does not come back. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostInfo } from '../../protocol/contract/api.ts';
-import { isOlder } from '../../protocol/shared/releases.ts';
+import type { HostInfo } from '../../protocol/base/contract/api.ts';
+import { isOlder } from '../../protocol/base/formats/releases.ts';
 import { type Context, sayJson } from '../context.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';

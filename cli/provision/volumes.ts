@@ -1,9 +1,9 @@
 /** `shoal host volumes` and `shoal host add --volumes`: puts Docker's volumes on xfs. `install/volumes.sh` has the steps. */
 
 import { readFileSync } from 'node:fs';
-import { bytes } from '../../protocol/shared/bytes.ts';
-import { HOST_LABEL, PROXY_LABEL, RESTIC_LABEL } from '../../protocol/shared/labels.ts';
-import { isOlder, PREVIOUS_RELEASE } from '../../protocol/shared/releases.ts';
+import { HOST_LABEL, PROXY_LABEL, RESTIC_LABEL } from '../../protocol/base/formats/labels.ts';
+import { isOlder, PREVIOUS_RELEASE } from '../../protocol/base/formats/releases.ts';
+import { bytes } from '../../protocol/base/text/bytes.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import { type Context, sayJson } from '../context.ts';
 import { badRequest, EXIT, UsageError } from '../failure.ts';

@@ -1,7 +1,7 @@
 /** The flags that choose a scheduled backup: its address, password and time. */
 import type { Command } from 'commander';
-import type { BackupChoice } from '../../protocol/contract/recover.ts';
-import { addressFault, kindOfAddress } from '../../protocol/shared/backups.ts';
+import type { BackupChoice } from '../../protocol/base/contract/recover.ts';
+import { addressFault, kindOfAddress } from '../../protocol/base/formats/backups.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { askHidden, readContent } from '../files/read.ts';

@@ -1,7 +1,7 @@
 /** `shoal dns setup`: lets the host's own programs resolve names of the mesh, or undoes that, and shows each change. */
 import { spawnSync } from 'node:child_process';
 import { isIP } from 'node:net';
-import type { DnsPlaces } from '../../protocol/contract/api.ts';
+import type { DnsPlaces } from '../../protocol/base/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
 import { badRequest, CommandError } from '../failure.ts';
 import { apply, type Edit, type Files, filesBelow } from './files.ts';

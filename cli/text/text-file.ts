@@ -1,6 +1,6 @@
 /** Reads text files in UTF-8 and UTF-16 (as PowerShell writes it). Other encodings are refused, never guessed. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { tryOr } from '../../protocol/shared/try-or.ts';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { likelyEncoding } from './likely-encoding.ts';
 
 export const STDIN = 0;

@@ -1,14 +1,14 @@
 /** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Wanted } from '../../protocol/contract/results.ts';
-import { endNotes } from '../../protocol/shared/end-notes.ts';
-import { createJobOutput } from '../../protocol/shared/job-output.ts';
-import type { Standing } from '../../protocol/shared/standing.ts';
-import { rowsOf } from '../../protocol/shared/wait-rows.ts';
-import { createWait, type Look, type WaitLimits } from '../../protocol/shared/waiting.ts';
+import type { Wanted } from '../../protocol/base/contract/results.ts';
+import { createJobOutput } from '../../protocol/base/wait/job-output.ts';
+import type { Standing } from '../../protocol/base/wait/standing.ts';
+import { rowsOf } from '../../protocol/base/wait/wait-rows.ts';
+import { createWait, type Look, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
 import type { Context } from '../context.ts';
 import { harmless } from '../output/harmless.ts';
+import { endNotes } from '../words/end-notes.ts';
 import { orLast } from './look.ts';
 import type { WaitDisplay } from './wait-display.ts';
 

@@ -1,8 +1,8 @@
 /** Waits for a drained host when no operation does: the agent that was asked has restarted. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostInfo } from '../../protocol/contract/api.ts';
-import type { Drain, Left } from '../../protocol/contract/moves.ts';
-import { containersOn, isEmpty, leftLines } from '../../protocol/shared/moves.ts';
+import type { HostInfo } from '../../protocol/base/contract/api.ts';
+import type { Drain, Left } from '../../protocol/base/contract/moves.ts';
+import { containersOn, isEmpty, leftLines } from '../../protocol/base/words/moves.ts';
 import type { Context } from '../context.ts';
 import { unreachable } from '../failure.ts';
 import { harmless } from '../output/harmless.ts';

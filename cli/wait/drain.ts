@@ -1,8 +1,8 @@
 /** `shoal host drain`: asks the agent to drain a host, and shows what it does. */
 
-import type { Envelope, HostInfo } from '../../protocol/contract/api.ts';
-import type { Copied, Drain, Drained } from '../../protocol/contract/moves.ts';
-import { leftText } from '../../protocol/shared/moves.ts';
+import type { Envelope, HostInfo } from '../../protocol/base/contract/api.ts';
+import type { Copied, Drain, Drained } from '../../protocol/base/contract/moves.ts';
+import { leftText } from '../../protocol/base/words/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { watchMoves } from '../copy/moving.ts';
 import { untilOutOfDns } from '../domains/records.ts';

@@ -1,7 +1,7 @@
 /** Waits until the hosts follow the setting for encryption, and tells what is encrypted. */
-import type { Envelope } from '../../protocol/contract/api.ts';
-import type { EncryptionInfo } from '../../protocol/contract/encryption.ts';
-import { mixedText, slowText } from '../../protocol/shared/encryption.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { EncryptionInfo } from '../../protocol/base/contract/encryption.ts';
+import { mixedText, slowText } from '../../protocol/base/words/encryption.ts';
 import type { Context } from '../context.ts';
 import { count, oneLine } from '../output/output.ts';
 import { detachable } from './detachable.ts';

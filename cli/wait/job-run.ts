@@ -1,8 +1,8 @@
 /** Waits for one run of a scheduled job, and prints its output. Ctrl-C ends only the wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope } from '../../protocol/contract/api.ts';
-import type { JobInfo, JobRequested } from '../../protocol/contract/jobs.ts';
-import { isFailed, isRunOver, resultText, runFrom, verdictOf } from '../../protocol/shared/job-words.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { JobInfo, JobRequested } from '../../protocol/base/contract/jobs.ts';
+import { isFailed, isRunOver, resultText, runFrom, verdictOf } from '../../protocol/base/words/job-words.ts';
 import { type Context, sayJson } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { logPrinter } from '../output/log-printer.ts';

@@ -1,16 +1,16 @@
 /** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { Envelope } from '../../protocol/contract/api.ts';
-import type { Wanted } from '../../protocol/contract/results.ts';
-import { doneText, shortfallOf } from '../../protocol/shared/end-words.ts';
-import type { Standing } from '../../protocol/shared/standing.ts';
-import { shownState, taskText } from '../../protocol/shared/wait-rows.ts';
-import { DEFAULT_TIMEOUT_MS } from '../../protocol/shared/waiting.ts';
+import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { Wanted } from '../../protocol/base/contract/results.ts';
+import type { Standing } from '../../protocol/base/wait/standing.ts';
+import { shownState, taskText } from '../../protocol/base/wait/wait-rows.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { taskTable } from '../commands/ps.ts';
 import { type Context, sayJson } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine, span } from '../output/output.ts';
 import { parseMillis } from '../text/duration.ts';
+import { doneText, shortfallOf } from '../words/end-words.ts';
 import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
 import { createWaitDisplay } from './wait-display.ts';

@@ -1,5 +1,5 @@
 /** Shows a wait on standard error: as one live table on a terminal, and as plain lines anywhere else. */
-import type { WaitRow } from '../../protocol/contract/operations.ts';
+import type { WaitRow } from '../../protocol/base/contract/operations.ts';
 import type { Context } from '../context.ts';
 import { createStyle, oneLine } from '../output/output.ts';
 import { isLive, type Progress } from '../output/progress.ts';

@@ -3,26 +3,26 @@
  * refused and stops nothing else.
  */
 
-import type { HostId } from '../identity.ts';
-import { agreedWall } from '../membership/clocks.ts';
-import { isRevoked, isUnlistedRow, isVoidChain } from '../membership/revoked.ts';
-import { hearOwnHost } from '../membership/twin.ts';
-import { noteChanged } from '../membership/view.ts';
-import { notice } from '../notices.ts';
-import { noteChange, queuePersist, queueRemove } from '../records/changed.ts';
-import { endsWithEpoch, isOperators, KINDS } from '../records/index.ts';
-import { chainOf } from '../records/member.ts';
-import { compareRows, mergeRow, setAside, takeAside } from '../records/merge.ts';
-import { isRemoval } from '../records/node.ts';
-import { type Row, rowKey } from '../records/row.ts';
-import { verifyRow } from '../records/sign.ts';
-import { tryOr } from '../shared/try-or.ts';
-import { log, type State } from '../state.ts';
-import { hlcWall } from '../time.ts';
-import { sameBytes } from '../trust/certificate.ts';
-import { type MemberIdentity, memberFromChain } from '../trust/members.ts';
-import { decode } from '../wire/codec.ts';
-import { bytes, object } from '../wire/shape.ts';
+import { tryOr } from '../base/failures/try-or.ts';
+import type { HostId } from '../base/identity.ts';
+import { notice } from '../base/notices.ts';
+import { log, type State } from '../base/state.ts';
+import { hlcWall } from '../base/time.ts';
+import { decode } from '../base/wire/codec.ts';
+import { bytes, object } from '../base/wire/shape.ts';
+import { agreedWall } from '../membership/verdict/clocks.ts';
+import { isRevoked, isUnlistedRow, isVoidChain } from '../membership/verdict/revoked.ts';
+import { hearOwnHost } from '../membership/verdict/twin.ts';
+import { noteChanged } from '../membership/verdict/view.ts';
+import { noteChange, queuePersist, queueRemove } from '../rows/records/changed.ts';
+import { endsWithEpoch, isOperators, KINDS } from '../rows/records/index.ts';
+import { chainOf } from '../rows/records/member.ts';
+import { compareRows, mergeRow, setAside, takeAside } from '../rows/records/merge.ts';
+import { isRemoval } from '../rows/records/node.ts';
+import { type Row, rowKey } from '../rows/records/row.ts';
+import { verifyRow } from '../rows/records/sign.ts';
+import { sameBytes } from '../rows/trust/certificate.ts';
+import { type MemberIdentity, memberFromChain } from '../rows/trust/members.ts';
 import { isWithinLimits, noteForged, payForRow } from './limits.ts';
 import { isIgnorantRemoval, noteDispute } from './removed.ts';
 import { inOrderOfTrust, isRevocation, makeWayFor, obeyRevocations } from './revoke.ts';

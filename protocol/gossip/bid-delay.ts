@@ -3,11 +3,11 @@
  * C6, C15).
  */
 
-import type { HostId } from '../identity.ts';
-import type { Stored } from '../message.ts';
-import { type Row, rowKey } from '../records/row.ts';
-import type { State } from '../state.ts';
-import type { Millis } from '../time.ts';
+import type { HostId } from '../base/identity.ts';
+import type { Stored } from '../base/message.ts';
+import type { State } from '../base/state.ts';
+import type { Millis } from '../base/time.ts';
+import { type Row, rowKey } from '../rows/records/row.ts';
 
 const SAMPLES = 64;
 /**

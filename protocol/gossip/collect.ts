@@ -5,21 +5,21 @@
  * service can be lost.
  */
 
-import type { HostId } from '../identity.ts';
-import { agreedWall } from '../membership/clocks.ts';
-import { responsibleFor } from '../membership/responsible.ts';
-import { hasManyReleases } from '../membership/self.ts';
-import { hostBody, hostState, isOnlyMember, knownHosts } from '../membership/view.ts';
-import { notice } from '../notices.ts';
-import type { ConfirmationBody } from '../records/confirmation.ts';
-import { REMOVED } from '../records/service.ts';
-import { entryOf, hasEntry, idsOf } from '../records/table.ts';
-import { MAX_LIVING, WATERMARK } from '../records/watermark.ts';
-import { writeRow } from '../records/write.ts';
-import type { State } from '../state.ts';
-import { type Hlc, hlcFromWall, stampedAt } from '../time.ts';
-import { encode } from '../wire/codec.ts';
-import { sameValue } from '../wire/same.ts';
+import type { HostId } from '../base/identity.ts';
+import { notice } from '../base/notices.ts';
+import type { State } from '../base/state.ts';
+import { type Hlc, hlcFromWall, stampedAt } from '../base/time.ts';
+import { encode } from '../base/wire/codec.ts';
+import { sameValue } from '../base/wire/same.ts';
+import { agreedWall } from '../membership/verdict/clocks.ts';
+import { responsibleFor } from '../membership/verdict/responsible.ts';
+import { hasManyReleases } from '../membership/verdict/self.ts';
+import { hostBody, hostState, isOnlyMember, knownHosts } from '../membership/verdict/view.ts';
+import type { ConfirmationBody } from '../rows/records/confirmation.ts';
+import { REMOVED } from '../rows/records/service.ts';
+import { entryOf, hasEntry, idsOf } from '../rows/records/table.ts';
+import { MAX_LIVING, WATERMARK } from '../rows/records/watermark.ts';
+import { writeRow } from '../rows/records/write.ts';
 
 /**
  * Confirms and collects when it is time. Writes nothing if nothing was removed, and at most one row per host while a

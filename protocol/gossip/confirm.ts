@@ -1,11 +1,11 @@
 /** Tells the origins of commands and bids that this host has stored their rows (rules R9, C6). */
 
-import type { HostId } from '../identity.ts';
-import { RUN } from '../records/claim.ts';
-import { isOnDisk } from '../records/index.ts';
-import { type Row, rowKey } from '../records/row.ts';
-import { entriesOf, entryOf, ownerBody } from '../records/table.ts';
-import { emit, type State } from '../state.ts';
+import type { HostId } from '../base/identity.ts';
+import { emit, type State } from '../base/state.ts';
+import { RUN } from '../rows/records/claim.ts';
+import { isOnDisk } from '../rows/records/index.ts';
+import { type Row, rowKey } from '../rows/records/row.ts';
+import { entriesOf, entryOf, ownerBody } from '../rows/records/table.ts';
 import { inParts } from './spread.ts';
 
 /**

@@ -1,11 +1,11 @@
 /** The last step of a host that is no longer a member: it hands its operators' rows to its peers and leaves. */
 
-import { nonceOf } from '../membership/twin.ts';
-import { isKind, KINDS } from '../records/index.ts';
-import { isRemovedHost } from '../records/merge.ts';
-import { entriesOfOrigin, ownerBody } from '../records/table.ts';
-import { writeRow } from '../records/write.ts';
-import { emit, log, type State } from '../state.ts';
+import { emit, log, type State } from '../base/state.ts';
+import { nonceOf } from '../membership/verdict/twin.ts';
+import { isKind, KINDS } from '../rows/records/index.ts';
+import { isRemovedHost } from '../rows/records/merge.ts';
+import { entriesOfOrigin, ownerBody } from '../rows/records/table.ts';
+import { writeRow } from '../rows/records/write.ts';
 import { flood, inParts } from './spread.ts';
 
 /**

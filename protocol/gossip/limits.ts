@@ -3,10 +3,10 @@
  * rows, forged rows from one sender, and repair steps, which scan all stored rows. Repair offers refused rows
  * again later.
  */
-import { type Allowance, affords, spend } from '../budget.ts';
-import type { HostId } from '../identity.ts';
-import { type Row, rowKey } from '../records/row.ts';
-import { log, type State } from '../state.ts';
+import { type Allowance, affords, spend } from '../base/budget.ts';
+import type { HostId } from '../base/identity.ts';
+import { log, type State } from '../base/state.ts';
+import { type Row, rowKey } from '../rows/records/row.ts';
 import { rowBytes } from './spread.ts';
 
 /** About ten times what an honest host needs. Each forged row costs this host one check of a signature. */

@@ -1,19 +1,19 @@
 /** Deals with removed hosts that still run: they are told of their removal, and may dispute it (rules T2, T7). */
 
-import type { LinkTarget } from '../effect.ts';
-import type { HostId } from '../identity.ts';
-import { chainStepsOf, isRevoked, revokedInviter } from '../membership/revoked.ts';
-import { hostName, isKnownHost } from '../membership/view.ts';
-import { notice } from '../notices.ts';
-import { chainOf } from '../records/member.ts';
-import { removedHosts } from '../records/merge.ts';
-import { isRemoval, type NodeBody, node } from '../records/node.ts';
-import type { Row } from '../records/row.ts';
-import { entriesOf, entriesOfOrigin, entryOf, idsOf } from '../records/table.ts';
-import { tryOr } from '../shared/try-or.ts';
-import { emit, type State } from '../state.ts';
-import { hlcWall } from '../time.ts';
-import { decode } from '../wire/codec.ts';
+import type { LinkTarget } from '../base/effect.ts';
+import { tryOr } from '../base/failures/try-or.ts';
+import type { HostId } from '../base/identity.ts';
+import { notice } from '../base/notices.ts';
+import { emit, type State } from '../base/state.ts';
+import { hlcWall } from '../base/time.ts';
+import { decode } from '../base/wire/codec.ts';
+import { chainStepsOf, isRevoked, revokedInviter } from '../membership/verdict/revoked.ts';
+import { hostName, isKnownHost } from '../membership/verdict/view.ts';
+import { chainOf } from '../rows/records/member.ts';
+import { removedHosts } from '../rows/records/merge.ts';
+import { isRemoval, type NodeBody, node } from '../rows/records/node.ts';
+import type { Row } from '../rows/records/row.ts';
+import { entriesOf, entriesOfOrigin, entryOf, idsOf } from '../rows/records/table.ts';
 import { inParts } from './spread.ts';
 
 /** A dispute is told this long after it was last heard of. The sides dial each other again and again while both run. */

@@ -6,12 +6,12 @@
  * of order, are found (rule R6).
  */
 
-import type { HostId } from '../identity.ts';
-import { pingIfFailed } from '../membership/accuse.ts';
-import type { Fingerprint, Message } from '../message.ts';
-import { type Row, type RowKey, rowKey } from '../records/row.ts';
-import { BUCKETS, bucketOf, type Digest, isSameDigest, rowFingerprint } from '../records/table.ts';
-import { emit, type State } from '../state.ts';
+import type { HostId } from '../base/identity.ts';
+import type { Fingerprint, Message } from '../base/message.ts';
+import { emit, type State } from '../base/state.ts';
+import { pingIfFailed } from '../membership/verdict/accuse.ts';
+import { type Row, type RowKey, rowKey } from '../rows/records/row.ts';
+import { BUCKETS, bucketOf, type Digest, isSameDigest, rowFingerprint } from '../rows/records/table.ts';
 import { inOrderOfTrust } from './revoke.ts';
 import { inParts } from './spread.ts';
 import type { PeerGossip } from './state.ts';

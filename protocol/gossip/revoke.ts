@@ -1,9 +1,10 @@
 /** Writes revocations, and drops the rows that they make void (rules T8, T9). */
 
-import { happened } from '../events.ts';
-import type { HostId } from '../identity.ts';
-import { isTooOld } from '../membership/level.ts';
-import { responsibleFor } from '../membership/responsible.ts';
+import type { HostId } from '../base/identity.ts';
+import type { State } from '../base/state.ts';
+import { happened } from '../membership/verdict/happened.ts';
+import { isTooOld } from '../membership/verdict/level.ts';
+import { responsibleFor } from '../membership/verdict/responsible.ts';
 import {
   chainStepsOf,
   isKept,
@@ -12,19 +13,24 @@ import {
   keptOf,
   rowHash,
   rowKeyHash,
-} from '../membership/revoked.ts';
-import { hostState, isOnlyMember, listedAddress, noteChanged, presentHosts } from '../membership/view.ts';
-import { noteChange, queueRemove } from '../records/changed.ts';
-import { endsWithEpoch, isOperators } from '../records/index.ts';
-import type { Entry } from '../records/kind.ts';
-import { chainOf } from '../records/member.ts';
-import { removedHosts, takeAside } from '../records/merge.ts';
-import { isRemoval, type NodeBody } from '../records/node.ts';
-import { HASHES_IN_PIECE, type RevocationBody } from '../records/revocation.ts';
-import { type Row, rowKey } from '../records/row.ts';
-import { entriesOf, entriesOfOrigin, idsOf, ownerBody, removeRow } from '../records/table.ts';
-import { writeRow } from '../records/write.ts';
-import type { State } from '../state.ts';
+} from '../membership/verdict/revoked.ts';
+import {
+  hostState,
+  isOnlyMember,
+  listedAddress,
+  noteChanged,
+  presentHosts,
+} from '../membership/verdict/view.ts';
+import { noteChange, queueRemove } from '../rows/records/changed.ts';
+import { endsWithEpoch, isOperators } from '../rows/records/index.ts';
+import type { Entry } from '../rows/records/kind.ts';
+import { chainOf } from '../rows/records/member.ts';
+import { removedHosts, takeAside } from '../rows/records/merge.ts';
+import { isRemoval, type NodeBody } from '../rows/records/node.ts';
+import { HASHES_IN_PIECE, type RevocationBody } from '../rows/records/revocation.ts';
+import { type Row, rowKey } from '../rows/records/row.ts';
+import { entriesOf, entriesOfOrigin, idsOf, ownerBody, removeRow } from '../rows/records/table.ts';
+import { writeRow } from '../rows/records/write.ts';
 
 export const isRevocation = ({ kind }: Row): boolean => kind === 'revocation';
 

@@ -1,13 +1,13 @@
 /** Floods new rows: the first change after a pause leaves at once, later ones in batches (rule R10). */
 
-import type { HostId } from '../identity.ts';
-import { isHeard } from '../membership/verdict.ts';
-import { hostState, viewOf } from '../membership/view.ts';
-import { RUN } from '../records/claim.ts';
-import { type Row, rowKey } from '../records/row.ts';
-import { ownerBody } from '../records/table.ts';
-import { emit, type State, startTimer } from '../state.ts';
-import type { Millis } from '../time.ts';
+import type { HostId } from '../base/identity.ts';
+import { emit, type State, startTimer } from '../base/state.ts';
+import type { Millis } from '../base/time.ts';
+import { isHeard } from '../membership/verdict/verdict.ts';
+import { hostState, viewOf } from '../membership/verdict/view.ts';
+import { RUN } from '../rows/records/claim.ts';
+import { type Row, rowKey } from '../rows/records/row.ts';
+import { ownerBody } from '../rows/records/table.ts';
 
 const FLOOD_TIMER = 'flood';
 /**

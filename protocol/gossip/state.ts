@@ -1,9 +1,9 @@
 /** The memory of gossip between steps: rows to be sent, repairs under way, rows that wait for a certificate. */
-import type { Budget } from '../budget.ts';
-import type { HostId } from '../identity.ts';
-import type { Row, RowKey } from '../records/row.ts';
-import type { Millis } from '../time.ts';
-import type { MemberIdentity } from '../trust/members.ts';
+import type { Budget } from '../base/budget.ts';
+import type { HostId } from '../base/identity.ts';
+import type { Millis } from '../base/time.ts';
+import type { Row, RowKey } from '../rows/records/row.ts';
+import type { MemberIdentity } from '../rows/trust/members.ts';
 
 export interface GossipState {
   /** own and freshly repaired rows that were not flooded yet */

@@ -3,9 +3,8 @@
  * file works with checked data.
  */
 
-import { type Fingerprint, type Message, WIRE_VERSION } from '../message.ts';
-import { MAX_NAME, type Row } from '../records/row.ts';
-import { decode, encode } from '../wire/codec.ts';
+import { type Fingerprint, type Message, WIRE_VERSION } from '../base/message.ts';
+import { decode, encode } from '../base/wire/codec.ts';
 import {
   bytes,
   type Check,
@@ -17,7 +16,8 @@ import {
   pair,
   ShapeError,
   text,
-} from '../wire/shape.ts';
+} from '../base/wire/shape.ts';
+import { MAX_NAME, type Row } from '../rows/records/row.ts';
 
 const word = integer(0, 0xffffffff);
 const fingerprint: Check<Fingerprint> = pair(word, word);

@@ -1,13 +1,13 @@
 /** Tells which slots of a service can be filled. A slot that no host can take stays open and shows why. */
 
-import type { ClaimEntry } from '../../protocol/claims/order.ts';
-import { nominate } from '../../protocol/placement/nominate.ts';
-import { isStopped } from '../../protocol/placement/rollout-rows.ts';
-import { desiredSlots, viewSlot } from '../../protocol/placement/slots.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import type { Service } from '../../protocol/services/read.ts';
-import type { Slot } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
+import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
+import { nominate } from '../../protocol/auction/placement/nominate.ts';
+import { isStopped } from '../../protocol/auction/placement/rollout-rows.ts';
+import { desiredSlots, viewSlot } from '../../protocol/auction/placement/slots.ts';
+import type { Slot } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { isHalfBroken } from './truth.ts';
 

@@ -1,6 +1,6 @@
-import { alertsAbout } from '../../protocol/membership/verdict.ts';
-import { hostState } from '../../protocol/membership/view.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { alertsAbout } from '../../protocol/membership/verdict/verdict.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { begun } from './truth.ts';

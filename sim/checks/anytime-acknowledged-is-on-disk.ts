@@ -1,6 +1,6 @@
-import { compareRows } from '../../protocol/records/merge.ts';
-import { rowKey } from '../../protocol/records/row.ts';
-import { entriesOfOrigin } from '../../protocol/records/table.ts';
+import { compareRows } from '../../protocol/rows/records/merge.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
+import { entriesOfOrigin } from '../../protocol/rows/records/table.ts';
 import { stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

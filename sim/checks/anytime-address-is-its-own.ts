@@ -1,6 +1,6 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { slotService } from '../../protocol/slot.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';

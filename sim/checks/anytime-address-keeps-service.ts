@@ -1,4 +1,4 @@
-import { slotService } from '../../protocol/slot.ts';
+import { slotService } from '../../protocol/base/slot.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { wasDoubled } from './truth.ts';

@@ -1,8 +1,8 @@
-import { clockOffsets } from '../../protocol/membership/clocks.ts';
-import { isKind, KINDS } from '../../protocol/records/index.ts';
-import { rowKey } from '../../protocol/records/row.ts';
-import type { State } from '../../protocol/state.ts';
-import { hlcWall, type Millis } from '../../protocol/time.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { hlcWall, type Millis } from '../../protocol/base/time.ts';
+import { clockOffsets } from '../../protocol/membership/verdict/clocks.ts';
+import { isKind, KINDS } from '../../protocol/rows/records/index.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';

@@ -1,10 +1,10 @@
-import type { Work } from '../../protocol/claims/work.ts';
-import { type ClaimBody, RUN } from '../../protocol/records/claim.ts';
-import type { Entry } from '../../protocol/records/kind.ts';
-import { rowKey } from '../../protocol/records/row.ts';
-import { claimId } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Work } from '../../protocol/auction/claims/work.ts';
+import { claimId } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 

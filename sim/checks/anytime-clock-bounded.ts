@@ -1,4 +1,4 @@
-import { hlcWall } from '../../protocol/time.ts';
+import { hlcWall } from '../../protocol/base/time.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, type Memory, remembering } from './check.ts';

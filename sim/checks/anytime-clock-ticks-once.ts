@@ -1,5 +1,5 @@
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, steadyMs } from './steady.ts';
 import { begun } from './truth.ts';

@@ -1,4 +1,4 @@
-import { isOnDisk } from '../../protocol/records/index.ts';
+import { isOnDisk } from '../../protocol/rows/records/index.ts';
 import { stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isDoubled } from './truth.ts';

@@ -1,7 +1,7 @@
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { slotService } from '../../protocol/slot.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { begun, isHeardOf, runningOn } from './truth.ts';

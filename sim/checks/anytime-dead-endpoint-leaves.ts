@@ -1,5 +1,5 @@
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { FAR_MS, isHeardOnly, overdue, secondVerdictMs, sidesOf } from './steady.ts';

@@ -1,5 +1,5 @@
-import { hostState, knownHosts } from '../../protocol/membership/view.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue, secondVerdictMs } from './steady.ts';
 import { begun, isDoubled } from './truth.ts';

@@ -1,5 +1,5 @@
-import { rowKey } from '../../protocol/records/row.ts';
-import { bucketOf, rowFingerprint, type Table } from '../../protocol/records/table.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
+import { bucketOf, rowFingerprint, type Table } from '../../protocol/rows/records/table.ts';
 import type { Check, Memory } from './check.ts';
 import { inTurn } from './truth.ts';
 

@@ -1,8 +1,8 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { hostBody } from '../../protocol/membership/view.ts';
-import { isServedWithout } from '../../protocol/reconcile/gates/make-way.ts';
-import { isRemovedService } from '../../protocol/records/service.ts';
-import { slotService } from '../../protocol/slot.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import { isServedWithout } from '../../protocol/reconcile/containers/gates/make-way.ts';
+import { isRemovedService } from '../../protocol/rows/records/service.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { isOpenBothWays } from '../network/paths.ts';

@@ -1,11 +1,11 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { isKind, KINDS } from '../../protocol/records/index.ts';
-import { generationFloor } from '../../protocol/records/rollout.ts';
-import { type Row, rowKey } from '../../protocol/records/row.ts';
-import { entriesOf, idsOf, type Table } from '../../protocol/records/table.ts';
-import { WATERMARK } from '../../protocol/records/watermark.ts';
-import { slotService } from '../../protocol/slot.ts';
-import { stampedAt } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import { stampedAt } from '../../protocol/base/time.ts';
+import { isKind, KINDS } from '../../protocol/rows/records/index.ts';
+import { generationFloor } from '../../protocol/rows/records/rollout.ts';
+import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
+import { entriesOf, idsOf, type Table } from '../../protocol/rows/records/table.ts';
+import { WATERMARK } from '../../protocol/rows/records/watermark.ts';
 import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 

@@ -1,5 +1,5 @@
-import { hostState } from '../../protocol/membership/view.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { answered, begun } from './truth.ts';

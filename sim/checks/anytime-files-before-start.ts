@@ -1,4 +1,4 @@
-import { readContent } from '../../protocol/objects/files/content.ts';
+import { readContent } from '../../protocol/model/objects/files/content.ts';
 import type { Check } from './check.ts';
 
 /** A container starts only on a host that can read each of its secrets and configs. */

@@ -1,7 +1,7 @@
-import type { HostId } from '../../protocol/identity.ts';
-import type { PeerState } from '../../protocol/membership/state.ts';
-import { hostState, knownHosts } from '../../protocol/membership/view.ts';
-import type { State } from '../../protocol/state.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { PeerState } from '../../protocol/membership/verdict/state.ts';
+import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -1,5 +1,5 @@
-import { KINDS } from '../../protocol/records/index.ts';
-import { decode } from '../../protocol/wire/codec.ts';
+import { decode } from '../../protocol/base/wire/codec.ts';
+import { KINDS } from '../../protocol/rows/records/index.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 

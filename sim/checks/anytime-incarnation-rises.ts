@@ -1,6 +1,6 @@
-import { hostBody } from '../../protocol/membership/view.ts';
-import { isRemovedHost } from '../../protocol/records/merge.ts';
-import type { State } from '../../protocol/state.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import { isRemovedHost } from '../../protocol/rows/records/merge.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

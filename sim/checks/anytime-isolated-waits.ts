@@ -1,9 +1,9 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { isObserver } from '../../protocol/membership/accuse.ts';
-import { addressOf, hostName, hostState } from '../../protocol/membership/view.ts';
-import { entriesOf, ownerBody } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { isObserver } from '../../protocol/membership/verdict/accuse.ts';
+import { addressOf, hostName, hostState } from '../../protocol/membership/verdict/view.ts';
+import { entriesOf, ownerBody } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';

@@ -1,7 +1,7 @@
-import { RUN, ranTerm } from '../../protocol/records/claim.ts';
-import { currentGeneration } from '../../protocol/records/generation.ts';
-import { entriesOf, idsOf } from '../../protocol/records/table.ts';
-import { slotService } from '../../protocol/slot.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import { RUN, ranTerm } from '../../protocol/rows/records/claim.ts';
+import { currentGeneration } from '../../protocol/rows/records/generation.ts';
+import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 

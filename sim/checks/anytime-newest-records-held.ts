@@ -1,7 +1,7 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { entriesOf } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { overdue, sidesOf } from './steady.ts';
 import { begun } from './truth.ts';

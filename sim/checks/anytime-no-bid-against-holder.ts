@@ -1,8 +1,8 @@
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { hostState } from '../../protocol/membership/view.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { entriesOf } from '../../protocol/records/table.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue, sidesOf } from './steady.ts';
 import { begun } from './truth.ts';

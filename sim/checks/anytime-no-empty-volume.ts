@@ -1,5 +1,5 @@
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import { entriesOf } from '../../protocol/records/table.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { runningPlans } from '../engine/writers.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';

@@ -1,5 +1,5 @@
-import { hostState } from '../../protocol/membership/view.ts';
-import type { State } from '../../protocol/state.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { cutsOf, isWell, sidesOf, steadyMs } from './steady.ts';
 import { begun } from './truth.ts';

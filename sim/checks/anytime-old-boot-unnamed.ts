@@ -1,9 +1,9 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { hostBody } from '../../protocol/membership/view.ts';
-import { slotService } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { answered, begun } from './truth.ts';

@@ -1,6 +1,6 @@
-import type { ClaimId } from '../../protocol/engine.ts';
-import { slotService, splitClaimId } from '../../protocol/slot.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { ClaimId } from '../../protocol/base/engine.ts';
+import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { isOpenBothWays } from '../network/paths.ts';

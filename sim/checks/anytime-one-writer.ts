@@ -1,8 +1,8 @@
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
-import { SERVICE_LABEL } from '../../protocol/shared/labels.ts';
-import { type Slot, slotIndex, splitClaimId } from '../../protocol/slot.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
+import { SERVICE_LABEL } from '../../protocol/base/formats/labels.ts';
+import { type Slot, slotIndex, splitClaimId } from '../../protocol/base/slot.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import { runningPlans } from '../engine/writers.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';

@@ -1,6 +1,6 @@
-import { isRemovedHost } from '../../protocol/records/merge.ts';
-import { REMOVED } from '../../protocol/records/service.ts';
-import { isCollected } from '../../protocol/records/watermark.ts';
+import { isRemovedHost } from '../../protocol/rows/records/merge.ts';
+import { REMOVED } from '../../protocol/rows/records/service.ts';
+import { isCollected } from '../../protocol/rows/records/watermark.ts';
 import { type Check, remembering } from './check.ts';
 import { isDoubled } from './truth.ts';
 

@@ -1,6 +1,6 @@
-import { isOnDisk } from '../../protocol/records/index.ts';
-import { compareRows } from '../../protocol/records/merge.ts';
-import { type Row, rowKey } from '../../protocol/records/row.ts';
+import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { compareRows } from '../../protocol/rows/records/merge.ts';
+import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';

@@ -1,12 +1,12 @@
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { labelsOf } from '../../protocol/membership/view.ts';
-import { bareCandidate, itemOf } from '../../protocol/placement/candidates.ts';
-import { expression } from '../../protocol/placement/constraints/expression.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { isGlobal } from '../../protocol/services/read.ts';
-import { slotIndex, slotService } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
-import { sameValue } from '../../protocol/wire/same.ts';
+import { bareCandidate, itemOf } from '../../protocol/auction/placement/candidates.ts';
+import { expression } from '../../protocol/auction/placement/constraints/expression.ts';
+import { slotIndex, slotService } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { sameValue } from '../../protocol/base/wire/same.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { labelsOf } from '../../protocol/membership/verdict/view.ts';
+import { isGlobal } from '../../protocol/model/services/read.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -1,8 +1,8 @@
-import { hostState } from '../../protocol/membership/view.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { entriesOf, idsOf } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
+import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { overdue } from './steady.ts';
 import { begun } from './truth.ts';

@@ -1,4 +1,4 @@
-import type { State } from '../../protocol/state.ts';
+import type { State } from '../../protocol/base/state.ts';
 import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 

@@ -1,5 +1,5 @@
-import { isRemovedHost } from '../../protocol/records/merge.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { isRemovedHost } from '../../protocol/rows/records/merge.ts';
 import { type Check, remembering } from './check.ts';
 import { overdue } from './steady.ts';
 import { begun } from './truth.ts';

@@ -1,7 +1,7 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { REMOVED } from '../../protocol/records/service.ts';
-import { entriesOf, hasEntry, idsOf, latest, type Table } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { REMOVED } from '../../protocol/rows/records/service.ts';
+import { entriesOf, hasEntry, idsOf, latest, type Table } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -1,10 +1,10 @@
-import type { ClaimEntry } from '../../protocol/claims/order.ts';
-import { isAwaited } from '../../protocol/claims/status.ts';
-import { ownClaim } from '../../protocol/claims/write.ts';
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { type ClaimBody, RUN } from '../../protocol/records/claim.ts';
-import { claimId, splitClaimId } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
+import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
+import { isAwaited } from '../../protocol/auction/claims/status.ts';
+import { ownClaim } from '../../protocol/auction/claims/write.ts';
+import { claimId, splitClaimId } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -1,5 +1,5 @@
-import { entryOf } from '../../protocol/records/table.ts';
-import { splitClaimId } from '../../protocol/slot.ts';
+import { splitClaimId } from '../../protocol/base/slot.ts';
+import { entryOf } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
 
 /** Until a restarted host has loaded its view, it starts only slots that its own stored claims held. */

@@ -1,15 +1,15 @@
-import { isLost } from '../../protocol/claims/status.ts';
-import { hostName, hostState, knownHosts } from '../../protocol/membership/view.ts';
-import { type ClaimBody, RUN } from '../../protocol/records/claim.ts';
-import { KINDS } from '../../protocol/records/index.ts';
-import type { Entry } from '../../protocol/records/kind.ts';
-import { type Row, rowKey } from '../../protocol/records/row.ts';
-import { entriesOf, entryOf } from '../../protocol/records/table.ts';
-import { splitClaimId } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
-import { decode } from '../../protocol/wire/codec.ts';
-import { sameValue } from '../../protocol/wire/same.ts';
+import { isLost } from '../../protocol/auction/claims/status.ts';
+import { splitClaimId } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { decode } from '../../protocol/base/wire/codec.ts';
+import { sameValue } from '../../protocol/base/wire/same.ts';
+import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
+import { KINDS } from '../../protocol/rows/records/index.ts';
+import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
+import { entriesOf, entryOf } from '../../protocol/rows/records/table.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 

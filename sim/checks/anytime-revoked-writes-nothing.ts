@@ -1,7 +1,7 @@
-import type { HostId } from '../../protocol/identity.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { entriesOf, entriesOfOrigin, idsOf } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { entriesOf, entriesOfOrigin, idsOf } from '../../protocol/rows/records/table.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';

@@ -1,10 +1,10 @@
-import { isExclusive } from '../../protocol/data/volumes/replacement.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { isRemovedService } from '../../protocol/records/service.ts';
-import { entryOf, latest } from '../../protocol/records/table.ts';
-import { GROUPS, isGlobal, replicasOf, type Service } from '../../protocol/services/read.ts';
-import { slotService, splitClaimId } from '../../protocol/slot.ts';
-import { hlcWall } from '../../protocol/time.ts';
+import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
+import { hlcWall } from '../../protocol/base/time.ts';
+import { GROUPS, isGlobal, replicasOf, type Service } from '../../protocol/model/services/read.ts';
+import { isExclusive } from '../../protocol/model/volumes/replacement.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
+import { isRemovedService } from '../../protocol/rows/records/service.ts';
+import { entryOf, latest } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';

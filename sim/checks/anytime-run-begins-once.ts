@@ -1,6 +1,6 @@
-import { entriesOf } from '../../protocol/records/table.ts';
-import { slotIndex, slotService, splitClaimId } from '../../protocol/slot.ts';
-import { isoText, type Millis } from '../../protocol/time.ts';
+import { slotIndex, slotService, splitClaimId } from '../../protocol/base/slot.ts';
+import { isoText, type Millis } from '../../protocol/base/time.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
 import { scheduledAtOf } from '../workload/schedule.ts';

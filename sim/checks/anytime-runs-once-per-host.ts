@@ -1,6 +1,6 @@
-import { RUN } from '../../protocol/records/claim.ts';
-import { claimId } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
+import { claimId } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
 import type { Check } from './check.ts';
 import { serving } from './truth.ts';
 

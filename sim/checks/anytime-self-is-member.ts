@@ -1,5 +1,5 @@
-import { hostBody, knownHosts, ringMembers } from '../../protocol/membership/view.ts';
-import { hasEntry } from '../../protocol/records/table.ts';
+import { hostBody, knownHosts, ringMembers } from '../../protocol/membership/verdict/view.ts';
+import { hasEntry } from '../../protocol/rows/records/table.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { begun } from './truth.ts';

@@ -1,6 +1,6 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { rowKey } from '../../protocol/records/row.ts';
-import { rowFingerprint } from '../../protocol/records/table.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
+import { rowFingerprint } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';

@@ -1,6 +1,6 @@
-import { RUN } from '../../protocol/records/claim.ts';
-import { idOfName } from '../../protocol/services/read.ts';
-import { slotService } from '../../protocol/slot.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import { idOfName } from '../../protocol/model/services/read.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 
 /** Ids of services that have started, and of those that have been healthy. */

@@ -1,5 +1,5 @@
-import { isOnDisk } from '../../protocol/records/index.ts';
-import type { State } from '../../protocol/state.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { isOnDisk } from '../../protocol/rows/records/index.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell } from './steady.ts';

@@ -1,9 +1,9 @@
-import type { HostId } from '../../protocol/identity.ts';
-import { isOutdated } from '../../protocol/membership/verdict.ts';
-import { hostBody, hostState } from '../../protocol/membership/view.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { entriesOf } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { isOutdated } from '../../protocol/membership/verdict/verdict.ts';
+import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';

@@ -1,6 +1,6 @@
-import type { HostId } from '../../protocol/identity.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { type Check, remembering } from './check.ts';
 import { overdue } from './steady.ts';
 import { begun } from './truth.ts';

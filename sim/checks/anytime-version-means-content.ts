@@ -1,5 +1,5 @@
-import { entriesOf } from '../../protocol/records/table.ts';
-import type { Service } from '../../protocol/services/read.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { inTurn, isCountedAnew } from './truth.ts';
 

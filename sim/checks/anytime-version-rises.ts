@@ -1,5 +1,5 @@
-import type { Service } from '../../protocol/services/read.ts';
-import type { State } from '../../protocol/state.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
 import { type Check, remembering } from './check.ts';
 import { begun, isCountedAnew } from './truth.ts';
 

@@ -1,5 +1,5 @@
-import { answer } from '../../protocol/naming/answer.ts';
-import { encodeName } from '../../protocol/naming/name.ts';
+import { answer } from '../../protocol/network/dns/answer.ts';
+import { encodeName } from '../../protocol/network/dns/name.ts';
 import {
   CLASS_IN,
   FLAG,
@@ -8,8 +8,8 @@ import {
   readUint16,
   writeHeader,
   writeUint16,
-} from '../../protocol/naming/wire.ts';
-import type { Zone } from '../../protocol/naming/zone.ts';
+} from '../../protocol/network/dns/wire.ts';
+import type { Zone } from '../../protocol/network/dns/zone.ts';
 
 const A = 1;
 /** length of type and class */

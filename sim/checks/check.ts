@@ -1,14 +1,14 @@
 /** Defines what an invariant is, and what it may remember of the mesh that it watches. */
-import type { CommandResult, Meta } from '../../protocol/effect.ts';
-import type { EngineOp } from '../../protocol/engine.ts';
-import type { HostId } from '../../protocol/identity.ts';
-import type { Command, ProbeOutcome } from '../../protocol/input.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { ClaimBody } from '../../protocol/records/claim.ts';
-import type { Entry } from '../../protocol/records/kind.ts';
-import type { Row, RowKey } from '../../protocol/records/row.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { CommandResult, Meta } from '../../protocol/base/effect.ts';
+import type { EngineOp } from '../../protocol/base/engine.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Command, ProbeOutcome } from '../../protocol/base/input.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { ClaimBody } from '../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../protocol/rows/records/kind.ts';
+import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 

@@ -1,5 +1,5 @@
-import { compareRows } from '../../protocol/records/merge.ts';
-import { isRemovedService } from '../../protocol/records/service.ts';
+import { compareRows } from '../../protocol/rows/records/merge.ts';
+import { isRemovedService } from '../../protocol/rows/records/service.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -1,9 +1,9 @@
-import { specifiedSlots } from '../../protocol/placement/slots.ts';
-import { runsOf } from '../../protocol/schedules/runs.ts';
-import { ticksAround } from '../../protocol/schedules/ticks.ts';
-import { isGlobal } from '../../protocol/services/read.ts';
-import { slotIndex } from '../../protocol/slot.ts';
-import { isoText } from '../../protocol/time.ts';
+import { specifiedSlots } from '../../protocol/auction/placement/slots.ts';
+import { slotIndex } from '../../protocol/base/slot.ts';
+import { isoText } from '../../protocol/base/time.ts';
+import { runsOf } from '../../protocol/model/schedules/runs.ts';
+import { ticksAround } from '../../protocol/model/schedules/ticks.ts';
+import { isGlobal } from '../../protocol/model/services/read.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import { isAdmitted } from './admitted.ts';
 import type { Check } from './check.ts';

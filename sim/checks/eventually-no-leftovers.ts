@@ -1,6 +1,6 @@
-import type { ObservedContainer } from '../../protocol/engine.ts';
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { slotService, splitClaimId } from '../../protocol/slot.ts';
+import type { ObservedContainer } from '../../protocol/base/engine.ts';
+import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isHeardOf } from './truth.ts';

@@ -1,7 +1,7 @@
-import type { Work } from '../../protocol/claims/work.ts';
-import { mayReturn } from '../../protocol/placement/rollout-rows.ts';
-import { entriesOf } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
+import type { Work } from '../../protocol/auction/claims/work.ts';
+import { mayReturn } from '../../protocol/auction/placement/rollout-rows.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

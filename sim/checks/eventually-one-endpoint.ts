@@ -1,6 +1,6 @@
-import { hostName } from '../../protocol/membership/view.ts';
-import { isGlobal } from '../../protocol/services/read.ts';
-import { slotIndex } from '../../protocol/slot.ts';
+import { slotIndex } from '../../protocol/base/slot.ts';
+import { hostName } from '../../protocol/membership/verdict/view.ts';
+import { isGlobal } from '../../protocol/model/services/read.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';

@@ -1,4 +1,4 @@
-import { blockOf } from '../../protocol/services/leases.ts';
+import { blockOf } from '../../protocol/model/leases.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -1,6 +1,6 @@
-import type { ClaimId } from '../../protocol/engine.ts';
-import { viewSlot } from '../../protocol/placement/slots.ts';
-import { claimId, slotService, splitClaimId } from '../../protocol/slot.ts';
+import { viewSlot } from '../../protocol/auction/placement/slots.ts';
+import type { ClaimId } from '../../protocol/base/engine.ts';
+import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';

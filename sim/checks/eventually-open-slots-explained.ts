@@ -1,4 +1,4 @@
-import { tasksOf } from '../../protocol/queries/tasks.ts';
+import { tasksOf } from '../../protocol/views/queries/tasks.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -1,7 +1,7 @@
-import { formerInSlot } from '../../protocol/placement/rollout-rows.ts';
-import { hostPortsOf } from '../../protocol/services/read.ts';
-import { familiarImage, withoutDigest } from '../../protocol/shared/image-name.ts';
-import { claimId, slotService, splitClaimId } from '../../protocol/slot.ts';
+import { formerInSlot } from '../../protocol/auction/placement/rollout-rows.ts';
+import { familiarImage, withoutDigest } from '../../protocol/base/formats/image-name.ts';
+import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
+import { hostPortsOf } from '../../protocol/model/services/read.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { standIns } from './admitted.ts';
 import type { Check } from './check.ts';

@@ -1,7 +1,7 @@
-import { listHosts } from '../../protocol/queries/hosts.ts';
-import { listServices } from '../../protocol/queries/services.ts';
-import { tasksOf } from '../../protocol/queries/tasks.ts';
-import type { State } from '../../protocol/state.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { listHosts } from '../../protocol/views/queries/hosts.ts';
+import { listServices } from '../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../protocol/views/queries/tasks.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -1,4 +1,4 @@
-import { hostState, knownHosts } from '../../protocol/membership/view.ts';
+import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isHalfBroken, isNear } from './truth.ts';

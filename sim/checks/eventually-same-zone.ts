@@ -1,4 +1,4 @@
-import type { ZoneService } from '../../protocol/naming/zone-view.ts';
+import type { ZoneService } from '../../protocol/network/dns/zone-view.ts';
 import type { Host } from '../machine/host.ts';
 import { alive } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';

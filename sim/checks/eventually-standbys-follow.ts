@@ -1,8 +1,8 @@
-import { standbyOf, volumesWithStandby } from '../../protocol/data/standby/info.ts';
-import { sourceOf } from '../../protocol/data/standby/sets.ts';
-import { volumesWithRows } from '../../protocol/data/standby/write.ts';
-import { homeOf, isSuperseded } from '../../protocol/data/volumes/home.ts';
-import { isSetAside } from '../../protocol/shared/standby.ts';
+import { standbyOf, volumesWithStandby } from '../../protocol/auction/standby/info.ts';
+import { sourceOf } from '../../protocol/auction/standby/sets.ts';
+import { volumesWithRows } from '../../protocol/auction/standby/write.ts';
+import { isSetAside } from '../../protocol/base/formats/standby.ts';
+import { homeOf, isSuperseded } from '../../protocol/model/volumes/home.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';

@@ -1,7 +1,7 @@
-import { hostOfDuty } from '../../protocol/duties/host.ts';
-import { DUTIES } from '../../protocol/duties/index.ts';
-import { delivery, deliveryOf } from '../../protocol/duties/types/delivery.ts';
-import { hostName, hostState, knownHosts } from '../../protocol/membership/view.ts';
+import { hostOfDuty } from '../../protocol/control/duties/host.ts';
+import { DUTIES } from '../../protocol/control/duties/index.ts';
+import { delivery, deliveryOf } from '../../protocol/control/duties/types/delivery.ts';
+import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';

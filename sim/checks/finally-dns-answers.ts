@@ -1,6 +1,6 @@
-import { blockWith } from '../../protocol/addresses/range.ts';
-import { applyDelta, createZone } from '../../protocol/naming/zone.ts';
-import { slotService, splitClaimId } from '../../protocol/slot.ts';
+import { blockWith } from '../../protocol/base/addresses/range.ts';
+import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
+import { applyDelta, createZone } from '../../protocol/network/dns/zone.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { addressesOf } from './ask.ts';

@@ -1,7 +1,7 @@
-import { createRandom, nextBelow } from '../../protocol/random.ts';
-import { mergeRow } from '../../protocol/records/merge.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { createTable, type Table } from '../../protocol/records/table.ts';
+import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { mergeRow } from '../../protocol/rows/records/merge.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { createTable, type Table } from '../../protocol/rows/records/table.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

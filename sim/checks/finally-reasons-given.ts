@@ -1,4 +1,4 @@
-import { whyService } from '../../protocol/queries/why.ts';
+import { whyService } from '../../protocol/views/queries/why.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -1,4 +1,4 @@
-import { REMOVED } from '../../protocol/records/service.ts';
+import { REMOVED } from '../../protocol/rows/records/service.ts';
 import { running } from '../engine/engine.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';

@@ -1,6 +1,6 @@
-import { isOnDisk } from '../../protocol/records/index.ts';
-import { mergeRow } from '../../protocol/records/merge.ts';
-import { createTable } from '../../protocol/records/table.ts';
+import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { mergeRow } from '../../protocol/rows/records/merge.ts';
+import { createTable } from '../../protocol/rows/records/table.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 

@@ -2,9 +2,9 @@
  * Tells how long a mesh has been undisturbed, and which hosts reach each other. The time limits of checks
  * depend on both.
  */
-import type { HostId } from '../../protocol/identity.ts';
-import { addressOf, hostBody } from '../../protocol/membership/view.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { addressOf, hostBody } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { isOpen, isOpenBothWays } from '../network/paths.ts';

@@ -1,16 +1,16 @@
 /** The ground truth of a run, which the simulator knows and no agent does. */
 
-import type { ObservedContainer } from '../../protocol/engine.ts';
-import type { HostId } from '../../protocol/identity.ts';
-import type { ZoneService, ZoneTask } from '../../protocol/naming/zone-view.ts';
-import { KINDS } from '../../protocol/records/index.ts';
-import type { Entry } from '../../protocol/records/kind.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { isRemovedService, type ServiceBody } from '../../protocol/records/service.ts';
-import { entriesOf } from '../../protocol/records/table.ts';
-import { slotIndex, slotService } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
-import { decode } from '../../protocol/wire/codec.ts';
+import type { ObservedContainer } from '../../protocol/base/engine.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { slotIndex, slotService } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { decode } from '../../protocol/base/wire/codec.ts';
+import type { ZoneService, ZoneTask } from '../../protocol/network/dns/zone-view.ts';
+import { KINDS } from '../../protocol/rows/records/index.ts';
+import type { Entry } from '../../protocol/rows/records/kind.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { isRemovedService, type ServiceBody } from '../../protocol/rows/records/service.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
 import type { Forgotten } from '../machine/disk.ts';
 import type { Host } from '../machine/host.ts';

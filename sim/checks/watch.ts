@@ -1,11 +1,11 @@
 /** Tests all `anytime` invariants on a running mesh. It draws no random number and changes nothing. */
 
-import type { ClaimBody } from '../../protocol/records/claim.ts';
-import type { Entry } from '../../protocol/records/kind.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { entryOf } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { ClaimBody } from '../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../protocol/rows/records/kind.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { entryOf } from '../../protocol/rows/records/table.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { after } from '../world/world.ts';

@@ -1,5 +1,5 @@
 /** Calls of the driver to the simulated engine, with their timeouts. */
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Driver, EngineModel, Request } from './model.ts';
 
 interface Work {

@@ -1,6 +1,6 @@
 /** The agent's driver for the simulated engine: connection, events and inventories. It behaves like `agent/drivers/engine`. */
-import type { EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
-import { nextFraction } from '../../protocol/random.ts';
+import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { call, inTurn } from './calls.ts';
 import { about, type Driver, type EngineModel, isFailing, SERVER_ERROR } from './model.ts';
 

@@ -2,7 +2,7 @@
  * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new agent attaches to
  * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
  */
-import type { EngineOp, Requirement } from '../../protocol/engine.ts';
+import type { EngineOp, Requirement } from '../../protocol/base/engine.ts';
 import { call, inTurn } from './calls.ts';
 import { inventory } from './driver.ts';
 import { about, type Driver, type EngineModel, imageOf, isFailing, SERVER_ERROR } from './model.ts';

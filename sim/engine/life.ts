@@ -1,10 +1,10 @@
 /** Containers of a simulated engine while they run: they become healthy, end and use ports. */
 
-import { isScratchPath } from '../../protocol/data/volumes/unnamed.ts';
-import type { ContainerPlan, ObservedContainer, PortPlan } from '../../protocol/engine.ts';
-import { isAnonymous } from '../../protocol/services/options/mounts.ts';
-import { JOINED_LABEL } from '../../protocol/shared/labels.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { ContainerPlan, ObservedContainer, PortPlan } from '../../protocol/base/engine.ts';
+import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { isAnonymous } from '../../protocol/model/services/options/mounts.ts';
+import { isScratchPath } from '../../protocol/model/volumes/unnamed.ts';
 import { whenAwake } from './calls.ts';
 import { observe } from './driver.ts';
 import { about, type Container, type EngineModel, imageOf } from './model.ts';

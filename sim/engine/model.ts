@@ -1,5 +1,5 @@
 /** The state of a simulated container engine, and of the agent's driver for it. */
-import type { HeldCopy } from '../../protocol/contract/standby.ts';
+import type { HeldCopy } from '../../protocol/base/contract/standby.ts';
 import type {
   ClaimId,
   ContainerPlan,
@@ -7,9 +7,9 @@ import type {
   EngineInfo,
   ObservedContainer,
   Requirement,
-} from '../../protocol/engine.ts';
-import { nextFraction, type Random } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+} from '../../protocol/base/engine.ts';
+import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { noTrouble, type Trouble } from './trouble.ts';
 import type { Writes } from './writes.ts';
 

@@ -1,10 +1,10 @@
 /** Starting a container in a simulated engine: the driver looks for the name, creates and starts. Each step may fail. */
 
-import { whyBlocked } from '../../protocol/data/volumes/writers.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
-import { nextBelow } from '../../protocol/random.ts';
-import { deviceOf } from '../../protocol/services/options/mounts.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { deviceOf } from '../../protocol/model/services/options/mounts.ts';
+import { whyBlocked } from '../../protocol/model/volumes/writers.ts';
 import { call, inTurn } from './calls.ts';
 import { observe, tellStarted } from './driver.ts';
 import { create, launch, refusalOf } from './life.ts';

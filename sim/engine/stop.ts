@@ -1,6 +1,6 @@
 /** Stopping a container in a simulated engine: signal, grace, removal, repeated until nothing is left. */
-import type { ClaimId } from '../../protocol/engine.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { ClaimId } from '../../protocol/base/engine.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { call, inTurn } from './calls.ts';
 import { look, observe, tellGone } from './driver.ts';
 import { end } from './life.ts';

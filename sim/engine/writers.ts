@@ -1,9 +1,9 @@
 /** Tells which containers of a simulated engine write a volume. */
 
-import { writerOf } from '../../protocol/data/volumes/writers.ts';
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import type { ContainerPlan, Writer } from '../../protocol/engine.ts';
-import { CLAIM_LABEL } from '../../protocol/shared/labels.ts';
+import type { ContainerPlan, Writer } from '../../protocol/base/engine.ts';
+import { CLAIM_LABEL } from '../../protocol/base/formats/labels.ts';
+import { writerOf } from '../../protocol/model/volumes/writers.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import type { Driver, EngineModel } from './model.ts';
 
 export const runningPlans = ({ containers }: EngineModel): ContainerPlan[] =>

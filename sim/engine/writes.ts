@@ -1,7 +1,7 @@
 /** Models the content of volumes, so that checks can tell whether one copy has all that another one has. */
 
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import type { EngineModel } from './model.ts';
 
 /** The number of writes by each container. A copy shares this value with its source, so it is never changed. */

@@ -1,5 +1,5 @@
 /** A machine is switched off and comes back under another address. */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { cutPower } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';

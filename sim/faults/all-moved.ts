@@ -2,7 +2,7 @@
  * All machines are switched off and come back at new addresses, as after a move. No host knows where another
  * one is (rule V8).
  */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { cutPower } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { countRare } from '../run/counters.ts';

@@ -1,5 +1,5 @@
 /** Up to three in ten packets from one host to another are lost. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { wayTo } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';

@@ -3,7 +3,7 @@
  * hosts. Rows that it acknowledges alone count elsewhere only when their time has come. So the clock is minutes ahead
  * and not a day.
  */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 const AHEAD_MS = { least: 61_000, most: 150_000 };

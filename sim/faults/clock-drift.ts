@@ -1,5 +1,5 @@
 /** A clock runs too fast or too slow by up to one in a hundred. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { setDrift } from '../machine/clocks.ts';
 import { lasting } from './lasting.ts';
 

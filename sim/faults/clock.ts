@@ -1,5 +1,5 @@
 /** A wall clock jumps, but by less than two clocks may differ (60 s), so commands go on. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';
 

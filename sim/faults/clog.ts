@@ -1,5 +1,5 @@
 /** Packets from one host to another take up to five seconds longer. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { wayTo } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';

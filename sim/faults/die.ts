@@ -1,5 +1,5 @@
 /** A container ends by itself. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { die as end, running } from '../engine/engine.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';

@@ -1,5 +1,5 @@
 /** Each sync takes up to two seconds longer. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const diskSlow = lasting({

@@ -1,5 +1,5 @@
 /** Datagrams of all hosts arrive twice or in another order. */
-import { nextBelow, nextFraction } from '../../protocol/random.ts';
+import { nextBelow, nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const disorder = lasting({

@@ -1,6 +1,6 @@
 /** Random choices that faults share. Times are whole milliseconds, so that a recording holds them exactly. */
-import { nextFraction, type Random } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 
 export const chance = (random: Random, share: number): boolean => nextFraction(random) < share;
 

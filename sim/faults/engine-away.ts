@@ -2,7 +2,7 @@
  * A container engine stops for a while, and its agent lives. With live-restore its containers run on;
  * otherwise they end, and DNS and other hosts must not wait for the engine.
  */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { startEngine, stopEngine } from '../engine/engine.ts';
 import { lasting } from './lasting.ts';
 

@@ -1,5 +1,5 @@
 /** Starts of containers fail with a server error, or time out although they succeed. */
-import { nextBelow, nextFraction } from '../../protocol/random.ts';
+import { nextBelow, nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const engineErrors = lasting({

@@ -1,5 +1,5 @@
 /** A container engine restarts, and all its containers have ended. */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { restart } from '../engine/engine.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';

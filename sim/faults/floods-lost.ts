@@ -2,7 +2,7 @@
  * Queues to neighbours overflow: some floods never arrive, though all connections stay. Only comparing
  * digests finds the gaps.
  */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const floodsLost = lasting({

@@ -1,6 +1,6 @@
 /** Makes faults of one host that begin and end. The end is an event of its own. */
-import type { Random } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Random } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Host } from '../machine/host.ts';
 import { hostNamed, type Mesh } from '../mesh/mesh.ts';
 import { type Action, type Args, pick } from '../run/event.ts';

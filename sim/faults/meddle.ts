@@ -1,5 +1,5 @@
 /** Somebody pauses a container for a while, renames it, or starts one that has ended. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { type EngineModel, pause, rename, startByHand } from '../engine/engine.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, type Args, pick } from '../run/event.ts';

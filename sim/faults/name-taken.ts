@@ -1,5 +1,5 @@
 /** A foreign container has just taken the name that a new container is to get. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const nameTaken = lasting({

@@ -4,10 +4,10 @@
  * the simulated hosts.
  */
 
+import { encode } from '../../protocol/base/wire/codec.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { signRow } from '../../protocol/records/sign.ts';
-import { encode } from '../../protocol/wire/codec.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { signRow } from '../../protocol/rows/records/sign.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../machine/crypto.ts';
 import { alive, hostNamed, stateOf } from '../mesh/mesh.ts';

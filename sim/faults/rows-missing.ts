@@ -1,5 +1,5 @@
 /** A store was repaired at a restart: its counters are right, but some rows are gone (rule R6). */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { dropRows } from '../machine/disk.ts';
 import { killAgent, startAgent } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';

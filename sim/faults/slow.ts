@@ -1,5 +1,5 @@
 /** A machine has no CPU to spare, so each turn of its agent comes late. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const slow = lasting({

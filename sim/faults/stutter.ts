@@ -2,7 +2,7 @@
  * The main loop of an agent stalls again and again, as on a machine that swaps. The stalls are long enough to
  * delay timers.
  */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 

@@ -2,7 +2,7 @@
  * A second machine starts with the key and a copy of the store of a running host, as clones of machine images
  * do (rule V6).
  */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import type { Host } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { startTwin } from '../mesh/twins.ts';

@@ -1,5 +1,5 @@
 /** A container's health check fails from now on, or somebody removes the container. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { running, sicken, takeAway } from '../engine/engine.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';

@@ -1,6 +1,6 @@
 /** The two clocks of a simulated host. */
-import { hash32 } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { hash32 } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Host } from './host.ts';
 
 export const TRUE_WALL_MS = 1_772_323_200_000;

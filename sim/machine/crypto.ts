@@ -1,11 +1,11 @@
 /**
  * Fast, deterministic crypto for simulations only; anybody could forge it. Certificates and chains are made
- * and checked by protocol/trust, as in a real mesh.
+ * and checked by protocol/rows/trust, as in a real mesh.
  */
 
-import type { PairMac } from '../../protocol/heartbeat/types.ts';
-import type { HostId, MeshId } from '../../protocol/identity.ts';
-import { hash32 } from '../../protocol/random.ts';
+import type { HostId, MeshId } from '../../protocol/base/identity.ts';
+import { hash32 } from '../../protocol/base/random.ts';
+import type { PairMac } from '../../protocol/membership/heartbeat/types.ts';
 import {
   type Certificate,
   type CertificateBody,
@@ -13,9 +13,9 @@ import {
   type Role,
   sameBytes,
   signCertificate,
-} from '../../protocol/trust/certificate.ts';
-import { keyId } from '../../protocol/trust/crypto.ts';
-import type { HostCrypto, Sealing } from '../../protocol/trust/sealing.ts';
+} from '../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../protocol/rows/trust/crypto.ts';
+import type { HostCrypto, Sealing } from '../../protocol/rows/trust/sealing.ts';
 
 /** Mixes the bytes into two 32-bit numbers and spreads these over `length` bytes (after cyrb53). */
 function scramble(bytes: Uint8Array, seed: number, length: number): Uint8Array {

@@ -2,12 +2,12 @@
  * A host's store. Batches are atomic and take some time; a crash may lose one, and a full disk refuses them.
  */
 import type { Batch } from '../../agent/loop/loop.ts';
-import type { Meta } from '../../protocol/effect.ts';
-import { nextFraction, type Random } from '../../protocol/random.ts';
-import { isOnDisk } from '../../protocol/records/index.ts';
-import { compareRows } from '../../protocol/records/merge.ts';
-import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
-import type { Hlc, Millis } from '../../protocol/time.ts';
+import type { Meta } from '../../protocol/base/effect.ts';
+import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import type { Hlc, Millis } from '../../protocol/base/time.ts';
+import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { compareRows } from '../../protocol/rows/records/merge.ts';
+import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
 import { after, type World } from '../world/world.ts';
 
 export interface Disk {

@@ -1,8 +1,9 @@
 /** Drives the heartbeat machine of a simulated agent, as the worker thread does for a real one. */
-import { stepHeartbeat } from '../../protocol/heartbeat/machine.ts';
-import type { HeartbeatInput } from '../../protocol/heartbeat/types.ts';
-import { nextFraction } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+
+import { nextFraction } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { stepHeartbeat } from '../../protocol/membership/heartbeat/machine.ts';
+import type { HeartbeatInput } from '../../protocol/membership/heartbeat/types.ts';
 import { after } from '../world/world.ts';
 import { monotonic, wall } from './clocks.ts';
 import type { Host } from './host.ts';

@@ -3,14 +3,14 @@
  * long as containers use it.
  */
 
-import { type Block, blockWith } from '../../protocol/addresses/range.ts';
-import type { HostId } from '../../protocol/identity.ts';
-import type { Event } from '../../protocol/input.ts';
-import type { Encryption } from '../../protocol/network/encryption.ts';
-import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import type { HostNetwork } from '../../protocol/network/state.ts';
-import type { Row, RowKey } from '../../protocol/records/row.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { type Block, blockWith } from '../../protocol/base/addresses/range.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Event } from '../../protocol/base/input.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { Encryption } from '../../protocol/network/overlay/encryption.ts';
+import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import type { HostNetwork } from '../../protocol/network/overlay/state.ts';
+import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import { type EngineModel, running } from '../engine/engine.ts';
 import type { Process } from './process.ts';
 

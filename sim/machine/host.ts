@@ -4,19 +4,19 @@
  */
 
 import { type Batch, createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
-import type { Config } from '../../protocol/config.ts';
-import type { LinkTarget } from '../../protocol/effect.ts';
-import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
-import { createHeartbeat, type HeartbeatState } from '../../protocol/heartbeat/machine.ts';
-import { startsAbove } from '../../protocol/heartbeat/types.ts';
-import type { Address, HostId } from '../../protocol/identity.ts';
-import { LEVEL } from '../../protocol/membership/level.ts';
-import { nonceAt } from '../../protocol/membership/twin.ts';
-import type { Message } from '../../protocol/message.ts';
-import { hash32, nextFraction, type Random } from '../../protocol/random.ts';
-import { PREVIOUS_RELEASE, RELEASE } from '../../protocol/shared/releases.ts';
-import type { HostFacts } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Config } from '../../protocol/base/config.ts';
+import type { LinkTarget } from '../../protocol/base/effect.ts';
+import type { EngineEvent, EngineOp } from '../../protocol/base/engine.ts';
+import { PREVIOUS_RELEASE, RELEASE } from '../../protocol/base/formats/releases.ts';
+import type { Address, HostId } from '../../protocol/base/identity.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import { hash32, nextFraction, type Random } from '../../protocol/base/random.ts';
+import type { HostFacts } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { createHeartbeat, type HeartbeatState } from '../../protocol/membership/heartbeat/machine.ts';
+import { startsAbove } from '../../protocol/membership/heartbeat/types.ts';
+import { LEVEL } from '../../protocol/membership/verdict/level.ts';
+import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
 import {
   attach,
   createEngine,

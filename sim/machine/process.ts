@@ -1,10 +1,10 @@
 /** The process of a simulated agent. It can be frozen as a whole, or its main loop can stall alone. */
 
-import type { Block } from '../../protocol/addresses/range.ts';
-import type { MeshEvent } from '../../protocol/events.ts';
-import type { ZoneHost, ZoneService } from '../../protocol/naming/zone-view.ts';
-import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Block } from '../../protocol/base/addresses/range.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import type { ZoneHost, ZoneService } from '../../protocol/network/dns/zone-view.ts';
+import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
 
 export interface Process {
   isAlive: boolean;

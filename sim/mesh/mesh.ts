@@ -1,16 +1,16 @@
 /** A whole simulated mesh, with what scenarios do to it and ask of it. */
 
-import type { Range } from '../../protocol/addresses/range.ts';
-import { type Config, defaultConfig, type Tunables } from '../../protocol/config.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { CommandResult } from '../../protocol/effect.ts';
-import type { HostId } from '../../protocol/identity.ts';
-import type { Command } from '../../protocol/input.ts';
-import { knownHosts } from '../../protocol/membership/view.ts';
-import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
-import { entriesOfOrigin } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Range } from '../../protocol/base/addresses/range.ts';
+import { type Config, defaultConfig, type Tunables } from '../../protocol/base/config.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { CommandResult } from '../../protocol/base/effect.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
+import { entriesOfOrigin } from '../../protocol/rows/records/table.ts';
 import { type ImageModel, running, takeAway } from '../engine/engine.ts';
 import { createHost, type Host, startAgent } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';

@@ -3,7 +3,7 @@
  * never read or write them. These hosts run today's core, and the new kinds are hidden during each turn.
  */
 
-import { KINDS } from '../../protocol/records/index.ts';
+import { KINDS } from '../../protocol/rows/records/index.ts';
 
 /** The kinds of rows that the previous release does not know. */
 export const NEWER_KINDS: readonly string[] = [];

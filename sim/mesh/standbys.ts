@@ -1,11 +1,11 @@
 /** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's actions. It trusts the core, so that checks find its faults. */
 
-import type { HeldCopy, StandbyAction, StandbySend } from '../../protocol/contract/standby.ts';
-import { whyNotAccepted } from '../../protocol/data/standby/keeper.ts';
-import { homeOf } from '../../protocol/data/volumes/home.ts';
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import type { Outcome } from '../../protocol/duties/duty.ts';
-import type { HostId } from '../../protocol/identity.ts';
+import { whyNotAccepted } from '../../protocol/auction/standby/keeper.ts';
+import type { HeldCopy, StandbyAction, StandbySend } from '../../protocol/base/contract/standby.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import { homeOf } from '../../protocol/model/volumes/home.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import type { EngineModel } from '../engine/model.ts';
 import { runningPlans, writingPlans } from '../engine/writers.ts';
 import { hasAll, type Writes, write, writesIn } from '../engine/writes.ts';

@@ -3,11 +3,11 @@
  * succeed, others on demand. Messages of one stream arrive in order, and each neighbour passes a flood on
  * once. While a path is cut, messages wait; they arrive if it is repaired in time.
  */
-import type { LinkTarget } from '../../protocol/effect.ts';
-import type { HostId } from '../../protocol/identity.ts';
-import type { Message } from '../../protocol/message.ts';
-import { nextFraction } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { LinkTarget } from '../../protocol/base/effect.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
 import { after } from '../world/world.ts';

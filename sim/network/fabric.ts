@@ -1,7 +1,7 @@
 /** Keeps which host is at which address, and counts the messages between hosts. */
-import type { HostId } from '../../protocol/identity.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { Random } from '../../protocol/random.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import type { Random } from '../../protocol/base/random.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import type { World } from '../world/world.ts';
 import type { End, Links } from './connections.ts';

@@ -1,10 +1,10 @@
 /** Connects the hosts by datagrams, TCP probes and the agents' connections, over paths that can be cut. */
 
+import type { ProbeOutcome } from '../../protocol/base/input.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { decodeMessage, encodeMessage } from '../../protocol/gossip/validate.ts';
-import type { ProbeOutcome } from '../../protocol/input.ts';
-import { ANY_PORT } from '../../protocol/membership/endpoints.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { ANY_PORT } from '../../protocol/membership/verdict/endpoints.ts';
 import { listens, running } from '../engine/engine.ts';
 import { stepMachine } from '../machine/heartbeats.ts';
 import type { Host, Wire } from '../machine/host.ts';

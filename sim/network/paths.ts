@@ -1,7 +1,7 @@
 /** Links between hosts of a simulated mesh: delay, loss and cuts, for each direction. */
-import type { HostId } from '../../protocol/identity.ts';
-import { nextFraction, type Random } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 
 export interface Paths {
   /** shortest delay in one direction; each packet also waits a random time with the mean `jitterMs` */

@@ -2,16 +2,16 @@
  * The law of guarded changes (rule C52). Operators of a connected mesh give random commands that compete for a few ports and
  * domains. Whenever a guard then finds a fault in the services, the answer to some command must have warned of it.
  */
-import { parseRange } from '../../protocol/addresses/range.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { GUARDS } from '../../protocol/guards/index.ts';
-import { upcomingSpecs } from '../../protocol/guards/upcoming.ts';
-import type { Command } from '../../protocol/input.ts';
-import { createRandom, nextBelow } from '../../protocol/random.ts';
-import { DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/shared/labels.ts';
-import { type Route, readRoutes } from '../../protocol/shared/route.ts';
-import { STACK_LABEL } from '../../protocol/shared/spec.ts';
-import type { State } from '../../protocol/state.ts';
+import { parseRange } from '../../protocol/base/addresses/range.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { type Route, readRoutes } from '../../protocol/base/formats/route.ts';
+import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { GUARDS } from '../../protocol/control/guards/index.ts';
+import { upcomingSpecs } from '../../protocol/control/guards/upcoming.ts';
 import type { ImageModel } from '../engine/engine.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../mesh/mesh.ts';
 
@@ -29,7 +29,10 @@ function image(name: string): Partial<ImageModel> {
 function drawStack(pick: Choose, stack: string, version: number): ServiceSpec[] {
   const port = pick(null, 8080, 8081);
   const domain = pick(null, null, 'one.test:80');
-  const waits = pick({}, { [DEPENDS_ON_LABEL]: `${stack}_job:service_completed_successfully` });
+  const waits = pick<Record<string, string>>(
+    {},
+    { [DEPENDS_ON_LABEL]: `${stack}_job:service_completed_successfully` },
+  );
   const job: ServiceSpec = {
     Name: `${stack}_job`,
     Labels: { [STACK_LABEL]: stack },

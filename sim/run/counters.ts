@@ -3,11 +3,11 @@
  * series of runs fails if one of these counts stays at zero.
  */
 import type { Batch } from '../../agent/loop/loop.ts';
-import type { Notice } from '../../protocol/notices.ts';
-import { isAfterFailure, type Reason } from '../../protocol/reasons/reason.ts';
-import type { ClaimBody } from '../../protocol/records/claim.ts';
-import { ownerBody } from '../../protocol/records/table.ts';
-import type { State } from '../../protocol/state.ts';
+import type { Notice } from '../../protocol/base/notices.ts';
+import { isAfterFailure, type Reason } from '../../protocol/base/reasons/reason.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { ClaimBody } from '../../protocol/rows/records/claim.ts';
+import { ownerBody } from '../../protocol/rows/records/table.ts';
 import type { World } from '../world/world.ts';
 
 /** Rare states that are counted by the kind of a log line, or by the reason of a claim. */

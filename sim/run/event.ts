@@ -2,9 +2,9 @@
  * Faults and operators' commands as data, with everything that was drawn for them. A list of events replays a
  * run without drawing, even if some of them are left out.
  */
-import type { Command } from '../../protocol/input.ts';
-import { nextBelow, type Random } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import { nextBelow, type Random } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import type { Plan } from './plan.ts';
 

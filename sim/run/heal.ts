@@ -1,9 +1,9 @@
 /** Ends the faults: repairs a core of hosts and leaves the other hosts broken for good (see rest.ts). */
 
-import { hostBody } from '../../protocol/membership/view.ts';
-import { compareRows } from '../../protocol/records/merge.ts';
-import type { Row, RowKey } from '../../protocol/records/row.ts';
-import { REMOVED } from '../../protocol/records/service.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import { compareRows } from '../../protocol/rows/records/merge.ts';
+import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
+import { REMOVED } from '../../protocol/rows/records/service.ts';
 import { isRemoved } from '../checks/truth.ts';
 import { recover } from '../engine/engine.ts';
 import type { EngineModel } from '../engine/model.ts';

@@ -2,8 +2,8 @@
  * Derives everything about a run from its seed: size of the mesh, network, faults and commands. It is printed
  * before the run.
  */
-import { createRandom, hash32, nextBelow, nextFraction } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { createRandom, hash32, nextBelow, nextFraction } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { FAULTS } from '../faults/index.ts';
 import { ON_JOBS, ON_STANDBYS, ON_STORES, OPERATIONS } from '../workload/index.ts';
 import { pick } from './event.ts';

@@ -3,12 +3,12 @@
  * nothing.
  */
 
-import { hostState, knownHosts } from '../../protocol/membership/view.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { isKind } from '../../protocol/records/index.ts';
-import { entriesOf, idsOf } from '../../protocol/records/table.ts';
-import { claimId } from '../../protocol/slot.ts';
-import type { State } from '../../protocol/state.ts';
+import { claimId } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
+import { isKind } from '../../protocol/rows/records/index.ts';
+import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { after } from '../world/world.ts';

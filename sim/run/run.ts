@@ -3,18 +3,18 @@
  * may stay broken. Then all invariants must come to hold in the core, and all work must end.
  */
 
-import type { Range } from '../../protocol/addresses/range.ts';
-import { claimStatus } from '../../protocol/claims/status.ts';
-import { ANNOUNCE_MS } from '../../protocol/membership/discovery.ts';
-import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
-import { LONG_PAUSE_MS } from '../../protocol/membership/refute.ts';
-import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/view.ts';
-import { versions } from '../../protocol/objects/files/versions.ts';
-import { isInDoubt } from '../../protocol/placement/newcomers.ts';
-import { crashLoop, quarantineIn } from '../../protocol/placement/quarantine.ts';
-import { nextFraction, type Random } from '../../protocol/random.ts';
-import { slotService } from '../../protocol/slot.ts';
-import { hlcWall, type Millis } from '../../protocol/time.ts';
+import { claimStatus } from '../../protocol/auction/claims/status.ts';
+import { isInDoubt } from '../../protocol/auction/placement/newcomers.ts';
+import { crashLoop, quarantineIn } from '../../protocol/auction/placement/quarantine.ts';
+import type { Range } from '../../protocol/base/addresses/range.ts';
+import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import { slotService } from '../../protocol/base/slot.ts';
+import { hlcWall, type Millis } from '../../protocol/base/time.ts';
+import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { LONG_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
+import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { versions } from '../../protocol/model/objects/files/versions.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
 import type { Watcher } from '../checks/watch.ts';

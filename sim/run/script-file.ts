@@ -3,7 +3,7 @@
  * files in test/script/seeds are runs that once failed; every invariant must hold in them.
  */
 import { readFileSync } from 'node:fs';
-import { integer, list, object, plain, ShapeError, text } from '../../protocol/wire/shape.ts';
+import { integer, list, object, plain, ShapeError, text } from '../../protocol/base/wire/shape.ts';
 import type { Recording } from './event.ts';
 import { type Plan, planOf } from './plan.ts';
 

@@ -3,12 +3,12 @@
  * the script sets which host hears which. So any order of events can be written down.
  */
 import { createAgent, step } from '../../protocol/agent.ts';
-import { defaultConfig } from '../../protocol/config.ts';
-import type { Effect } from '../../protocol/effect.ts';
-import type { Event, ProbeOutcome } from '../../protocol/input.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { defaultConfig } from '../../protocol/base/config.ts';
+import type { Effect } from '../../protocol/base/effect.ts';
+import type { Event, ProbeOutcome } from '../../protocol/base/input.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../machine/crypto.ts';
 

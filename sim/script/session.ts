@@ -1,7 +1,8 @@
 /** The parts that one script has set up: cores driven by hand or a simulated mesh, and short names for ids. */
-import { hostName, knownHosts } from '../../protocol/membership/view.ts';
-import type { Service } from '../../protocol/services/read.ts';
-import type { State } from '../../protocol/state.ts';
+
+import type { State } from '../../protocol/base/state.ts';
+import { hostName, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Cores, createCores } from './cores.ts';
 import type { Args } from './parse.ts';

@@ -3,7 +3,7 @@
  * lines of the timeline. It is plain HTML with inline SVG and a short script for zooming and for hiding kinds
  * of lines.
  */
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { colourOf, eventMarks, hostLanes, type Lane, linkLanes, slotLanes } from './lanes.ts';
 import { LEGEND, SCRIPT, STYLE } from './page.ts';
 import { LINE_KINDS, secondsOf, type Timeline } from './timeline.ts';

@@ -1,5 +1,5 @@
 /** Draws the tracks of a timeline as bars of a chart, for hosts, links and slots. */
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { type Line, type Step, secondsOf, type Timeline, type Track, tracksOf } from './timeline.ts';
 
 export interface Bar {

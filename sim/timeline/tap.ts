@@ -1,9 +1,9 @@
 /** Writes every message that a host sends or gets into a timeline, in full. */
-import type { HostId } from '../../protocol/identity.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import type { Millis } from '../../protocol/time.ts';
-import { decode } from '../../protocol/wire/codec.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { decode } from '../../protocol/base/wire/codec.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import type { Timeline } from './timeline.ts';
 

@@ -2,7 +2,7 @@
  * The changes of a run, for people: one line for each change, one column for each host. watch.ts fills it,
  * and html.ts draws it as a page.
  */
-import type { Millis } from '../../protocol/time.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 
 export const LINE_KINDS = [
   'fault',

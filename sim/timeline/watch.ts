@@ -2,12 +2,12 @@
  * Watches a mesh and fills its timeline. It looks every few virtual milliseconds and draws no random number,
  * so that a watched run is the same run.
  */
-import { claimText } from '../../protocol/claims/texts.ts';
-import { hostState, knownHosts } from '../../protocol/membership/view.ts';
-import { RUN } from '../../protocol/records/claim.ts';
-import { entriesOf, idsOf } from '../../protocol/records/table.ts';
-import { slotIndex, slotService } from '../../protocol/slot.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { claimText } from '../../protocol/auction/claims/texts.ts';
+import { slotIndex, slotService } from '../../protocol/base/slot.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
+import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { isOpen } from '../network/paths.ts';

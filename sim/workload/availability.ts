@@ -1,5 +1,5 @@
 /** Operators drain hosts and activate them again. */
-import { nextFraction } from '../../protocol/random.ts';
+import { nextFraction } from '../../protocol/base/random.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 

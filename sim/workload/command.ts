@@ -1,6 +1,6 @@
 /** Gives commands to any host, on whichever side of a partition. */
-import type { Command } from '../../protocol/input.ts';
-import type { Random } from '../../protocol/random.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import type { Random } from '../../protocol/base/random.ts';
 import type { Host } from '../machine/host.ts';
 import { command, hostNamed, type Mesh } from '../mesh/mesh.ts';
 import { type Action, type Args, pick } from '../run/event.ts';

@@ -2,7 +2,7 @@
  * Deploys tasks so large that a host has room for one or two. Bidders must count what other hosts have
  * already promised.
  */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';

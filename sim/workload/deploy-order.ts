@@ -1,7 +1,7 @@
 /** Deploys two services, the first of which starts when the second one is healthy. */
 
-import { nextBelow } from '../../protocol/random.ts';
-import { DEPENDS_ON_LABEL } from '../../protocol/shared/labels.ts';
+import { DEPENDS_ON_LABEL } from '../../protocol/base/formats/labels.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';

@@ -1,5 +1,5 @@
 /** Deploys a service with a fixed host port. Later deploys change only that port. */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';

@@ -3,8 +3,8 @@
  * host and a domain.
  */
 
-import { nextBelow } from '../../protocol/random.ts';
-import { DOMAINS_LABEL } from '../../protocol/shared/labels.ts';
+import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';

@@ -1,6 +1,6 @@
 /** Deploys a stack with one database. The file may give the service a new name, and keeps its volume. */
-import type { Command } from '../../protocol/input.ts';
-import type { Random } from '../../protocol/random.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import type { Random } from '../../protocol/base/random.ts';
 import { chance } from '../faults/draws.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';

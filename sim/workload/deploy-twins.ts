@@ -1,5 +1,5 @@
 /** Removes the stack of a database, cuts the mesh in two, and deploys the stack on both sides. */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { wait } from '../faults/draws.ts';
 import { type Action, pick, type Step } from '../run/event.ts';
 import { give, reachable } from './command.ts';

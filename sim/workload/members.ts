@@ -1,7 +1,7 @@
 /** Tells which hosts are members for good, running or not, and whether one may go. */
 
-import { hostBody } from '../../protocol/membership/view.ts';
-import { isRemovedHost } from '../../protocol/records/merge.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import { isRemovedHost } from '../../protocol/rows/records/merge.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 

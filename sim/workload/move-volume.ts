@@ -1,8 +1,9 @@
 /** Moves a volume to another host, in the steps of `agent/data/move/move.ts` (rule D14). */
-import { planMove } from '../../protocol/commands/move.ts';
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import { isFailure } from '../../protocol/services/find.ts';
-import type { Millis } from '../../protocol/time.ts';
+
+import type { Millis } from '../../protocol/base/time.ts';
+import { planMove } from '../../protocol/control/commands/volumes/move.ts';
+import { isFailure } from '../../protocol/model/services/find.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import { halt } from '../engine/engine.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { hasAll, writesIn } from '../engine/writes.ts';

@@ -1,5 +1,5 @@
 /** Adds and removes targets of alerts, and takes their receivers down for a while. */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { chance } from '../faults/draws.ts';
 import { command, hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';

@@ -1,8 +1,8 @@
 /** An operator removes a host for good. */
 
-import { nextBelow } from '../../protocol/random.ts';
-import { isRemoval } from '../../protocol/records/node.ts';
-import { rowKey } from '../../protocol/records/row.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
+import { isRemoval } from '../../protocol/rows/records/node.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import { command, hostNamed, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { countRare } from '../run/counters.ts';

@@ -1,5 +1,5 @@
 /** Follows the advice of tasks that wait for another writer: after the faults, an operator removes one of the two services. */
-import { hasVolumes } from '../../protocol/data/volumes/of-slot.ts';
+import { hasVolumes } from '../../protocol/model/volumes/of-slot.ts';
 import { alive, command, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { STORES } from './deploy-store.ts';
 

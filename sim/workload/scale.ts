@@ -1,4 +1,4 @@
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';
 

@@ -1,9 +1,9 @@
 /** Deploys a scheduled job, and asks for runs of it. Its ticks end within two minutes, so that the mesh can come to rest. */
 
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { nextBelow } from '../../protocol/random.ts';
-import { SCHEDULE_LABEL, TIMEOUT_LABEL } from '../../protocol/shared/labels.ts';
-import type { Millis } from '../../protocol/time.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { SCHEDULE_LABEL, TIMEOUT_LABEL } from '../../protocol/base/formats/labels.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { virtualCalendar } from '../machine/calendar.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';

@@ -1,8 +1,8 @@
 /** Asks hosts for volumes before a command, as the agent's API does (rule D3). */
 
-import { volumesToFind } from '../../protocol/data/volumes/search.ts';
-import type { Command } from '../../protocol/input.ts';
-import { hostState } from '../../protocol/membership/view.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { volumesToFind } from '../../protocol/model/volumes/search.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { isOpenBothWays } from '../network/paths.ts';

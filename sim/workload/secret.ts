@@ -1,5 +1,5 @@
 /** Sets, changes and removes the secret of the databases. A change replaces their tasks. */
-import { nextBelow } from '../../protocol/random.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
 import { chance } from '../faults/draws.ts';
 import { command, hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';

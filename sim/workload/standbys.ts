@@ -1,10 +1,10 @@
 /** Deploys services whose volumes have standby copies, loses their owners, and takes over. */
 
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { GivenStandby } from '../../protocol/contract/standby.ts';
-import { writtenBy } from '../../protocol/data/volumes/written.ts';
-import { nextBelow } from '../../protocol/random.ts';
-import { standbyLabels } from '../../protocol/shared/standby.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { GivenStandby } from '../../protocol/base/contract/standby.ts';
+import { standbyLabels } from '../../protocol/base/formats/standby.ts';
+import { nextBelow } from '../../protocol/base/random.ts';
+import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { chance, wait } from '../faults/draws.ts';
 import { type Mesh, serviceSpec } from '../mesh/mesh.ts';

@@ -1,11 +1,11 @@
 /** The world outside the mesh, which duties call: receivers of alerts, and whatever a scenario adds to `acts`. */
-import type { AlertMessage, Target } from '../../protocol/contract/notify.ts';
-import type { Outcome } from '../../protocol/duties/duty.ts';
-import type { Parcel } from '../../protocol/duties/types/delivery.ts';
-import type { State } from '../../protocol/state.ts';
-import type { Millis } from '../../protocol/time.ts';
-import { whatIf } from '../../protocol/whatif/answer.ts';
-import type { Question } from '../../protocol/whatif/trial.ts';
+import type { AlertMessage, Target } from '../../protocol/base/contract/notify.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { Parcel } from '../../protocol/control/duties/types/delivery.ts';
+import { whatIf } from '../../protocol/control/whatif/answer.ts';
+import type { Question } from '../../protocol/control/whatif/trial.ts';
 import type { Host } from '../machine/host.ts';
 
 export interface Received {

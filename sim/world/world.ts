@@ -3,8 +3,8 @@
  * affect the others' numbers.
  */
 
-import { createRandom, hash32, type Random } from '../../protocol/random.ts';
-import type { Millis } from '../../protocol/time.ts';
+import { createRandom, hash32, type Random } from '../../protocol/base/random.ts';
+import type { Millis } from '../../protocol/base/time.ts';
 import { createOutside, type Outside } from './outside.ts';
 
 interface Happening {

@@ -1,8 +1,9 @@
 /** A DNS provider in memory, and the public paths between hosts, for the duty `public-dns`. */
-import { answerFrom, type DnsRecord } from '../../protocol/domains/zones/records.ts';
-import type { Outcome } from '../../protocol/duties/duty.ts';
-import type { ZoneAction, ZoneResult } from '../../protocol/duties/types/public-dns.ts';
-import type { HostId } from '../../protocol/identity.ts';
+
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { ZoneAction, ZoneResult } from '../../protocol/control/duties/types/public-dns.ts';
+import { answerFrom, type DnsRecord } from '../../protocol/network/domains/zones/records.ts';
 import type { Host } from '../machine/host.ts';
 
 export interface SimulatedZone {

@@ -1,6 +1,6 @@
 /** Measures how a mesh of five agents handles lost hosts and links. */
 import { createClient } from '../../cli/client/client.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { type Bed, type Host, until, WEB_IMAGE } from '../hosts/bed.ts';
 import { endpointsAt } from '../hosts/names.ts';
 import { api, untilAllAlive, untilSettled } from '../hosts/scenario.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { RUN } from '../../protocol/records/claim.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
 import { type Bed, type Host, until } from '../hosts/bed.ts';
 import { api, HEAL_MS, tasksAt } from '../hosts/scenario.ts';
 import { cpuMs } from './cost.ts';

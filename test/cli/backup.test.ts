@@ -3,8 +3,8 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../cli/client/client.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { SwarmNode } from '../../protocol/swarm/nodes.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { SwarmNode } from '../../protocol/views/swarm/nodes.ts';
 import { send } from '../hosts/swarm/send.ts';
 import { createHost, deploy, endAgent, endAll, type Host, inviteOf, on, startAgent, until } from './hosts.ts';
 

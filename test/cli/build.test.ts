@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

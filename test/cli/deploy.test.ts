@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { DeployPlan, DeployResult, TaskState } from '../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { DeployPlan, DeployResult, TaskState } from '../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import {
   type Answers,
   type FakeAgent,

@@ -1,6 +1,6 @@
 /** `shoal doctor`: a summary of what works, and a line for each fault. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { NetworkInfo } from '../../protocol/contract/api.ts';
+import type { NetworkInfo } from '../../protocol/base/contract/api.ts';
 import { type FakeAgent, freshness, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

@@ -14,7 +14,7 @@ import {
   execFrameReader,
   exitFrame,
   sizeOf,
-} from '../../protocol/shared/exec-frames.ts';
+} from '../../protocol/base/formats/exec-frames.ts';
 import { type FakeAgent, refuse, startFakeAgent } from './fake-agent.ts';
 import { LAUNCHER, until } from './hosts.ts';
 import { shoal } from './run.ts';

@@ -10,10 +10,10 @@ import {
   type Routes,
   type ServiceInfo,
   type TaskInfo,
-} from '../../protocol/contract/api.ts';
-import type { ErrorCode } from '../../protocol/contract/errors.ts';
-import type { Kept } from '../../protocol/effect.ts';
-import { failure, httpStatus } from '../../protocol/shared/errors.ts';
+} from '../../protocol/base/contract/api.ts';
+import type { ErrorCode } from '../../protocol/base/contract/errors.ts';
+import type { Kept } from '../../protocol/base/effect.ts';
+import { failure, httpStatus } from '../../protocol/base/failures/errors.ts';
 
 export interface Asked {
   method: string;

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { MAX_BYTES } from '../../protocol/shared/files.ts';
+import { MAX_BYTES } from '../../protocol/base/formats/files.ts';
 import { createHost, endAll, type Host, on, startAgent, twoHosts, until } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { EncryptionInfo } from '../../protocol/contract/encryption.ts';
+import type { EncryptionInfo } from '../../protocol/base/contract/encryption.ts';
 import { type FakeAgent, SILENCE, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { deliver } from '../../agent/drivers/notify/deliver.ts';
 import { readTarget } from '../../agent/drivers/notify/target.ts';
-import type { AlertItem, AlertMessage, TargetKind } from '../../protocol/contract/notify.ts';
+import type { AlertItem, AlertMessage, TargetKind } from '../../protocol/base/contract/notify.ts';
 import { MAIL_LOGIN, type Receiver, startMailServer, startReceiver } from '../receivers.ts';
 
 const NASTY =

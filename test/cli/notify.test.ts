@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { ListedTarget } from '../../protocol/contract/notify.ts';
+import type { ListedTarget } from '../../protocol/base/contract/notify.ts';
 import { startMailServer, startReceiver } from '../receivers.ts';
 import { selfSigned } from '../self-signed.ts';
 import { createHost, deploy, endAll, type Host, inviteOf, on, startAgent, until } from './hosts.ts';

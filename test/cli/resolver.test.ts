@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { DnsPlaces } from '../../protocol/contract/api.ts';
+import type { DnsPlaces } from '../../protocol/base/contract/api.ts';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
 import { type Ran, shoal } from './run.ts';
 

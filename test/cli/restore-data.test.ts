@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { TaskInfo, VolumeInfo } from '../../protocol/contract/api.ts';
+import type { TaskInfo, VolumeInfo } from '../../protocol/base/contract/api.ts';
 import {
   createHost,
   endAll,

@@ -9,11 +9,11 @@ import { addressOf, socketPaths } from '../../agent/drivers/engine/docker/mesh-s
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import { CALLS, type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
 import { ROUTES } from '../../agent/serve/docker-api/routes.ts';
-import { API_PREFIX, type Routes } from '../../protocol/contract/api.ts';
-import { CALLER_HEADER, RIGHT_HEADER, type Right } from '../../protocol/contract/rights.ts';
-import { ROUTE_TABLE } from '../../protocol/contract/routes.ts';
-import { EXEC_PROTOCOL } from '../../protocol/shared/exec-frames.ts';
-import { decode, encode } from '../../protocol/wire/codec.ts';
+import { API_PREFIX, type Routes } from '../../protocol/base/contract/api.ts';
+import { CALLER_HEADER, RIGHT_HEADER, type Right } from '../../protocol/base/contract/rights.ts';
+import { ROUTE_TABLE } from '../../protocol/base/contract/routes.ts';
+import { EXEC_PROTOCOL } from '../../protocol/base/formats/exec-frames.ts';
+import { decode, encode } from '../../protocol/base/wire/codec.ts';
 import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';
 

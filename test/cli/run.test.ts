@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { OwnRoutes } from '../../agent/between/operations/own-routes.ts';
 import { removeLeftovers } from '../../agent/features/run/leftovers.ts';
-import type { ServiceInfo } from '../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { service, task } from './fake-agent.ts';
 import {
   createHost,

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../cli/client/client.ts';
-import type { EventInfo, LogLine } from '../../protocol/contract/api.ts';
+import type { EventInfo, LogLine } from '../../protocol/base/contract/api.ts';
 import {
   createHost,
   deploy,

@@ -1,7 +1,7 @@
 /** `shoal top` without a terminal: prints once, busiest first, and names hosts that did not answer. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { UsageInfo } from '../../protocol/contract/api.ts';
-import type { HistoryInfo } from '../../protocol/contract/history.ts';
+import type { UsageInfo } from '../../protocol/base/contract/api.ts';
+import type { HistoryInfo } from '../../protocol/base/contract/history.ts';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

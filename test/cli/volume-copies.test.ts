@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { VolumeInfo } from '../../protocol/contract/api.ts';
+import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { endAll, type Host, on, twoHosts, volumeFolder } from './hosts.ts';
 
 let first: Host;

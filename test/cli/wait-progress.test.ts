@@ -1,9 +1,9 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
 import { expect, it } from 'vitest';
 import { plainLines } from '../../cli/wait/wait-display.ts';
-import type { WaitRow } from '../../protocol/contract/operations.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { createWait, type WaitLimits } from '../../protocol/shared/waiting.ts';
+import type { WaitRow } from '../../protocol/base/contract/operations.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { createWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
 import { service, task } from './fake-agent.ts';
 
 const row = (over: Partial<WaitRow>): WaitRow => ({

@@ -1,6 +1,6 @@
 /** Makes up states of a mesh, for tests of the map that need exact times or more hosts than a machine can run. */
-import type { Freshness, HostInfo, ServiceInfo, TaskInfo } from '../../protocol/contract/api.ts';
-import type { Keyed, MeshState } from '../../protocol/contract/state.ts';
+import type { Freshness, HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
+import type { Keyed, MeshState } from '../../protocol/base/contract/state.ts';
 
 export const hostOf = (name: string, over: Partial<HostInfo> = {}): Keyed<HostInfo> => ({
   key: name,

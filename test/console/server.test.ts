@@ -2,8 +2,8 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
 import { IN_DOUBT } from '../../cli/console/messages.ts';
-import { ROUTE_TABLE } from '../../protocol/contract/routes.ts';
-import { STATE_LISTS } from '../../protocol/shared/state.ts';
+import { ROUTE_TABLE } from '../../protocol/base/contract/routes.ts';
+import { STATE_LISTS } from '../../protocol/base/formats/state.ts';
 import { freshness, refuse, SILENCE, startFakeAgent, WRITTEN } from '../cli/fake-agent.ts';
 import { startConsole } from './harness.ts';
 import { readyTab } from './tab.ts';

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { frame } from '../../agent/drivers/dns/framing.ts';
 import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
-import type { ZoneService } from '../../protocol/naming/zone-view.ts';
+import type { ZoneService } from '../../protocol/network/dns/zone-view.ts';
 import { DOMAIN, hosts, question, service, services, task } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp, countReplies, dig, digMissing, startUpstream, type Upstream } from './client.ts';
 

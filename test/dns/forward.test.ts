@@ -6,7 +6,7 @@ import { frame } from '../../agent/drivers/dns/framing.ts';
 import { createResponder } from '../../agent/drivers/dns/respond.ts';
 import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
 import { chooseUpstreams, isAtSite } from '../../agent/drivers/dns/upstreams.ts';
-import { applyDelta, createZone } from '../../protocol/naming/zone.ts';
+import { applyDelta, createZone } from '../../protocol/network/dns/zone.ts';
 import { type Ask, DOMAIN, hosts, mesh, question, send, services } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp, startUpstream, type Upstream } from './client.ts';
 

@@ -6,7 +6,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { MAX_UDP_BYTES } from '../../protocol/naming/wire.ts';
+import { MAX_UDP_BYTES } from '../../protocol/network/dns/wire.ts';
 import { DOMAIN, question } from '../unit/naming/mesh.ts';
 import { openBatches } from './batch.ts';
 import { createMutator } from './mutate.ts';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { vi } from 'vitest';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { explain } from '../../protocol/naming/explain.ts';
-import type { Zone } from '../../protocol/naming/zone.ts';
+import { explain } from '../../protocol/network/dns/explain.ts';
+import type { Zone } from '../../protocol/network/dns/zone.ts';
 import { HERE, question } from '../unit/naming/mesh.ts';
 import { askUdp } from './client.ts';
 

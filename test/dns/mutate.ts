@@ -2,7 +2,7 @@
  * Makes queries that are nearly right: each part of a message is built separately, and some are wrong. The seed fixes
  * them all.
  */
-import { createRandom, nextBelow } from '../../protocol/random.ts';
+import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 import { DOMAIN } from '../unit/naming/mesh.ts';
 
 const NAMES = [

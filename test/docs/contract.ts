@@ -1,5 +1,5 @@
 /**
- * Reads routes and types from the text of protocol/contract/, since types do not exist at run time. The patterns rely on the
+ * Reads routes and types from the text of protocol/base/contract/, since types do not exist at run time. The patterns rely on the
  * formatter's layout; a test compares the routes with those that the agent serves.
  */
 import { globSync, readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ export interface Route {
   parts: Record<string, string>;
 }
 
-const FILES = ['protocol/contract/*.ts', 'protocol/{effect,identity,load}.ts'];
+const FILES = ['protocol/base/contract/*.ts', 'protocol/base/{effect,identity,load}.ts'];
 const COMMENT = String.raw`/\*\*(?:(?!\*/)[^])*\*/`;
 const DECLARATION = new RegExp(
   String.raw`^(${COMMENT}\n)?(?:export )?(interface (\w+)[^]*?^\}|type (\w+)[^]*?;$)`,
@@ -77,6 +77,8 @@ export function routesOf(name = 'Routes'): Route[] {
 
 /** The headings in the table of routes, each with the names of the routes below it. */
 export function routeGroups(): Map<string, string[]> {
-  const [, ...groups] = readFileSync(join(ROOT, 'protocol/contract/routes.ts'), 'utf8').split('\n  // # ');
+  const [, ...groups] = readFileSync(join(ROOT, 'protocol/base/contract/routes.ts'), 'utf8').split(
+    '\n  // # ',
+  );
   return new Map(groups.map((text) => [text.split('\n')[0]!, text.match(/(?<=^ {2}')[^']+/gm) ?? []]));
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { hint } from '../../protocol/shared/nearest.ts';
+import { hint } from '../../protocol/base/text/nearest.ts';
 import { ROOT, readTree, type Tree } from '../style/tree.ts';
 import { outlinesOf } from './outline.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { HANDLERS, OPERATED, STREAMED, UPGRADED } from '../../agent/serve/api/endpoints/index.ts';
 import { readSettings } from '../../agent/startup/settings.ts';
-import * as LABELS from '../../protocol/shared/labels.ts';
+import * as LABELS from '../../protocol/base/formats/labels.ts';
 import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
 import { CONFIG_EXAMPLE } from './pages/agent.ts';

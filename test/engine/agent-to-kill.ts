@@ -1,5 +1,5 @@
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { HOST, MESH } from './beds.ts';
 
 /**

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Engine, openEngine } from '../../agent/drivers/engine/engine.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { raiseDockerd, TEST_IMAGE, type TestDockerd, whyNoDockerd } from './dockerd.ts';
 
 /** An engine to test, and the things that a test must do without the agent. */

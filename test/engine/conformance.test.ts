@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Engine, LogLine, LogOptions } from '../../agent/drivers/engine/engine.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { type Bed, KINDS, plan } from './beds.ts';
 import { eventually } from './dockerd.ts';
 import {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, opendirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isEmptyFolder } from '../../protocol/shared/empty-folder.ts';
+import { isEmptyFolder } from '../../protocol/base/formats/empty-folder.ts';
 
 it('placeholders and empty folders are no data, but a hidden or deep file is', () => {
   const root = mkdtempSync(join(tmpdir(), 'shoal-empty-'));

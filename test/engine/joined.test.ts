@@ -1,9 +1,9 @@
 /** A container has the network, processes, memory and volumes of those that it has joined. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
-import type { ContainerPlan, EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
-import { type Joined, joinedText, withJoined } from '../../protocol/reconcile/joined.ts';
-import { JOINED_LABEL } from '../../protocol/shared/labels.ts';
+import type { ContainerPlan, EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
+import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
+import { type Joined, joinedText, withJoined } from '../../protocol/reconcile/containers/joined.ts';
 import { dockerBed, plan } from './beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
 import { isInventory, type Recorder, record } from './record.ts';

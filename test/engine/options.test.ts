@@ -1,8 +1,8 @@
 /** A real dockerd takes everything that the registry of container options makes of a specification. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
-import type { EngineEvent } from '../../protocol/engine.ts';
-import { containerOptions } from '../../protocol/services/options/index.ts';
+import type { EngineEvent } from '../../protocol/base/engine.ts';
+import { containerOptions } from '../../protocol/model/services/options/index.ts';
 import { MADE, specWith } from '../unit/services/option-values.ts';
 import { dockerBed, plan } from './beds.ts';
 import { whyNoDockerd } from './dockerd.ts';

@@ -15,7 +15,7 @@ import { lanes } from '../../agent/drivers/engine/lanes.ts';
 import { lineSplitter } from '../../agent/drivers/engine/lines.ts';
 import { reporter } from '../../agent/drivers/engine/reporter.ts';
 import { TIMING } from '../../agent/drivers/engine/timing.ts';
-import type { EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
+import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
 import { plan } from './beds.ts';
 import { gone, isInventory, isPullFailed, isUp, record, startFailed } from './record.ts';
 

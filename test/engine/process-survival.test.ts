@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Engine, openEngine } from '../../agent/drivers/engine/engine.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { HOST, MESH, plan, QUICK } from './beds.ts';
 import { eventually } from './dockerd.ts';
 import {

@@ -1,5 +1,5 @@
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
-import type { EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
+import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
 
 /** Collects what an engine reports, and waits for it with a deadline. */
 export interface Recorder {

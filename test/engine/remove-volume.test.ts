@@ -6,7 +6,7 @@ import { removeVolume } from '../../agent/drivers/engine/docker/volumes.ts';
 import { VolumeInUse } from '../../agent/drivers/engine/engine.ts';
 import { FolderBook } from '../../agent/drivers/engine/folder-book.ts';
 import { TIMING } from '../../agent/drivers/engine/timing.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/shared/labels.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
 
 const Labels = { [MESH_LABEL]: 'mesh', [HOST_LABEL]: 'host' };
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
 import { guardStarts } from '../../agent/drivers/engine/docker/writers.ts';
-import type { ContainerPlan } from '../../protocol/engine.ts';
+import type { ContainerPlan } from '../../protocol/base/engine.ts';
 
 const planOf = (service: string): ContainerPlan => ({
   ...{ name: `${service}.1.a`, claim: `${service}.1|g`, image: 'db:1', labels: {}, options: {} },

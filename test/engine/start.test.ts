@@ -9,7 +9,7 @@ import { pauseBook } from '../../agent/drivers/engine/docker/pauses.ts';
 import { startContainer } from '../../agent/drivers/engine/docker/start.ts';
 import { FolderBook } from '../../agent/drivers/engine/folder-book.ts';
 import { TIMING } from '../../agent/drivers/engine/timing.ts';
-import type { ObservedContainer } from '../../protocol/engine.ts';
+import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import { HOST, MESH, plan } from './beds.ts';
 
 const never = (): never => {

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { EngineEvent, VolumePlan } from '../../protocol/engine.ts';
-import { mounts } from '../../protocol/services/options/mounts.ts';
+import type { EngineEvent, VolumePlan } from '../../protocol/base/engine.ts';
+import { mounts } from '../../protocol/model/services/options/mounts.ts';
 import { dockerBed, plan } from './beds.ts';
 import { eventually, whyNoDockerd } from './dockerd.ts';
 import { isInventory, record } from './record.ts';

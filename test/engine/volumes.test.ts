@@ -1,8 +1,8 @@
 /** Volumes of both engines: created once, kept with their content, and never replaced by an empty one (rule D2). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, VolumeInUse } from '../../agent/drivers/engine/engine.ts';
-import type { EngineEvent } from '../../protocol/engine.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/shared/labels.ts';
+import type { EngineEvent } from '../../protocol/base/engine.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type Bed, dockerBed, HOST, KINDS, MESH, plan } from './beds.ts';
 import { whyNoDockerd } from './dockerd.ts';
 import { gone, isInventory, type Recorder, record } from './record.ts';

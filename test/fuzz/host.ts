@@ -1,28 +1,33 @@
 /** A simulated host with the real loop and core, in the middle of the sample's life. Its peers are connected and say nothing by themselves. */
 
-import { FILE_KINDS } from '../../protocol/contract/files.ts';
-import type { Event } from '../../protocol/input.ts';
-import { listInvites, overuseTexts } from '../../protocol/invites/list.ts';
-import { readContent } from '../../protocol/objects/files/content.ts';
-import { TYPES } from '../../protocol/objects/index.ts';
-import { list } from '../../protocol/objects/store.ts';
-import { backupHosts, backupNetworks, backupServices, backupVolumes } from '../../protocol/queries/backup.ts';
-import { listDomains } from '../../protocol/queries/domains.ts';
-import { listFiles } from '../../protocol/queries/files.ts';
-import { agentFaults, freshness, listHosts } from '../../protocol/queries/hosts.ts';
-import { serviceDetail } from '../../protocol/queries/services.ts';
-import { tasksOf } from '../../protocol/queries/tasks.ts';
-import { detailedHistory } from '../../protocol/queries/versions.ts';
-import { listVolumes } from '../../protocol/queries/volumes.ts';
-import { whyService } from '../../protocol/queries/why.ts';
-import { rowKey } from '../../protocol/records/row.ts';
-import type { State } from '../../protocol/state.ts';
-import { swarmCluster } from '../../protocol/swarm/cluster.ts';
-import { swarmNetworks } from '../../protocol/swarm/networks.ts';
-import { swarmNodes } from '../../protocol/swarm/nodes.ts';
-import { swarmService } from '../../protocol/swarm/services.ts';
-import { swarmTasks } from '../../protocol/swarm/tasks.ts';
-import { listTroubles } from '../../protocol/troubles/index.ts';
+import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
+import type { Event } from '../../protocol/base/input.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { listInvites, overuseTexts } from '../../protocol/control/invites/list.ts';
+import { readContent } from '../../protocol/model/objects/files/content.ts';
+import { TYPES } from '../../protocol/model/objects/index.ts';
+import { list } from '../../protocol/model/objects/store.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
+import {
+  backupHosts,
+  backupNetworks,
+  backupServices,
+  backupVolumes,
+} from '../../protocol/views/queries/backup.ts';
+import { listDomains } from '../../protocol/views/queries/domains.ts';
+import { listFiles } from '../../protocol/views/queries/files.ts';
+import { agentFaults, freshness, listHosts } from '../../protocol/views/queries/hosts.ts';
+import { serviceDetail } from '../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../protocol/views/queries/tasks.ts';
+import { detailedHistory } from '../../protocol/views/queries/versions.ts';
+import { listVolumes } from '../../protocol/views/queries/volumes.ts';
+import { whyService } from '../../protocol/views/queries/why.ts';
+import { swarmCluster } from '../../protocol/views/swarm/cluster.ts';
+import { swarmNetworks } from '../../protocol/views/swarm/networks.ts';
+import { swarmNodes } from '../../protocol/views/swarm/nodes.ts';
+import { swarmService } from '../../protocol/views/swarm/services.ts';
+import { swarmTasks } from '../../protocol/views/swarm/tasks.ts';
+import { listTroubles } from '../../protocol/views/troubles/index.ts';
 import { hostIdOf } from '../../sim/machine/crypto.ts';
 import { createHost, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';

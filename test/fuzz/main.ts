@@ -1,7 +1,7 @@
 /** `npm run fuzz`: gives changed inputs to shoal's parsers, and saves those that show a fault. See README.md. */
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { hashText } from '../../protocol/random.ts';
+import { hashText } from '../../protocol/base/random.ts';
 import { placeOf, SURFACES } from './run.ts';
 import { readSaved, save } from './saved.ts';
 import { removeFolders } from './surface.ts';

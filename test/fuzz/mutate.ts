@@ -1,5 +1,5 @@
 /** Makes inputs from valid samples, by small changes of their bytes, texts and structure. */
-import { nextBelow, type Random } from '../../protocol/random.ts';
+import { nextBelow, type Random } from '../../protocol/base/random.ts';
 import { chance } from '../../sim/faults/draws.ts';
 import { pick } from '../../sim/run/event.ts';
 

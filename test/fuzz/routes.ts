@@ -8,7 +8,7 @@ import { deployBody } from '../../agent/features/inputs/deploy-body.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
 import { HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
 import { command, type Handlers, ownRoutes, type Request } from '../../agent/serve/requests/handler.ts';
-import type { Restored } from '../../protocol/contract/restore.ts';
+import type { Restored } from '../../protocol/base/contract/restore.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { pass } from './host.ts';

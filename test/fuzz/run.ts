@@ -1,7 +1,7 @@
 /** Gives rounds of inputs to a surface, and shrinks a round that fails. */
 import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { createRandom, hash32 } from '../../protocol/random.ts';
+import { createRandom, hash32 } from '../../protocol/base/random.ts';
 import type { Surface } from './surface.ts';
 
 export const SURFACES = readdirSync(join(import.meta.dirname, 'surfaces')).map((file) =>

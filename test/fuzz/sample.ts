@@ -1,7 +1,7 @@
 /** Plays the life of a small mesh in the simulator, once. Its rows are the valid samples, and h1's disk is the state that inputs meet. */
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { Command } from '../../protocol/input.ts';
-import type { Row } from '../../protocol/records/row.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
 import { read } from '../../sim/machine/disk.ts';
 import { cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
 import { commandOk, createMesh, runFor, serviceSpec } from '../../sim/mesh/mesh.ts';

@@ -2,7 +2,7 @@
 import { existsSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Random } from '../../protocol/random.ts';
+import type { Random } from '../../protocol/base/random.ts';
 
 export interface Surface {
   /** number of inputs that go to one target, so that an input meets what earlier ones have left */

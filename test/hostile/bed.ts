@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { type Client, createClient } from '../../cli/client/client.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
-import type { HostState } from '../../protocol/contract/api.ts';
+import type { HostState } from '../../protocol/base/contract/api.ts';
 import { createHost, type Host, inviteOf, on, spawnAgent, until } from '../cli/hosts.ts';
 import { askTcp, askUdp } from '../dns/client.ts';
 import { framed, query } from './dns-packets.ts';

@@ -1,5 +1,5 @@
 /** Makes random bytes, the same in every run. */
-import { createRandom, nextBelow } from '../../protocol/random.ts';
+import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 
 const random = createRandom(20);
 

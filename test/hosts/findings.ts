@@ -1,6 +1,6 @@
 // What a host finds wrong, as data: the result of `shoal doctor`, troubles, warnings, events, and the codes of errors.
-import type { EventInfo, NetworkInfo } from '../../protocol/contract/api.ts';
-import type { EntryInfo } from '../../protocol/contract/domains.ts';
+import type { EventInfo, NetworkInfo } from '../../protocol/base/contract/api.ts';
+import type { EntryInfo } from '../../protocol/base/contract/domains.ts';
 import type { Host } from './bed.ts';
 import { tell } from './mesh.ts';
 import { api, cli } from './scenario.ts';

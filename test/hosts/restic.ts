@@ -1,7 +1,7 @@
 // Makes restic's image from conda-forge's build, with busybox and ssh as in the official image.
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTIC_IMAGE, TESTED_RESTIC } from '../../protocol/shared/backups.ts';
+import { RESTIC_IMAGE, TESTED_RESTIC } from '../../protocol/base/formats/backups.ts';
 import type { Bed } from './bed.ts';
 import { condaProgram } from './conda.ts';
 import { loadFolder } from './load-folder.ts';

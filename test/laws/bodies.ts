@@ -3,14 +3,14 @@
  * only a few ids and values, so that rows often meet: only then can a merge go wrong.
  */
 import fc from 'fast-check';
-import type { Requirement } from '../../protocol/engine.ts';
-import type { HostId } from '../../protocol/identity.ts';
-import type { Failed, Failure, Reason } from '../../protocol/reasons/reason.ts';
-import { type ClaimReasons, RUN, ranTerm } from '../../protocol/records/claim.ts';
-import type { Bodies, Kind } from '../../protocol/records/index.ts';
-import { WATERMARK } from '../../protocol/records/watermark.ts';
-import { slotOf } from '../../protocol/slot.ts';
-import { stampedAt, stampText } from '../../protocol/time.ts';
+import type { Requirement } from '../../protocol/base/engine.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import type { Failed, Failure, Reason } from '../../protocol/base/reasons/reason.ts';
+import { slotOf } from '../../protocol/base/slot.ts';
+import { stampedAt, stampText } from '../../protocol/base/time.ts';
+import { type ClaimReasons, RUN, ranTerm } from '../../protocol/rows/records/claim.ts';
+import type { Bodies, Kind } from '../../protocol/rows/records/index.ts';
+import { WATERMARK } from '../../protocol/rows/records/watermark.ts';
 import { hostIdOf } from '../../sim/machine/crypto.ts';
 
 /** The places and contents that rows of a kind may have. */

@@ -1,10 +1,10 @@
 /** Merges with one planted fault each. Some law must notice each of them, or the laws prove nothing. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { KINDS } from '../../protocol/records/index.ts';
-import { mergeRow } from '../../protocol/records/merge.ts';
-import { rowKey } from '../../protocol/records/row.ts';
-import { insertEntry, removeRow, updateDigest } from '../../protocol/records/table.ts';
+import { KINDS } from '../../protocol/rows/records/index.ts';
+import { mergeRow } from '../../protocol/rows/records/merge.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
+import { insertEntry, removeRow, updateDigest } from '../../protocol/rows/records/table.ts';
 import {
   accountsAgree,
   anyOrder,

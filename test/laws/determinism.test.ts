@@ -5,9 +5,9 @@
  */
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type * as Agent from '../../protocol/agent.ts';
-import type { Effect } from '../../protocol/effect.ts';
-import type { Input } from '../../protocol/input.ts';
-import type { State } from '../../protocol/state.ts';
+import type { Effect } from '../../protocol/base/effect.ts';
+import type { Input } from '../../protocol/base/input.ts';
+import type { State } from '../../protocol/base/state.ts';
 import { play } from '../../sim/run/run.ts';
 import { withoutAmbient } from '../../sim/world/guard.ts';
 

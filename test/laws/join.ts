@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
-import { compareRows } from '../../protocol/records/merge.ts';
-import { type Row, rowKey } from '../../protocol/records/row.ts';
+import { compareRows } from '../../protocol/rows/records/merge.ts';
+import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import {
   BUCKETS,
   bucketOf,
@@ -13,7 +13,7 @@ import {
   type Digest,
   rowFingerprint,
   type Table,
-} from '../../protocol/records/table.ts';
+} from '../../protocol/rows/records/table.ts';
 import { describeRow } from './rows.ts';
 
 export type Merge = (table: Table, row: Row) => unknown;

@@ -1,10 +1,10 @@
 /** Tests the laws of merging with every record kind. A new kind is covered without a new test. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { KINDS, type Kind } from '../../protocol/records/index.ts';
-import { mergeRow } from '../../protocol/records/merge.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { createTable } from '../../protocol/records/table.ts';
+import { KINDS, type Kind } from '../../protocol/rows/records/index.ts';
+import { mergeRow } from '../../protocol/rows/records/merge.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { createTable } from '../../protocol/rows/records/table.ts';
 import {
   accountsAgree,
   anyOrder,

@@ -3,12 +3,12 @@
  * any host might.
  */
 import fc from 'fast-check';
-import type { HostId } from '../../protocol/identity.ts';
-import { hash32 } from '../../protocol/random.ts';
-import { KINDS, type Kind } from '../../protocol/records/index.ts';
-import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
-import { rowFingerprint } from '../../protocol/records/table.ts';
-import { encode } from '../../protocol/wire/codec.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { hash32 } from '../../protocol/base/random.ts';
+import { encode } from '../../protocol/base/wire/codec.ts';
+import { KINDS, type Kind } from '../../protocol/rows/records/index.ts';
+import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
+import { rowFingerprint } from '../../protocol/rows/records/table.ts';
 import { HOSTS, type KindRows, ROWS } from './bodies.ts';
 
 export const ALL_KINDS = Object.keys(KINDS) as Kind[];

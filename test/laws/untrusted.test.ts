@@ -4,15 +4,15 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { Message } from '../../protocol/base/message.ts';
+import { encode } from '../../protocol/base/wire/codec.ts';
+import { ShapeError } from '../../protocol/base/wire/shape.ts';
 import { decodeMessage, decodeRow, encodeMessage, encodeRow } from '../../protocol/gossip/validate.ts';
-import type { Message } from '../../protocol/message.ts';
-import { KINDS } from '../../protocol/records/index.ts';
-import type { RecordKind } from '../../protocol/records/kind.ts';
-import { mergeRow } from '../../protocol/records/merge.ts';
-import type { Row } from '../../protocol/records/row.ts';
-import { createTable } from '../../protocol/records/table.ts';
-import { encode } from '../../protocol/wire/codec.ts';
-import { ShapeError } from '../../protocol/wire/shape.ts';
+import { KINDS } from '../../protocol/rows/records/index.ts';
+import type { RecordKind } from '../../protocol/rows/records/kind.ts';
+import { mergeRow } from '../../protocol/rows/records/merge.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { createTable } from '../../protocol/rows/records/table.ts';
 import { type KindRows, ROWS } from './bodies.ts';
 import { ALL_KINDS, wildRows } from './rows.ts';
 

@@ -8,7 +8,7 @@ import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/d
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
 import { type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
-import { decode, encode } from '../../protocol/wire/codec.ts';
+import { decode, encode } from '../../protocol/base/wire/codec.ts';
 import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './nodes.ts';
 
 afterEach(closeAll);

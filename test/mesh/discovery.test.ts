@@ -4,7 +4,7 @@ import { afterEach, expect, it } from 'vitest';
 import { GROUP, type Multicast, openMulticast } from '../../agent/drivers/mesh/multicast.ts';
 import { createSeeds } from '../../agent/drivers/mesh/seeds.ts';
 import { readSettings } from '../../agent/startup/settings.ts';
-import type { Address } from '../../protocol/identity.ts';
+import type { Address } from '../../protocol/base/identity.ts';
 import { until } from './nodes.ts';
 
 const opened: Multicast[] = [];

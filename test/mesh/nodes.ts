@@ -4,9 +4,9 @@ import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
 import { type CallStream, createMesh, type Mesh, type MeshOptions } from '../../agent/drivers/mesh/mesh.ts';
 import type { Admitter } from '../../agent/drivers/mesh/welcome.ts';
-import type { LinkTarget } from '../../protocol/effect.ts';
-import type { Certificate } from '../../protocol/trust/certificate.ts';
-import { keyId } from '../../protocol/trust/crypto.ts';
+import type { LinkTarget } from '../../protocol/base/effect.ts';
+import type { Certificate } from '../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../protocol/rows/trust/crypto.ts';
 import { crypto, issue, makeRoot, type Party } from '../unit/trust/chains.ts';
 
 export interface Root {

@@ -2,8 +2,8 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { RESTIC_IMAGE } from '../../protocol/shared/backups.ts';
-import { DEFAULT_PROXY_IMAGE } from '../../protocol/shared/domains.ts';
+import { RESTIC_IMAGE } from '../../protocol/base/formats/backups.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
 import { versionOf } from './versions.ts';
 
 export interface Pin {
@@ -26,8 +26,8 @@ export function pinsIn(root: string): Pin[] {
   const examples = globSync('examples/*/compose.yml', { cwd: root }).sort();
   return [
     ...manifests.flatMap((file) => packagePins(read(file), file)),
-    imagePin(DEFAULT_PROXY_IMAGE, 'protocol/shared/domains.ts'),
-    imagePin(RESTIC_IMAGE, 'protocol/shared/backups.ts'),
+    imagePin(DEFAULT_PROXY_IMAGE, 'protocol/base/formats/domains.ts'),
+    imagePin(RESTIC_IMAGE, 'protocol/base/formats/backups.ts'),
     ...examples.flatMap((file) => examplePins(read(file), file)),
   ];
 }

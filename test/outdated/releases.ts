@@ -1,6 +1,6 @@
 /** Asks registries for the releases of a package or an image. */
 import { serverOf } from '../../agent/drivers/engine/docker/registry-head.ts';
-import { registryIn, repositoryOf } from '../../protocol/shared/image-name.ts';
+import { registryIn, repositoryOf } from '../../protocol/base/formats/image-name.ts';
 
 const MAX_REQUEST_MS = 60_000;
 const MAX_PAGES = 100;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ANNOUNCE_MS } from '../../protocol/membership/discovery.ts';
-import { hostState } from '../../protocol/membership/view.ts';
+import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
+import { hostState } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { createMesh, heal, runFor, runUntilTrue, split, stateOf } from '../../sim/mesh/mesh.ts';
 

@@ -34,24 +34,26 @@ export const CLEAN: Record<string, string> = {
   'cli/commands/index.ts': "export const COMMANDS = { ps: () => import('./ps.ts') };\n",
   'cli/commands/ps.ts': [
     "import { Command } from 'commander';",
-    "import type { TaskInfo } from '../../protocol/contract/api.ts';",
+    "import type { TaskInfo } from '../../protocol/base/contract/api.ts';",
     "export const define: CommandModule['define'] = (task: TaskInfo) => new Command(task);",
   ].join('\n'),
   'protocol/README.md': README,
+  'protocol/base/README.md': README,
+  'protocol/rows/README.md': README,
   'protocol/RULES.md': '**C1** A claim is a row.\n',
   'protocol/agent.ts': [
     '/** A Date or Math.random in a comment, "process.env" or \'async\' in a string are no fault. */',
-    "import { KINDS } from './records/index.ts';",
+    "import { KINDS } from './rows/records/index.ts';",
     "export const step = (): number => 'Date.now() TO-DO'.length + KINDS.host.order + /async Date/.source.length;",
   ].join('\n'),
-  'protocol/contract/api.ts': 'export interface TaskInfo {\n  name: string;\n}\n',
-  'protocol/records/host.ts': [
+  'protocol/base/contract/api.ts': 'export interface TaskInfo {\n  name: string;\n}\n',
+  'protocol/rows/records/host.ts': [
     "import type { Kinds } from './index.ts';",
     'export const host: RecordKind<Kinds> = { order: 1 };',
   ].join('\n'),
-  'protocol/records/index.ts':
+  'protocol/rows/records/index.ts':
     "import { host } from './host.ts';\nexport const KINDS = { host };\nexport type Kinds = typeof KINDS;\n",
-  'protocol/wire/codec.ts': "import { pack } from 'msgpackr';\nexport const encode = pack;\n",
+  'protocol/base/wire/codec.ts': "import { pack } from 'msgpackr';\nexport const encode = pack;\n",
   'sim/README.md': README,
   'sim/checks/index.ts': "import { kept } from './kept.ts';\nexport const CHECKS = [kept];\n",
   'sim/checks/kept.ts': "export const kept: Check = { name: 'kept', source: 'rule C1' };\n",
@@ -61,7 +63,7 @@ export const CLEAN: Record<string, string> = {
   'test/unit/agent.test.ts': [
     "import fc from 'fast-check';",
     "import { expect, test } from 'vitest';",
-    "import { encode } from '../../protocol/wire/codec.ts';",
+    "import { encode } from '../../protocol/base/wire/codec.ts';",
     "import { CHECKS } from '../../sim/checks/index.ts';",
     'test(encode, () => expect(fc).toBe(CHECKS));',
   ].join('\n'),

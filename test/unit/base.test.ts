@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { saveStateFile, syncFolder, writeStateFile } from '../../agent/base/state-file.ts';
 import { noAnswer, retry, until, within } from '../../agent/base/waiting.ts';
-import { fewOf } from '../../protocol/shared/few-of.ts';
+import { fewOf } from '../../protocol/base/text/few-of.ts';
 
 describe('waiting', () => {
   beforeEach(() => void vi.useFakeTimers());

@@ -34,7 +34,7 @@ it('picks no topic for docs, other tests and the runner', () => {
   expect(picked(...docs, 'test/hosts/volumes.test.ts', 'test/style/rule.ts', 'test/all.ts')).toEqual([]);
 });
 
-it.each(['agent/new/part.ts', 'protocol/state.ts', 'vitest.config.ts'])(
+it.each(['agent/new/part.ts', 'protocol/base/state.ts', 'vitest.config.ts'])(
   '%s, which no row names, picks all topics but vm',
   (file) => {
     expect(picked(file).filter((topic) => topic !== VM)).toEqual(allButVm);

@@ -1,7 +1,7 @@
 /** The map says that a lost host's tasks are served again only when they are, and measures from its last sign of life. */
 import { expect, test } from 'vitest';
 import { isAllServed, NO_WATCH, storyOf, watched } from '../../cli/console/page/screens/map/losses.ts';
-import type { HostState, TaskInfo } from '../../protocol/contract/api.ts';
+import type { HostState, TaskInfo } from '../../protocol/base/contract/api.ts';
 import { freshnessOf, hostOf, meshOf, taskOf } from '../console/made-up.ts';
 
 type Hosts = Record<string, [HostState, heardMsAgo: number] | 'self'>;

@@ -1,8 +1,8 @@
 /** The agent's wait for a drained host. */
 import { expect, it } from 'vitest';
 import { untilEmpty } from '../../agent/serve/api/endpoints/drain.ts';
-import type { Left } from '../../protocol/contract/moves.ts';
-import { containersOn } from '../../protocol/shared/moves.ts';
+import type { Left } from '../../protocol/base/contract/moves.ts';
+import { containersOn } from '../../protocol/base/words/moves.ts';
 import { host, task } from '../cli/fake-agent.ts';
 
 const never = new AbortController().signal;

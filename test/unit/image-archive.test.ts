@@ -1,8 +1,13 @@
 /** Archives of `docker save` without the layers that the receiver has. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { chainKeys, layerFilter, readContents, sharedLayers } from '../../protocol/shared/image-archive.ts';
-import { tarSplitter } from '../../protocol/shared/tar.ts';
+import {
+  chainKeys,
+  layerFilter,
+  readContents,
+  sharedLayers,
+} from '../../protocol/base/formats/image-archive.ts';
+import { tarSplitter } from '../../protocol/base/formats/tar.ts';
 
 const digestOf = (layer: string): string => `sha256:${createHash('sha256').update(layer).digest('hex')}`;
 const digests = (layers: string): string[] => [...layers].map(digestOf);

@@ -1,8 +1,8 @@
 // Names of images are judged as Docker does, before anything is stored: else a host finds out, a minute later.
 import { describe, expect, it } from 'vitest';
-import type { Command } from '../../protocol/input.ts';
-import { listServices } from '../../protocol/queries/services.ts';
-import { imageFault } from '../../protocol/shared/image-name.ts';
+import { imageFault } from '../../protocol/base/formats/image-name.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import { listServices } from '../../protocol/views/queries/services.ts';
 import { command, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 

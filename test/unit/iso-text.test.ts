@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isoText, LAST_DATE_MS } from '../../protocol/time.ts';
+import { isoText, LAST_DATE_MS } from '../../protocol/base/time.ts';
 
 it('writes a time as Date does', () => {
   const times = fc.oneof(

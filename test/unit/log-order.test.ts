@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { inOrder, lastLines } from '../../agent/features/gather/in-order.ts';
-import type { LogLine } from '../../protocol/contract/api.ts';
+import type { LogLine } from '../../protocol/base/contract/api.ts';
 
 const lineAt = (second: number | null, text = String(second)): LogLine => ({
   task: 'web.1',

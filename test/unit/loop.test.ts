@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
-import { defaultConfig } from '../../protocol/config.ts';
+import { defaultConfig } from '../../protocol/base/config.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/machine/crypto.ts';
 
 const WALL_MS = 1_772_323_200_000;

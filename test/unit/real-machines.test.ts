@@ -15,9 +15,9 @@ import { affectedIn } from '../../agent/drivers/engine/docker/chains-gone.ts';
 import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
 import { askEcho } from '../../agent/drivers/network/echo.ts';
 import { askEngine } from '../../agent/serve/docker-api/engine.ts';
-import { freeRange, rangeText } from '../../protocol/addresses/range.ts';
-import { parseSubnet } from '../../protocol/addresses/subnet.ts';
-import { isOldProxy } from '../../protocol/domains/old-proxy.ts';
+import { freeRange, rangeText } from '../../protocol/base/addresses/range.ts';
+import { parseSubnet } from '../../protocol/base/addresses/subnet.ts';
+import { isOldProxy } from '../../protocol/network/domains/old-proxy.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 

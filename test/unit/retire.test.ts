@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import { retirable, stopOwnContainers } from '../../agent/loop/retire.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { ContainerPlan, EngineEvent, EngineOp } from '../../protocol/engine.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { ContainerPlan, EngineEvent, EngineOp } from '../../protocol/base/engine.ts';
 import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './mesh/scenario.ts';
 

@@ -5,7 +5,7 @@ import type { Reaching } from '../../agent/between/calls/reach.ts';
 import type { ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import { beginThere } from '../../agent/serve/api/session.ts';
-import { createTable } from '../../protocol/records/table.ts';
+import { createTable } from '../../protocol/rows/records/table.ts';
 
 it('is closed if its caller has left while it began', async () => {
   const gone = new AbortController();

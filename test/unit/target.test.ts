@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { findTarget } from '../../agent/features/gather/containers.ts';
 import { findMeant, findTargets } from '../../agent/features/gather/targets.ts';
-import { hostName } from '../../protocol/membership/view.ts';
-import { findService, isFailure } from '../../protocol/services/find.ts';
-import { STACK_LABEL } from '../../protocol/shared/spec.ts';
+import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
+import { hostName } from '../../protocol/membership/verdict/view.ts';
+import { findService, isFailure } from '../../protocol/model/services/find.ts';
 import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './mesh/scenario.ts';
 

@@ -11,7 +11,7 @@ import { writeVolume } from '../../agent/data/tar/write.ts';
 import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
 import { expectDone } from '../../agent/drivers/engine/copy.ts';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import type { ContainerPlan, EngineEvent } from '../../protocol/engine.ts';
+import type { ContainerPlan, EngineEvent } from '../../protocol/base/engine.ts';
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'shoal-archives-')));
 const source = join(dir, 'source');

@@ -1,14 +1,14 @@
 /** Keeps the identity of this host on disk, in one file that only root can read. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { HostId, MeshId } from '../../../protocol/identity.ts';
+import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
   type Certificate,
   decodeChain,
   encodeChain,
   sameBytes,
-} from '../../../protocol/trust/certificate.ts';
-import { keyId } from '../../../protocol/trust/crypto.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 import { writeStateFile } from '../state-file.ts';
 import { textOf } from '../system/error-text.ts';
 import { publicKeyOf, type RawKeyPair, sha256 } from './node-crypto.ts';

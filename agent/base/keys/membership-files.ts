@@ -1,16 +1,16 @@
 /** Creates a mesh, makes a joining host's identity from an invite (offline), and creates invites. */
 import { randomBytes } from 'node:crypto';
-import type { HostId, MeshId } from '../../../protocol/identity.ts';
-import { inviteSerial } from '../../../protocol/swarm/rotation.ts';
+import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
   type Certificate,
   MAX_CHAIN,
   type Role,
   signCertificate,
   verifyChain,
-} from '../../../protocol/trust/certificate.ts';
-import { type Crypto, keyId } from '../../../protocol/trust/crypto.ts';
-import { formatInvite, parseInvite } from '../../../protocol/trust/invite.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import { type Crypto, keyId } from '../../../protocol/rows/trust/crypto.ts';
+import { formatInvite, parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { inviteSerial } from '../../../protocol/views/swarm/rotation.ts';
 import { hasIdentity, type Identity, loadIdentity, saveIdentity } from './keys.ts';
 import {
   createVerifier,

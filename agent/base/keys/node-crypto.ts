@@ -8,8 +8,8 @@ import {
   sign as signWith,
   verify as verifyWith,
 } from 'node:crypto';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
-import type { Crypto } from '../../../protocol/trust/crypto.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 
 /**
  * Size of the cache of parsed keys: parsing a key takes as long as verifying with it. A larger mesh works too, only

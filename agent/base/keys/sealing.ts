@@ -1,6 +1,6 @@
 /** Provides the encryption of secrets by node:crypto: X25519, HKDF with SHA-256, ChaCha20-Poly1305. */
 import { createCipheriv, createDecipheriv, diffieHellman, hkdfSync } from 'node:crypto';
-import type { Sealing } from '../../../protocol/trust/sealing.ts';
+import type { Sealing } from '../../../protocol/rows/trust/sealing.ts';
 import { privateKeyObject, publicKeyObject } from './node-crypto.ts';
 
 const CIPHER = 'chacha20-poly1305';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startsAbove } from '../../../protocol/heartbeat/types.ts';
+import { startsAbove } from '../../../protocol/membership/heartbeat/types.ts';
 import { writeStateFile } from '../state-file.ts';
 
 const KERNEL_BOOT_ID = '/proc/sys/kernel/random/boot_id';

@@ -1,8 +1,8 @@
 /** Reads cron expressions with croner. The library is loaded at the first use, so an agent without schedules never runs it. */
 import { createRequire } from 'node:module';
 import type { Cron } from 'croner';
-import type { Calendar } from '../../../protocol/services/schedule.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import type { Calendar } from '../../../protocol/model/services/schedule.ts';
 
 let library: typeof import('croner') | undefined;
 

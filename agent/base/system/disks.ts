@@ -1,7 +1,7 @@
 /** Measures the used and free space of the disks that a host depends on. */
 import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
-import type { DataDisk, DiskSpace } from '../../../protocol/load.ts';
+import type { DataDisk, DiskSpace } from '../../../protocol/base/load.ts';
 import { answers, presentMounts } from './mounts.ts';
 
 const bytesOf = ({ blocks, bfree, bavail, bsize }: StatsFs): DiskSpace => ({

@@ -3,8 +3,8 @@
  * drops, since an accept in a table of our own would not help. The chain DOCKER-USER is the administrator's, and decides first (rule E2).
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { METRICS_PORT } from '../../../protocol/contract/names.ts';
-import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
+import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT } from './link-names.ts';
 import { run, type Tool } from './tools.ts';
 

@@ -3,8 +3,8 @@ import { readFileSync, rmSync, statSync } from 'node:fs';
 import { utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { AgentStart } from '../../../protocol/events/start.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import type { AgentStart } from '../../../protocol/views/events/start.ts';
 import { writeStateFile } from '../state-file.ts';
 import { everySeconds } from './periodic.ts';
 

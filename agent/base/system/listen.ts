@@ -4,7 +4,7 @@
  */
 import { createSocket } from 'node:dgram';
 import { createServer, isIPv6 } from 'node:net';
-import type { Address } from '../../../protocol/identity.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
 import { holderText, type Protocol } from './port-holder.ts';
 
 const REASONS: Readonly<Record<string, string>> = {

@@ -3,8 +3,8 @@
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { isBelow, isServerType } from '../../../protocol/shared/folder.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isBelow, isServerType } from '../../../protocol/base/formats/folder.ts';
 import { settledWithin } from '../waiting.ts';
 
 export interface Mount {

@@ -1,7 +1,7 @@
 /** Tells the kernel whom to kill when memory runs out: the agent as late as Docker, and its children like any process. */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 /** that of Docker's unit */
 const SPARED = -500;

@@ -2,7 +2,7 @@
  * One timer for all periodic jobs of the main thread. In an idle agent, waking up costs more than the jobs
  * themselves.
  */
-import { untilRoundMs } from '../../../protocol/time.ts';
+import { untilRoundMs } from '../../../protocol/base/time.ts';
 
 const SECOND_MS = 1_000;
 

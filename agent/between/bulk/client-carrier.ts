@@ -1,7 +1,7 @@
 /** The carrier between a client's socket and another host. Its agent writes all other frames to the same socket. */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/shared/exec-frames.ts';
+import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import { serveChannel } from './child.ts';
 import { endPayload, linkMethods, receivePayload, sendPiece } from './payload.ts';

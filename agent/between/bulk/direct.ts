@@ -1,8 +1,8 @@
 /** Lets the two agents of a call agree on a TCP connection of its own, and on a key for this connection alone (rule B1). */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { encode } from '../../../protocol/wire/codec.ts';
-import { bytes, flag, object } from '../../../protocol/wire/shape.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { bytes, flag, object } from '../../../protocol/base/wire/shape.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { type SecondConnection, TICKET_BYTES } from '../../drivers/mesh/second-connection.ts';

@@ -3,7 +3,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { unspared } from '../../base/system/oom.ts';
 import { connectCalls, type Message, type Remote } from './remote.ts';
 import type { Secret } from './tls.ts';

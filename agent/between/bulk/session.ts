@@ -3,7 +3,7 @@
  * and the exit code stay on the call. Without such a connection, the payload stays there too.
  */
 import type { Socket } from 'node:net';
-import { flag, object, optional } from '../../../protocol/wire/shape.ts';
+import { flag, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { callerSession, serveSession } from '../calls/exec.ts';

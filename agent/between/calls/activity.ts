@@ -1,8 +1,8 @@
 /** The call `activity`: what the tasks of a host do before they serve. */
-import type { Activity } from '../../../protocol/contract/services.ts';
-import { ownSteps, type Step } from '../../../protocol/queries/steps.ts';
-import { shorten } from '../../../protocol/shared/shorten.ts';
-import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import type { Activity } from '../../../protocol/base/contract/services.ts';
+import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { ownSteps, type Step } from '../../../protocol/views/queries/steps.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { LAST_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
 import type { Loop } from '../../loop/loop.ts';

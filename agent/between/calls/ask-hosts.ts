@@ -1,7 +1,7 @@
 /** Sends the same request to many hosts at once. */
 
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Peer } from './opening.ts';

@@ -1,7 +1,7 @@
 /** The call `checkup`: another host takes part in a check of the network until the stream ends. */
 
-import type { HostId } from '../../../protocol/identity.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import {
   flag,
   integer,
@@ -11,7 +11,7 @@ import {
   oneOf,
   optional,
   text,
-} from '../../../protocol/wire/shape.ts';
+} from '../../../protocol/base/wire/shape.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

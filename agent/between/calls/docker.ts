@@ -3,8 +3,8 @@
  * all later messages are plain bytes.
  */
 import { Duplex } from 'node:stream';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { integer, object, optional } from '../../../protocol/wire/shape.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import { integer, object, optional } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { dialNothing, type EngineLine, NoDocker, splice } from '../../drivers/engine/docker/dial.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';

@@ -1,6 +1,7 @@
 /** The call `ended`: which ended containers of a service another host still has. */
-import { type EndedContainer, endedContainers } from '../../../protocol/queries/ended.ts';
-import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+
+import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { type EndedContainer, endedContainers } from '../../../protocol/views/queries/ended.ts';
 import { until } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';

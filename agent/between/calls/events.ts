@@ -1,8 +1,8 @@
 /** The call `events`: the events that another host has recorded. */
 
-import type { MeshEvent } from '../../../protocol/events.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { flag, integer, object } from '../../../protocol/wire/shape.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import { flag, integer, object } from '../../../protocol/base/wire/shape.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { type EventRing, readEvent } from '../../loop/events.ts';
 import { accept, begin, type Peer } from './opening.ts';

@@ -1,6 +1,15 @@
 /** The call `exec`: a command in a container of another host. Input and output go at the pace of the slower side. */
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { bytes, flag, integer, list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import {
+  bytes,
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  optional,
+  text,
+} from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type {
   Engine,

@@ -1,6 +1,6 @@
 /** The call `logs`: the log of a container on another host. */
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { flag, integer, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import { flag, integer, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Engine, LogLine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

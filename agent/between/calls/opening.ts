@@ -1,8 +1,8 @@
 /** Opens a call between hosts: the request, then one answer that accepts it or gives the reason in one line. */
-import type { ErrorCode } from '../../../protocol/contract/errors.ts';
-import { isErrorCode } from '../../../protocol/shared/errors.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { flag, object, optional, text } from '../../../protocol/wire/shape.ts';
+import type { ErrorCode } from '../../../protocol/base/contract/errors.ts';
+import { isErrorCode } from '../../../protocol/base/failures/errors.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import { flag, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 
 /** The called host's name and version, for error messages. */

@@ -1,6 +1,6 @@
 /** An order: a call that changes something, and whose answer only says whether it did. A host may also give it to itself. */
-import type { HostId } from '../../../protocol/identity.ts';
-import type { Check } from '../../../protocol/wire/shape.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Check } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

@@ -1,6 +1,6 @@
 /** Gives a slow host more time for its answers: the limits double once one has run out while the host was alive. */
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { noAnswer, within } from '../../base/waiting.ts';
 import type { Loop } from '../../loop/loop.ts';
 

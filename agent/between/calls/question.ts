@@ -1,6 +1,6 @@
 /** A question: a call with one request and one answer, which a host may also put to itself. */
-import type { HostId } from '../../../protocol/identity.ts';
-import { type Check, object } from '../../../protocol/wire/shape.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { type Check, object } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { type Asked, type Asking, askHosts } from './ask-hosts.ts';

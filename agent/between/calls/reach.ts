@@ -1,7 +1,7 @@
 /** Opens a call to another host, or throws one line with the reason. */
 
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostBody, hostName, hostState } from '../../../protocol/membership/view.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hostBody, hostName, hostState } from '../../../protocol/membership/verdict/view.ts';
 import type { CallStream, Mesh } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Peer } from './opening.ts';

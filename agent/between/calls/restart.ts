@@ -1,5 +1,5 @@
 /** The call `restart`: another host replaces the container of a task. */
-import { object, text } from '../../../protocol/wire/shape.ts';
+import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
 import { order } from './order.ts';
 

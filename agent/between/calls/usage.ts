@@ -1,5 +1,5 @@
 /** The call `usage`: the CPU and memory usage of another host's containers. */
-import { integer, list, object, text } from '../../../protocol/wire/shape.ts';
+import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { NOTHING, question } from './question.ts';
 

@@ -1,8 +1,8 @@
 /** Carries an operation over a call: the request goes there as JSON in pieces, and each line comes back as one message. */
 
 import { z } from 'zod';
-import type { Caller } from '../../../protocol/contract/rights.ts';
-import { isErrorCode } from '../../../protocol/shared/errors.ts';
+import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import { isErrorCode } from '../../../protocol/base/failures/errors.ts';
 import { Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

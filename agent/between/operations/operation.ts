@@ -1,10 +1,10 @@
 /**
  * Runs an operation: a long change that goes on to its end when its client is gone. The operation only reports; this file turns the
- * reports into the lines of protocol/contract/operations.ts, for a client or for another agent.
+ * reports into the lines of protocol/base/contract/operations.ts, for a client or for another agent.
  */
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { OperationNews } from '../../../protocol/contract/operations.ts';
-import { failure } from '../../../protocol/shared/errors.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { OperationNews } from '../../../protocol/base/contract/operations.ts';
+import { failure } from '../../../protocol/base/failures/errors.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { CallRefused } from '../calls/opening.ts';

@@ -1,7 +1,7 @@
 /** The routes of this agent as an operation sees them: the request that began it, and the routes that it may call in turn. */
-import type { Routes } from '../../../protocol/contract/api.ts';
-import type { Caller } from '../../../protocol/contract/rights.ts';
-import type { Route } from '../../../protocol/contract/routes.ts';
+import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import type { Route } from '../../../protocol/base/contract/routes.ts';
 import type { Answer } from '../../loop/core.ts';
 
 export const MAX_BODY_BYTES = 4 * 1024 * 1024;

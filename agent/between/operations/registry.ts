@@ -1,8 +1,8 @@
 /** Keeps the operations that clients have begun on this agent, so that any client can list, follow and cancel them. */
 
 import { randomBytes } from 'node:crypto';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { OperationInfo, OperationLine } from '../../../protocol/contract/operations.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { OperationInfo, OperationLine } from '../../../protocol/base/contract/operations.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Log } from '../../base/system/log.ts';
 import { type Report, runOperation } from './operation.ts';

@@ -1,6 +1,6 @@
 /** Runs one step of a procedure on the host that it concerns, which may be this one. */
-import type { Caller } from '../../../protocol/contract/rights.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Asking } from '../calls/ask-hosts.ts';

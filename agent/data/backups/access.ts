@@ -1,6 +1,6 @@
 /** Turns the secrets of a repository into the files, variables and flags that restic needs. */
-import type { Repository } from '../../../protocol/contract/backups.ts';
-import { addressFault, kindOfAddress } from '../../../protocol/shared/backups.ts';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import { addressFault, kindOfAddress } from '../../../protocol/base/formats/backups.ts';
 
 /** a tmpfs of the container */
 const SECRETS = '/run/restic';

@@ -1,12 +1,12 @@
 /** Makes one backup for the duty: reads its secrets here, and has the hosts of the data do the steps. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Part, partsOf } from '../../../protocol/data/backups/contents.ts';
-import { backupPlans, repositoryOf } from '../../../protocol/data/backups/plans.ts';
-import { hostnamesOf } from '../../../protocol/data/volumes/hostnames.ts';
-import type { Outcome } from '../../../protocol/duties/duty.ts';
-import type { BackupAction, BackupResult } from '../../../protocol/duties/types/backup.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Outcome } from '../../../protocol/control/duties/duty.ts';
+import type { BackupAction, BackupResult } from '../../../protocol/control/duties/types/backup.ts';
+import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
+import { type Part, partsOf } from '../../../protocol/views/backups/contents.ts';
+import { backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { stepAt } from '../../between/operations/step.ts';

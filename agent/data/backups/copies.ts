@@ -1,7 +1,7 @@
 /** Makes the temporary copies that restic reads on the host of the data: mirrors of folders, and plain copies of single files. */
 import { mkdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { isFolder } from '../../../protocol/shared/folder.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import type { WholeMirror } from '../mirror/copies.ts';
 import { whileFrozen } from '../mirror/pause.ts';
 import { MAX_PAUSE_MS, openSnapshot, type Snapshot } from '../mirror/snapshot.ts';

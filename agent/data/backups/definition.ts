@@ -1,21 +1,21 @@
 /** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, and the names of images. */
 
-import type { Backup } from '../../../protocol/contract/backup.ts';
-import { usersOf } from '../../../protocol/data/volumes/of-slot.ts';
-import { usesOf } from '../../../protocol/files/uses.ts';
-import { hostName } from '../../../protocol/membership/view.ts';
-import { type Version, versions } from '../../../protocol/objects/files/versions.ts';
-import { read } from '../../../protocol/objects/store.ts';
-import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
-import { isOneOff } from '../../../protocol/placement/one-off.ts';
-import { backupNetworks, backupServices, backupVolumes } from '../../../protocol/queries/backup.ts';
-import { backupSecretsOf } from '../../../protocol/services/backups.ts';
-import { isBuilt } from '../../../protocol/services/options/built.ts';
-import type { Service } from '../../../protocol/services/read.ts';
-import { titleOf } from '../../../protocol/shared/files.ts';
-import { digestOf } from '../../../protocol/shared/image-name.ts';
-import type { State } from '../../../protocol/state.ts';
-import { meshNetworksOf } from '../../../protocol/swarm/networks.ts';
+import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import type { Backup } from '../../../protocol/base/contract/backup.ts';
+import { titleOf } from '../../../protocol/base/formats/files.ts';
+import { digestOf } from '../../../protocol/base/formats/image-name.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
+import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { type Version, versions } from '../../../protocol/model/objects/files/versions.ts';
+import { read } from '../../../protocol/model/objects/store.ts';
+import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
+import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
+import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
+import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { backupNetworks, backupServices, backupVolumes } from '../../../protocol/views/queries/backup.ts';
+import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
 import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { loginNameOf } from '../../drivers/engine/docker/registry-login.ts';

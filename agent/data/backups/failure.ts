@@ -1,5 +1,5 @@
 /** Turns what restic writes to its standard error into one line. */
-import type { Repository } from '../../../protocol/contract/backups.ts';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 
 /** restic's exit codes */

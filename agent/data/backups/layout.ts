@@ -3,8 +3,8 @@
  * host name is that of the stack or volume, so it stays when the data moves.
  */
 import { z } from 'zod';
-import type { Repository } from '../../../protocol/contract/backups.ts';
-import { isFolder } from '../../../protocol/shared/folder.ts';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';

@@ -1,7 +1,7 @@
 /** The first and the last step of a backup: opens the repository, and writes the manifest and deletes old backups. */
 import { createHash } from 'node:crypto';
-import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
-import { kindOfAddress } from '../../../protocol/shared/backups.ts';
+import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
+import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
 import { NO_REPOSITORY, ResticFailed } from './failure.ts';

@@ -1,9 +1,9 @@
 /** The requests for the steps of a backup. */
 import { z } from 'zod';
-import { KEEP_RULES } from '../../../protocol/contract/backups.ts';
-import type { MeshId } from '../../../protocol/identity.ts';
-import { isVolumeName } from '../../../protocol/records/volume.ts';
-import { addressFault } from '../../../protocol/shared/backups.ts';
+import { KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
+import { addressFault } from '../../../protocol/base/formats/backups.ts';
+import type { MeshId } from '../../../protocol/base/identity.ts';
+import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import type { Taker } from '../../features/images/call-image.ts';

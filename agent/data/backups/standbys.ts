@@ -1,6 +1,6 @@
 /** Saves the standbys that this host keeps for another one, so that the tasks feel nothing of the backup (rule G2). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostName } from '../../../protocol/membership/view.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
 import { originIn } from '../standby/origin.ts';
 import { sourceOf } from './copies.ts';

@@ -1,5 +1,5 @@
 /** The steps of a backup, which an operator host asks of the hosts that have the data. */
-import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
+import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { finishBackup, type Opened, openRepository } from './repository.ts';
 import { type BackingUp, type Step, type StepOptions, stepBody } from './request.ts';

@@ -1,21 +1,21 @@
 /** Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and removes it. */
 
-import type { Drill, DrillChoice } from '../../../protocol/contract/clones.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { drillPlans, drillStackOf, stackSince } from '../../../protocol/data/clone/drills.ts';
-import { type ClonePlan, isNamed } from '../../../protocol/data/clone/plan.ts';
-import { nameInClone } from '../../../protocol/data/clone/spec.ts';
-import type { Outcome } from '../../../protocol/duties/duty.ts';
-import type { DrillAction } from '../../../protocol/duties/types/drill.ts';
-import { liveHosts } from '../../../protocol/membership/view.ts';
-import { isOperator } from '../../../protocol/objects/readers.ts';
-import { list } from '../../../protocol/objects/store.ts';
-import { DRILL_ERROR_LENGTH, drillResult } from '../../../protocol/objects/types/drill-result.ts';
-import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
-import { jobTime } from '../../../protocol/schedules/ticks.ts';
-import { isJob } from '../../../protocol/services/parts.ts';
-import { DRILL_TIMEOUT_MS } from '../../../protocol/shared/clones.ts';
-import { shorten } from '../../../protocol/shared/shorten.ts';
+import { desiredSlots, publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import type { Drill, DrillChoice } from '../../../protocol/base/contract/clones.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { DRILL_TIMEOUT_MS } from '../../../protocol/base/words/clones.ts';
+import type { Outcome } from '../../../protocol/control/duties/duty.ts';
+import type { DrillAction } from '../../../protocol/control/duties/types/drill.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
+import { list } from '../../../protocol/model/objects/store.ts';
+import { DRILL_ERROR_LENGTH, drillResult } from '../../../protocol/model/objects/types/drill-result.ts';
+import { jobTime } from '../../../protocol/model/schedules/ticks.ts';
+import { isJob } from '../../../protocol/model/services/parts.ts';
+import { drillPlans, drillStackOf, stackSince } from '../../../protocol/views/clone/drills.ts';
+import { type ClonePlan, isNamed } from '../../../protocol/views/clone/plan.ts';
+import { nameInClone } from '../../../protocol/views/clone/spec.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { within } from '../../base/waiting.ts';

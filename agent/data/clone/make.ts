@@ -1,15 +1,15 @@
 /** Makes a clone: first its data, so that no task starts on an empty volume, and then its services. */
 
-import type { Clone, CloneChoice, ClonedVolume } from '../../../protocol/contract/clones.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { type ClonePlan, planClone, refuseTaken } from '../../../protocol/data/clone/plan.ts';
-import type { Copy } from '../../../protocol/data/clone/sources.ts';
-import { hostnamesOf } from '../../../protocol/data/volumes/hostnames.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { wantedOf } from '../../../protocol/shared/standing.ts';
-import { isoText } from '../../../protocol/time.ts';
+import type { Clone, CloneChoice, ClonedVolume } from '../../../protocol/base/contract/clones.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { isoText } from '../../../protocol/base/time.ts';
+import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
+import { type ClonePlan, planClone, refuseTaken } from '../../../protocol/views/clone/plan.ts';
+import type { Copy } from '../../../protocol/views/clone/sources.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';

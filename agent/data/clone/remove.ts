@@ -1,10 +1,10 @@
 /** Removes what a clone or a drill has made (rule Q5). */
 
-import { isLostHost } from '../../../protocol/data/volumes/standbys.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
-import { cloneOf } from '../../../protocol/services/options/clone.ts';
-import { isFolder } from '../../../protocol/shared/folder.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { cloneOf } from '../../../protocol/model/services/options/clone.ts';
+import { isLostHost } from '../../../protocol/model/volumes/standbys.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { listVolumes, volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';

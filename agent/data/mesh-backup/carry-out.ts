@@ -1,8 +1,8 @@
 /** Makes the changes of a restore, by the same requests that operators send. */
 
-import type { DeployResult, Envelope } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { lostAdvice } from '../../../protocol/shared/lost-advice.ts';
+import type { DeployResult, Envelope } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { lostAdvice } from '../../../protocol/base/words/lost-advice.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import type { Change } from './change.ts';

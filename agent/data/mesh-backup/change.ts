@@ -1,5 +1,5 @@
 /** A change that a restore makes, and the rule that decides whether it is needed. */
-import type { Restored } from '../../../protocol/contract/restore.ts';
+import type { Restored } from '../../../protocol/base/contract/restore.ts';
 
 export interface Change extends Omit<Restored, 'error' | 'waits'> {
   /** position in the backup's list of its type */

@@ -1,8 +1,8 @@
 /** Compares a backup with what the mesh holds now and lists what a restore has to do. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup, BackupHost } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { digestOf, familiarImage, withoutDigest } from '../../../protocol/shared/image-name.ts';
+import type { Backup, BackupHost } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
 import { type Change, findPresent, type Policy, type Present, verdict } from './change.ts';
 import { fileChange, withoutVersions } from './files.ts';
 import { networkChange } from './networks.ts';

@@ -1,8 +1,8 @@
 /** Restores the setting for encryption. No service of an encrypted mesh is restored while its traffic would be plain. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
-import { mixedText } from '../../../protocol/shared/encryption.ts';
-import { decode } from '../../../protocol/wire/codec.ts';
+import { decode } from '../../../protocol/base/wire/codec.ts';
+import { mixedText } from '../../../protocol/base/words/encryption.ts';
+import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import type { Answer } from '../../loop/core.ts';
 import type { Change } from './change.ts';

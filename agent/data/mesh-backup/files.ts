@@ -1,8 +1,8 @@
 /** Finds out which configs, secrets and logins of a backup the mesh lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup } from '../../../protocol/contract/api.ts';
-import type { FileKind } from '../../../protocol/contract/files.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { FileKind } from '../../../protocol/base/contract/files.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { type Change, type Policy, verdict } from './change.ts';
 import type { StoredBackup } from './request.ts';
 

@@ -1,6 +1,6 @@
 /** Finds out which networks of a backup the mesh lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup } from '../../../protocol/contract/api.ts';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { Change } from './change.ts';
 import type { StoredBackup } from './request.ts';
 

@@ -1,7 +1,7 @@
 /** Finds out which objects of a backup the mesh lacks, whatever their type. Pure. */
 
-import type { Backup } from '../../../protocol/contract/api.ts';
-import { user } from '../../../protocol/objects/types/user.ts';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
+import { user } from '../../../protocol/model/objects/types/user.ts';
 import { type Change, type Policy, verdict } from './change.ts';
 import type { StoredBackup } from './request.ts';
 

@@ -1,5 +1,5 @@
 /** Applies `restore --host OLD=NEW` to a backup: the new host takes the place of a lost one with another name. Pure. */
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Present } from './change.ts';
 import type { StoredBackup } from './request.ts';

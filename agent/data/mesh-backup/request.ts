@@ -2,10 +2,10 @@
 
 import { hash } from 'node:crypto';
 import { z } from 'zod';
-import type { BackupFile } from '../../../protocol/contract/api.ts';
-import { FILE_KINDS } from '../../../protocol/contract/files.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { faultOfDocument } from '../../../protocol/shared/backup-file.ts';
+import type { BackupFile } from '../../../protocol/base/contract/api.ts';
+import { FILE_KINDS } from '../../../protocol/base/contract/files.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { faultOfDocument } from '../../../protocol/base/formats/backup-file.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { hostnamesBody } from '../backups/layout.ts';

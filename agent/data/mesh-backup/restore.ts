@@ -1,8 +1,8 @@
 /** The operation that restores a backup: brings back what the mesh has lost or holds in an older state, and names what is still missing. */
-import type { Backup, HostInfo } from '../../../protocol/contract/api.ts';
-import type { Restored } from '../../../protocol/contract/restore.ts';
-import { failure } from '../../../protocol/shared/errors.ts';
-import { isMissing } from '../../../protocol/shared/restore.ts';
+import type { Backup, HostInfo } from '../../../protocol/base/contract/api.ts';
+import type { Restored } from '../../../protocol/base/contract/restore.ts';
+import { failure } from '../../../protocol/base/failures/errors.ts';
+import { isMissing } from '../../../protocol/base/words/restore.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';

@@ -1,8 +1,8 @@
 /** Finds out what a restore has to do about the volumes of a backup. Pure. */
-import type { Backup } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { isOnServer, isSystemPath } from '../../../protocol/shared/folder.ts';
-import { hasTemplate, withSlot } from '../../../protocol/shared/templates.ts';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { isOnServer, isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { hasTemplate, withSlot } from '../../../protocol/base/formats/templates.ts';
 import { type Change, findPresent, type Policy, type Present } from './change.ts';
 import type { StoredBackup } from './request.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the restored services that cannot start until an operator acts. */
 
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { BUILT_ID_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 
 /** Placement filters whose refusal does not pass by itself. */

@@ -1,8 +1,8 @@
 /** Says how the pause of a copy gets shorter. That depends on where its time goes (rule M5). */
 import { statfsSync } from 'node:fs';
-import { isFolder } from '../../../protocol/shared/folder.ts';
-import { shellWord } from '../../../protocol/shared/shell-word.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { mountOf } from '../../base/system/mounts.ts';
 
 /** xfs and btrfs */

@@ -1,8 +1,8 @@
 /** The sending host's side of a mirror: copies volumes by blocks, to another host or to this one. */
 
 import { realpathSync } from 'node:fs';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName } from '../../../protocol/membership/view.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { type Channel, localChannel, openChannel } from '../../between/bulk/channel.ts';
 import { begin, CallRefused } from '../../between/calls/opening.ts';
 import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';

@@ -1,8 +1,8 @@
 /** The receiving host's side of a mirror, and the call `mirror`. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { hostName } from '../../../protocol/membership/view.ts';
-import { list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { type Channel, openChannel } from '../../between/bulk/channel.ts';

@@ -1,5 +1,5 @@
 /** Snapshots: short-lived copies of volumes on their own host, so that the tasks pause only for a moment. */
-import { homeOf } from '../../../protocol/data/volumes/home.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Locks } from '../volumes/locks.ts';

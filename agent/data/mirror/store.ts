@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { isFolder } from '../../../protocol/shared/folder.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { saveStateFile } from '../../base/state-file.ts';
 import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
 import { loneChannel } from '../../between/bulk/channel.ts';

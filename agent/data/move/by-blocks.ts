@@ -1,8 +1,8 @@
 /** Moves volumes by a mirror: syncs while the tasks run, and a last one for what has changed since (rule M10). */
 
-import type { MoveProgress } from '../../../protocol/contract/moves.ts';
-import { bytes as size } from '../../../protocol/shared/bytes.ts';
-import { isNoSpace } from '../../../protocol/shared/moves.ts';
+import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
+import { bytes as size } from '../../../protocol/base/text/bytes.ts';
+import { isNoSpace } from '../../../protocol/base/words/moves.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Progress } from '../mirror/blocks/sender.ts';
 import { type Mirror, openMirror } from '../mirror/open.ts';

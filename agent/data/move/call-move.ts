@@ -1,6 +1,6 @@
 /** The call `moveLive`, which asks the host with a volume to move it. Each piece of its output is one piece of news as JSON. */
 import { z } from 'zod';
-import { integer, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { integer, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { remoteSession, SessionFailed, serveSession } from '../../between/calls/exec.ts';

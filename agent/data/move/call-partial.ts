@@ -1,8 +1,8 @@
 /** The call `partialMoves`: lists the broken moves that a host knows of, or drops one. */
-import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName } from '../../../protocol/membership/view.ts';
-import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { type Asked, type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
 import { question } from '../../between/calls/question.ts';
 import { volumeName } from '../volumes/call-volumes.ts';

@@ -1,14 +1,14 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
 import { PassThrough } from 'node:stream';
-import { bestHostFor, type Move, planMove } from '../../../protocol/commands/move.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName } from '../../../protocol/membership/view.ts';
-import { dataElsewhere } from '../../../protocol/placement/candidates.ts';
-import { pullOf } from '../../../protocol/placement/images.ts';
-import { usersWith } from '../../../protocol/placement/volume-users.ts';
-import { findHost, isFailure } from '../../../protocol/services/find.ts';
-import { bytes } from '../../../protocol/shared/bytes.ts';
-import type { State } from '../../../protocol/state.ts';
+import { dataElsewhere } from '../../../protocol/auction/placement/candidates.ts';
+import { pullOf } from '../../../protocol/auction/placement/images.ts';
+import { usersWith } from '../../../protocol/auction/placement/volume-users.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { bestHostFor, type Move, planMove } from '../../../protocol/control/commands/volumes/move.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
+import { findHost, isFailure } from '../../../protocol/model/services/find.ts';
 import { until, within } from '../../base/waiting.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';

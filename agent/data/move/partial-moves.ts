@@ -3,9 +3,9 @@
  * sends only the rest. The source lists the move too, so `volume ls` and `volume rm` find it (rule M11).
  */
 import { readFileSync } from 'node:fs';
-import type { HostId } from '../../../protocol/identity.ts';
-import { PARTIAL_HOURS } from '../../../protocol/shared/moves.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { PARTIAL_HOURS } from '../../../protocol/base/words/moves.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 

@@ -1,5 +1,5 @@
 /** The part of `volume rm` that deletes what broken moves have left on their targets. */
-import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import { dropPartialMove, type Listing, withPartialMoves } from './call-partial.ts';

@@ -3,9 +3,9 @@
  * puts their mirrors in their place when the source says so.
  */
 import { dirname } from 'node:path';
-import type { HostId } from '../../../protocol/identity.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
-import { flag, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { flag, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { syncFolder } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { accept, begin, receive, refuse } from '../../between/calls/opening.ts';

@@ -1,6 +1,6 @@
 /** The parts that both ways of moving files share: by blocks while the tasks run, and as a tar where a host cannot copy blocks. */
-import type { MoveProgress } from '../../../protocol/contract/moves.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import type { Preparing } from '../../features/images/prepare.ts';
 import type { Core } from '../../loop/core.ts';

@@ -1,5 +1,5 @@
 /** The operation that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
-import type { Replacement } from '../../../protocol/contract/operations.ts';
+import type { Replacement } from '../../../protocol/base/contract/operations.ts';
 import { Unsure } from '../../base/api-error.ts';
 import { type Operation, withOutcome } from '../../between/operations/operation.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';

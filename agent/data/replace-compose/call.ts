@@ -1,5 +1,5 @@
 /** The call `composeProject`: counts the containers that a Compose project, and the stack of its name, have on another host. */
-import { integer, object, text } from '../../../protocol/wire/shape.ts';
+import { integer, object, text } from '../../../protocol/base/wire/shape.ts';
 import { question } from '../../between/calls/question.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { presenceOf } from './containers.ts';

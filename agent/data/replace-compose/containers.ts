@@ -1,8 +1,8 @@
 /** Reads, stops and starts the containers of a Compose project on this host's Docker Engine. */
 import type { Container } from 'dockerode';
-import type { ComposeContainer } from '../../../protocol/data/volumes/compose-project.ts';
-import { CLAIM_LABEL } from '../../../protocol/shared/labels.ts';
-import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+import { CLAIM_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import type { ComposeContainer } from '../../../protocol/model/volumes/compose-project.ts';
 import { type Connection, isStatus } from '../../drivers/engine/docker/connection.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
 

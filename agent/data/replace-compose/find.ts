@@ -1,6 +1,6 @@
 /** Finds the host on which a Compose project runs. */
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { type Asked, type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';

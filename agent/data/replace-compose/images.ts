@@ -1,14 +1,14 @@
 /** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
 
-import { settleTag } from '../../../protocol/commands/pin.ts';
-import type { ReplacePlan } from '../../../protocol/commands/replace-compose.ts';
-import type { WaitRow } from '../../../protocol/contract/operations.ts';
-import { specsAfter } from '../../../protocol/data/volumes/search.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { pullOf } from '../../../protocol/placement/images.ts';
-import { findHost, isFailure, serviceNamed } from '../../../protocol/services/find.ts';
-import { withoutDigest } from '../../../protocol/shared/image-name.ts';
-import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/shared/waiting.ts';
+import { pullOf } from '../../../protocol/auction/placement/images.ts';
+import type { WaitRow } from '../../../protocol/base/contract/operations.ts';
+import { withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { settleTag } from '../../../protocol/control/commands/deploy/pin.ts';
+import type { ReplacePlan } from '../../../protocol/control/commands/deploy/replace-compose.ts';
+import { findHost, isFailure, serviceNamed } from '../../../protocol/model/services/find.ts';
+import { specsAfter } from '../../../protocol/model/volumes/search.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';

@@ -2,10 +2,10 @@
 
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Wanted } from '../../../protocol/contract/results.ts';
-import type { ComposeContainer } from '../../../protocol/data/volumes/compose-project.ts';
-import type { MeshId } from '../../../protocol/identity.ts';
-import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
+import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { MeshId } from '../../../protocol/base/identity.ts';
+import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import type { ComposeContainer } from '../../../protocol/model/volumes/compose-project.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';

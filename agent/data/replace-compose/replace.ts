@@ -1,26 +1,26 @@
 /** Replaces a Compose project on this host by a stack, or leaves the project as it was (rule D17). */
 
 import { realpath } from 'node:fs/promises';
+import type { Replacement } from '../../../protocol/base/contract/operations.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import {
   planReplacement,
   type ReplacePlan,
   type StackDeploy,
-} from '../../../protocol/commands/replace-compose.ts';
-import type { Replacement } from '../../../protocol/contract/operations.ts';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import type { Caller } from '../../../protocol/contract/rights.ts';
+} from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
   isUnnamed,
   namesOf,
   runningInOrder,
-} from '../../../protocol/data/volumes/compose-project.ts';
-import { sourcesOf } from '../../../protocol/data/volumes/of-slot.ts';
-import { specsAfter } from '../../../protocol/data/volumes/search.ts';
-import { isVolumeName } from '../../../protocol/records/volume.ts';
-import { isFolder } from '../../../protocol/shared/folder.ts';
-import { wantedOf } from '../../../protocol/shared/standing.ts';
-import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
+} from '../../../protocol/model/volumes/compose-project.ts';
+import { sourcesOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { specsAfter } from '../../../protocol/model/volumes/search.ts';
+import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';

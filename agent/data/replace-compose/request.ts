@@ -1,7 +1,7 @@
 /** Reads the body of `POST /deploy/replace-compose`, from a client or from another agent. */
 import { z } from 'zod';
-import type { StackDeploy } from '../../../protocol/commands/replace-compose.ts';
-import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
+import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import type { StackDeploy } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { deployBody } from '../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../features/inputs/file-input.ts';

@@ -1,12 +1,12 @@
 /** Undoes a replacement: the whole new stack ends first, and only then does the Compose project start again (rule D17). */
 
+import { slotService } from '../../../protocol/base/slot.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import {
   type ComposeContainer,
   namesOf,
   runningInOrder,
-} from '../../../protocol/data/volumes/compose-project.ts';
-import { liveHosts } from '../../../protocol/membership/view.ts';
-import { slotService } from '../../../protocol/slot.ts';
+} from '../../../protocol/model/volumes/compose-project.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';

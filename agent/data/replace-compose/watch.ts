@@ -1,14 +1,14 @@
 /** Waits until the tasks that replace a Compose project, or those of a drill, run. */
-import type { LogLine } from '../../../protocol/contract/api.ts';
-import type { Wanted } from '../../../protocol/contract/results.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { createJobOutput } from '../../../protocol/shared/job-output.ts';
-import { shorten } from '../../../protocol/shared/shorten.ts';
-import type { Standing } from '../../../protocol/shared/standing.ts';
-import { rowsOf, taskText } from '../../../protocol/shared/wait-rows.ts';
-import { createWait, type Look, type WaitLimits } from '../../../protocol/shared/waiting.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { LogLine } from '../../../protocol/base/contract/api.ts';
+import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { createJobOutput } from '../../../protocol/base/wait/job-output.ts';
+import type { Standing } from '../../../protocol/base/wait/standing.ts';
+import { rowsOf, taskText } from '../../../protocol/base/wait/wait-rows.ts';
+import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import { type Watching, withActivity } from '../../features/gather/activity.ts';

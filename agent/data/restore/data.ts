@@ -1,15 +1,15 @@
 /** The steps that the restores of stacks and of volumes share: the choice of a backup, and a look at the data that hosts have. */
 import { z } from 'zod';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { cleanPath, isFolder } from '../../../protocol/base/formats/folder.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import {
   type DataFindings,
   planRefill,
   type Refill,
   type SavedData,
-} from '../../../protocol/commands/refill.ts';
-import type { Repository } from '../../../protocol/contract/backups.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { cleanPath, isFolder } from '../../../protocol/shared/folder.ts';
+} from '../../../protocol/control/commands/volumes/refill.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';

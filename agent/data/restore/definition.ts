@@ -1,11 +1,11 @@
 /** Compares the definition in a stack's backup with the mesh, and creates what the mesh lacks. */
 import { z } from 'zod';
-import type { Backup } from '../../../protocol/contract/api.ts';
-import type { RestoredStack, StackItem } from '../../../protocol/contract/recover.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { usesOf } from '../../../protocol/files/uses.ts';
-import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
-import { wantedOf } from '../../../protocol/shared/standing.ts';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { usesOf } from '../../../protocol/model/files/uses.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import type { Manifest } from '../backups/layout.ts';

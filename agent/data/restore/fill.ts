@@ -1,8 +1,8 @@
 /** Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data passes through the mesh. */
 
-import type { Repository } from '../../../protocol/contract/backups.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { unknownOutcome } from '../../../protocol/shared/backups.ts';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { type Report, withOutcome } from '../../between/operations/operation.ts';

@@ -1,15 +1,15 @@
 /** Chooses the backup that a restore or a drill reads. */
 
-import type { Repository } from '../../../protocol/contract/backups.ts';
-import type { BackupChoice } from '../../../protocol/contract/recover.ts';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import type { BackupChoice } from '../../../protocol/base/contract/recover.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { isOfSource, usersOf } from '../../../protocol/model/volumes/of-slot.ts';
 import {
   type BackupPlan,
   backupPlans,
   repositoryOf,
   servicesOfPlan,
-} from '../../../protocol/data/backups/plans.ts';
-import { isOfSource, usersOf } from '../../../protocol/data/volumes/of-slot.ts';
-import type { State } from '../../../protocol/state.ts';
+} from '../../../protocol/views/backups/plans.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';

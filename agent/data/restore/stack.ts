@@ -1,18 +1,18 @@
 /** The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on an empty volume (rule G8). */
 
 import { z } from 'zod';
-import type { Refill } from '../../../protocol/commands/refill.ts';
-import type { RestoredStack, StackItem } from '../../../protocol/contract/recover.ts';
-import { homeOf } from '../../../protocol/data/volumes/home.ts';
-import { isOfSource } from '../../../protocol/data/volumes/of-slot.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { read } from '../../../protocol/objects/store.ts';
-import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
-import { backupSettingsOf } from '../../../protocol/services/backups.ts';
-import { isBuilt } from '../../../protocol/services/options/built.ts';
-import { bytes } from '../../../protocol/shared/bytes.ts';
-import { ENCRYPT_COMMAND } from '../../../protocol/shared/encryption.ts';
-import { failure } from '../../../protocol/shared/errors.ts';
+import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
+import { failure } from '../../../protocol/base/failures/errors.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
+import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
+import { read } from '../../../protocol/model/objects/store.ts';
+import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
+import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
+import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { type Report, withOutcome } from '../../between/operations/operation.ts';

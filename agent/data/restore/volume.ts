@@ -1,11 +1,11 @@
 /** The operation that fills one volume from a scheduled backup. */
 import { z } from 'zod';
-import type { Refill } from '../../../protocol/commands/refill.ts';
-import { refuseUnnamed } from '../../../protocol/commands/volumes.ts';
-import type { RestoredVolume } from '../../../protocol/contract/recover.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { isVolumeName } from '../../../protocol/records/volume.ts';
-import { findHost } from '../../../protocol/services/find.ts';
+import type { RestoredVolume } from '../../../protocol/base/contract/recover.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
+import { refuseUnnamed } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { findHost } from '../../../protocol/model/services/find.ts';
+import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';

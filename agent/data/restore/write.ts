@@ -16,11 +16,11 @@ import {
 import { basename, dirname, join, relative } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { z } from 'zod';
-import type { MeshId } from '../../../protocol/identity.ts';
-import { isVolumeName } from '../../../protocol/records/volume.ts';
-import { bytes as size } from '../../../protocol/shared/bytes.ts';
-import { isEmptyFolder } from '../../../protocol/shared/empty-folder.ts';
-import { isFolder } from '../../../protocol/shared/folder.ts';
+import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import type { MeshId } from '../../../protocol/base/identity.ts';
+import { bytes as size } from '../../../protocol/base/text/bytes.ts';
+import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';
 import { freshFolder } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';

@@ -1,5 +1,5 @@
 /** Carries out the actions that the core has for standby copies. */
-import type { StandbyAction } from '../../../protocol/contract/standby.ts';
+import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
 import { lastWriteIn, setAside } from './aside.ts';
 import { expectSameFolder } from './folders.ts';

@@ -1,10 +1,11 @@
 /** Asks the hosts of standbys for the times of their copies. The records tell only whether a copy is late, so that a sync writes no row. */
-import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
-import { standbyOf, volumesWithStandby } from '../../../protocol/data/standby/info.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { isoText, LAST_DATE_MS } from '../../../protocol/time.ts';
-import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
-import { integer, list, object } from '../../../protocol/wire/shape.ts';
+
+import { standbyOf, volumesWithStandby } from '../../../protocol/auction/standby/info.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { isoText, LAST_DATE_MS } from '../../../protocol/base/time.ts';
+import { integer, list, object } from '../../../protocol/base/wire/shape.ts';
+import type { StandbyTimes } from '../../../protocol/control/whatif/standbys.ts';
 import { answersOf } from '../../between/calls/ask-hosts.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
 import { MAX_VOLUMES, volumeName } from '../volumes/call-volumes.ts';

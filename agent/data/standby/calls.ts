@@ -1,7 +1,7 @@
 /** The calls `standby` and `removeStandby`: take the syncs of a volume's owner, and delete a standby. */
 
-import { whyNotAccepted } from '../../../protocol/data/standby/keeper.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import { whyNotAccepted } from '../../../protocol/auction/standby/keeper.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { refuse } from '../../between/calls/opening.ts';
 import { order } from '../../between/calls/order.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

@@ -1,6 +1,6 @@
 /** Keeps a standby whose owner now has another folder, as when its task has begun anew on a disk that is not mounted (rule F6). */
-import { sourceOf } from '../../../protocol/data/standby/sets.ts';
-import { object, text } from '../../../protocol/wire/shape.ts';
+import { sourceOf } from '../../../protocol/auction/standby/sets.ts';
+import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';

@@ -1,5 +1,5 @@
 /** Lists the whole standbys on this host's disk. */
-import type { HeldCopy } from '../../../protocol/contract/standby.ts';
+import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
 import { listMirrors } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';
 import { type Origin, originIn } from './origin.ts';

@@ -1,6 +1,6 @@
 /** Puts a standby or a set-aside volume into the place of its volume, at a takeover. */
 import { existsSync, readFileSync } from 'node:fs';
-import type { StandbyAction } from '../../../protocol/contract/standby.ts';
+import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { installMirror } from '../mirror/copies.ts';
 import { hasVolume, setAside } from './aside.ts';

@@ -1,7 +1,7 @@
 /** The memory of one agent about standby copies. A host without any has no timer and no child for them. */
 import { join } from 'node:path';
-import type { HeldCopy } from '../../../protocol/contract/standby.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { Core } from '../../loop/core.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';

@@ -1,8 +1,8 @@
 /** The note that is stored with a standby: the host, the line and the folders that it was made from (rule F6). */
 
 import { type BigIntStats, lstatSync, readFileSync } from 'node:fs';
-import type { HeldCopy } from '../../../protocol/contract/standby.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { emptiness } from '../../drivers/engine/folders.ts';
 import { beside, formerOf } from '../../drivers/engine/replace-folder.ts';
 

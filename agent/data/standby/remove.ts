@@ -1,6 +1,6 @@
 /** Deletes the standby copies of a volume, for `volume rm`. */
-import type { StandbyCopy, VolumeInfo } from '../../../protocol/contract/volume-info.ts';
-import { planOf, takeoverAdvice } from '../../../protocol/data/volumes/standbys.ts';
+import type { StandbyCopy, VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
+import { planOf, takeoverAdvice } from '../../../protocol/model/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
 import type { Asked } from '../../between/calls/ask-hosts.ts';

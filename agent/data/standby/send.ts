@@ -1,6 +1,6 @@
 /** Copies this host's volumes to the hosts of their standbys, again and again. */
 
-import type { StandbySend } from '../../../protocol/contract/standby.ts';
+import type { StandbySend } from '../../../protocol/base/contract/standby.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';

@@ -1,5 +1,5 @@
 /** Deletes first copies that never became whole, once this host is no longer their keeper. The core knows only of whole ones. */
-import { planOf } from '../../../protocol/data/volumes/standbys.ts';
+import { planOf } from '../../../protocol/model/volumes/standbys.ts';
 import { listMirrors, removeMirror } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';
 

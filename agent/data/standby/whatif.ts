@@ -1,11 +1,11 @@
 /** Asks the core what the loss or the drain of hosts would do. The hosts first tell which images and standby copies they have. */
 import { setImmediate } from 'node:timers/promises';
-import type { WhatIf } from '../../../protocol/contract/whatif.ts';
-import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
-import { whatIf } from '../../../protocol/whatif/answer.ts';
-import { type ImageCopies, imagesToFind } from '../../../protocol/whatif/images.ts';
-import type { Steps } from '../../../protocol/whatif/place.ts';
-import type { Question } from '../../../protocol/whatif/trial.ts';
+import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import { whatIf } from '../../../protocol/control/whatif/answer.ts';
+import { type ImageCopies, imagesToFind } from '../../../protocol/control/whatif/images.ts';
+import type { Steps } from '../../../protocol/control/whatif/place.ts';
+import type { Question } from '../../../protocol/control/whatif/trial.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { MAX_IMAGES, platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';

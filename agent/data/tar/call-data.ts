@@ -1,6 +1,6 @@
 /** The call `volumeData`: reads or writes the files of a volume on another host. */
 
-import { flag, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { flag, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { type Carrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { remoteSession } from '../../between/calls/exec.ts';
 import type { Peer } from '../../between/calls/opening.ts';

@@ -2,11 +2,11 @@
 import { execFile } from 'node:child_process';
 import { existsSync, renameSync, statfsSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { asideName, copyBack } from '../../../protocol/data/volumes/aside.ts';
-import { isOnEachHost } from '../../../protocol/data/volumes/known.ts';
-import { hostWord } from '../../../protocol/membership/view.ts';
-import { isFolder } from '../../../protocol/shared/folder.ts';
-import { shellWord } from '../../../protocol/shared/shell-word.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { hostWord } from '../../../protocol/membership/verdict/view.ts';
+import { asideName, copyBack } from '../../../protocol/model/volumes/aside.ts';
+import { isOnEachHost } from '../../../protocol/model/volumes/known.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';

@@ -6,10 +6,10 @@
 import { readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineEvent } from '../../../protocol/engine.ts';
-import { isFolder } from '../../../protocol/shared/folder.ts';
-import { shellWord } from '../../../protocol/shared/shell-word.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import type { EngineEvent } from '../../../protocol/base/engine.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
 import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';

@@ -1,6 +1,6 @@
 /** The calls `folders` and `acceptFolder`: the bind mounts of another host, and an operator's word that a new folder counts (rule D25). */
-import type { HostId } from '../../../protocol/identity.ts';
-import { flag, list, object, oneOf, text } from '../../../protocol/wire/shape.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { flag, list, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { answers } from '../../base/system/mounts.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';

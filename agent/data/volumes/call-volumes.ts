@@ -1,7 +1,6 @@
 /** The calls `volumes` and `removeVolume`: look up or delete volumes on another host. */
-import type { VolumePause } from '../../../protocol/contract/volume-info.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { isVolumeName } from '../../../protocol/records/volume.ts';
+import type { VolumePause } from '../../../protocol/base/contract/volume-info.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import {
   type Check,
   flag,
@@ -12,7 +11,8 @@ import {
   optional,
   ShapeError,
   text,
-} from '../../../protocol/wire/shape.ts';
+} from '../../../protocol/base/wire/shape.ts';
+import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';

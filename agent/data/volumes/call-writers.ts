@@ -1,5 +1,5 @@
 /** The call `writers`: the running containers of another host that write some volumes. */
-import { flag, list, nullable, object, text } from '../../../protocol/wire/shape.ts';
+import { flag, list, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import { question } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { MAX_VOLUMES, volumeName } from './call-volumes.ts';

@@ -1,5 +1,5 @@
 /** Tells the core what a copy has achieved. */
-import type { Command } from '../../../protocol/input.ts';
+import type { Command } from '../../../protocol/base/input.ts';
 import type { Loop } from '../../loop/loop.ts';
 
 export const decide = (loop: Pick<Loop, 'command'>, command: Command): Promise<void> =>

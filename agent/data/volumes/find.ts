@@ -3,18 +3,18 @@
  * D3).
  */
 
-import { foldersOf } from '../../../protocol/data/volumes/folders.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { serviceNamed } from '../../../protocol/model/services/find.ts';
+import { foldersOf } from '../../../protocol/model/volumes/folders.ts';
 import {
   externalToFind,
   specsAfter,
   type VolumeFindings,
   volumesDeployed,
   volumesToFind,
-} from '../../../protocol/data/volumes/search.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { liveHosts } from '../../../protocol/membership/view.ts';
-import { serviceNamed } from '../../../protocol/services/find.ts';
-import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+} from '../../../protocol/model/volumes/search.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { foldersCall } from './call-folders.ts';
 import { askVolumes, type Looking } from './call-volumes.ts';

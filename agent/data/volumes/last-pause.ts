@@ -1,5 +1,5 @@
 /** The last pause of each volume of this host, for `shoal volume ls`. It is not stored. */
-import type { VolumePause } from '../../../protocol/contract/volume-info.ts';
+import type { VolumePause } from '../../../protocol/base/contract/volume-info.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 
 const pauses = new WeakMap<Engine, Map<string, VolumePause>>();

@@ -1,12 +1,12 @@
 /** Looks for the files of a volume that a backup names. If they are not there, its tasks wait for them (rule D22). */
 import { z } from 'zod';
-import type { Located } from '../../../protocol/contract/backup.ts';
-import { isGivenUpSince, lostOn } from '../../../protocol/data/volumes/lost.ts';
-import { isUsedBy, usersOf } from '../../../protocol/data/volumes/of-slot.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostsFor } from '../../../protocol/placement/lost-data.ts';
-import { isVolumeName } from '../../../protocol/records/volume.ts';
-import type { State } from '../../../protocol/state.ts';
+import { hostsFor } from '../../../protocol/auction/placement/lost-data.ts';
+import type { Located } from '../../../protocol/base/contract/backup.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { isGivenUpSince, lostOn } from '../../../protocol/model/volumes/lost.ts';
+import { isUsedBy, usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import { readBody } from '../../features/inputs/body.ts';

@@ -1,8 +1,8 @@
 /** Decides whether copies of a volume may be deleted, and says what follows from their deletion (rule D20). */
-import type { VolumeInfo } from '../../../protocol/contract/api.ts';
-import { olderCopies, unusedSince } from '../../../protocol/data/volumes/advice.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { olderCopies, unusedSince } from '../../../protocol/model/volumes/advice.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Asked } from '../../between/calls/ask-hosts.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';

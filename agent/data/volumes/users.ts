@@ -1,15 +1,16 @@
 /** Finds the tasks that use a volume. */
-import type { RestoredTask } from '../../../protocol/contract/sessions.ts';
-import { lostVolumesOf } from '../../../protocol/data/volumes/lost.ts';
-import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/data/volumes/of-slot.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { isOneOff } from '../../../protocol/placement/one-off.ts';
-import { isWantedIn } from '../../../protocol/placement/rollout-rows.ts';
-import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
-import { isGlobal } from '../../../protocol/services/read.ts';
-import { type Slot, slotIndex, slotService } from '../../../protocol/slot.ts';
-import type { State } from '../../../protocol/state.ts';
+
+import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import { isWantedIn } from '../../../protocol/auction/placement/rollout-rows.ts';
+import { desiredSlots, publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import type { RestoredTask } from '../../../protocol/base/contract/sessions.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { isGlobal } from '../../../protocol/model/services/read.ts';
+import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
+import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
 
 /** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
 export const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>

@@ -1,7 +1,7 @@
 /** Sends one query to the upstreams in turn, within a time limit. */
-import { type Finding, readFinding } from '../../../protocol/naming/finding.ts';
-import { ns } from '../../../protocol/naming/types/ns.ts';
-import { CLASS_IN, HEADER_BYTES, OPT_BYTES, RCODE, writeOpt } from '../../../protocol/naming/wire.ts';
+import { type Finding, readFinding } from '../../../protocol/network/dns/finding.ts';
+import { ns } from '../../../protocol/network/dns/types/ns.ts';
+import { CLASS_IN, HEADER_BYTES, OPT_BYTES, RCODE, writeOpt } from '../../../protocol/network/dns/wire.ts';
 import { exchangeTcp, exchangeUdp, isTruncated, outgoing, rcodeOf } from './exchange.ts';
 import type { DnsAddress } from './messages.ts';
 

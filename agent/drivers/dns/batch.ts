@@ -3,7 +3,7 @@
  * needs Linux and koffi's binary to call the C library.
  */
 import { getSystemErrorName } from 'node:util';
-import { MAX_UDP_BYTES } from '../../../protocol/naming/wire.ts';
+import { MAX_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
 import { AF_INET, Datagrams, HEADER, nameOf } from './datagrams.ts';
 import type { DnsAddress } from './messages.ts';
 

@@ -1,5 +1,5 @@
 /** Caches the upstreams' answers for their TTL, and a little longer in case no upstream answers. */
-import type { Finding } from '../../../protocol/naming/finding.ts';
+import type { Finding } from '../../../protocol/network/dns/finding.ts';
 
 /** An old answer is better than none, but only for a short time (RFC 8767). */
 const MAX_STALE_SECONDS = 30;

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
-import { HEADER_BYTES, RCODE, readUint16 } from '../../../protocol/naming/wire.ts';
+import { HEADER_BYTES, RCODE, readUint16 } from '../../../protocol/network/dns/wire.ts';
 import { createDeframer, frame } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
 

@@ -1,8 +1,14 @@
 /** Answers names outside the mesh from the cache, else from the upstreams. Equal questions are asked once. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Finding, questionEndOf, REASON, tell, tellFailure } from '../../../protocol/naming/finding.ts';
-import { lowerCase } from '../../../protocol/naming/name.ts';
-import { FLAG, HEADER_BYTES, readEdns } from '../../../protocol/naming/wire.ts';
+import {
+  type Finding,
+  questionEndOf,
+  REASON,
+  tell,
+  tellFailure,
+} from '../../../protocol/network/dns/finding.ts';
+import { lowerCase } from '../../../protocol/network/dns/name.ts';
+import { FLAG, HEADER_BYTES, readEdns } from '../../../protocol/network/dns/wire.ts';
 import { type Asked, answersAtAll, askInTurn, isFinal } from './ask.ts';
 import { createCache } from './cache.ts';
 import type { DnsAddress } from './messages.ts';

@@ -1,5 +1,5 @@
 /** Holds the questions that a new agent cannot answer yet, for containers that have no other agent to ask (rule N13). */
-import { RCODE } from '../../../protocol/naming/wire.ts';
+import { RCODE } from '../../../protocol/network/dns/wire.ts';
 import type { Respond } from './respond.ts';
 
 export const WAIT_S = 10;

@@ -1,6 +1,6 @@
 /** Messages between the main thread and the DNS thread. */
-import type { HostId } from '../../../protocol/identity.ts';
-import type { ZoneDelta } from '../../../protocol/naming/zone-view.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
 import type { DnsWords } from './counters.ts';
 
 export interface DnsAddress {

@@ -1,8 +1,9 @@
 /** Answers a packet of any socket, from the zone or by the forwarder. */
-import { answer, type Transport } from '../../../protocol/naming/answer.ts';
-import { emptied, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/naming/wire.ts';
-import type { Zone } from '../../../protocol/naming/zone.ts';
-import { isLoopback } from '../../../protocol/services/options/dns.ts';
+
+import { isLoopback } from '../../../protocol/model/services/options/dns.ts';
+import { answer, type Transport } from '../../../protocol/network/dns/answer.ts';
+import { emptied, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
+import type { Zone } from '../../../protocol/network/dns/zone.ts';
 import { countOutcome, type Outcome } from './counters.ts';
 import { createForwarder, type Forwarder } from './forward.ts';
 import type { DnsAddress, WorkerSettings } from './messages.ts';

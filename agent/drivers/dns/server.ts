@@ -1,14 +1,14 @@
 /** The main thread's side of DNS: keeps the zone, sends it to the DNS thread, and replaces that thread when it dies. */
 
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import {
   applyDelta,
   createZone,
   setLocalSubnets,
   wholeZone,
   type Zone,
-} from '../../../protocol/naming/zone.ts';
-import type { ZoneDelta } from '../../../protocol/naming/zone-view.ts';
+} from '../../../protocol/network/dns/zone.ts';
+import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { doubled } from '../../base/waiting.ts';
 import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from './counters.ts';

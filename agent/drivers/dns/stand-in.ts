@@ -2,7 +2,7 @@
  * Answers from the main thread until a new DNS thread is ready. Only UDP is served, which nearly all clients use.
  * This module is loaded on demand, so that the agent does not keep the DNS code in memory twice.
  */
-import type { Zone } from '../../../protocol/naming/zone.ts';
+import type { Zone } from '../../../protocol/network/dns/zone.ts';
 import type { DnsAddress, WorkerSettings } from './messages.ts';
 import { answeringFrom } from './respond.ts';
 import { openUdp } from './udp.ts';

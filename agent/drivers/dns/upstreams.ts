@@ -1,7 +1,7 @@
 /** Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server. */
 import { readFileSync, statSync } from 'node:fs';
 import { BlockList, isIP, isIPv6 } from 'node:net';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { DnsAddress } from './messages.ts';
 
 const DNS_PORT = 53;

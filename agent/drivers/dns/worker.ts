@@ -1,6 +1,6 @@
 /** The DNS thread: it owns the sockets and a copy of the zone, so that nothing the agent does delays an answer. */
 import { type MessagePort, parentPort } from 'node:worker_threads';
-import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/naming/zone.ts';
+import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
 import { createBatch } from './batch.ts';
 import { holdFor } from './hold.ts';
 import { listenAll } from './listen.ts';

@@ -5,8 +5,8 @@ import type {
   EngineOp,
   FolderFindings,
   Writer,
-} from '../../../protocol/engine.ts';
-import type { TagFinding, TagQuery } from '../../../protocol/queries/tags.ts';
+} from '../../../protocol/base/engine.ts';
+import type { TagFinding, TagQuery } from '../../../protocol/views/queries/tags.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Counters } from './counters.ts';
 import type { DockerTarget } from './docker/connection.ts';

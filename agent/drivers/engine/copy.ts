@@ -2,7 +2,7 @@
  * Copying files from and to a container. Engines offer a copy as an exec session whose input or output is a tar
  * archive.
  */
-import type { FileInfo } from '../../../protocol/contract/api.ts';
+import type { FileInfo } from '../../../protocol/base/contract/api.ts';
 import type { ExecSession } from './exec.ts';
 
 export interface CopyOptions {

@@ -1,4 +1,9 @@
-import type { Confinement, EngineEvent, EngineInfo, ObservedContainer } from '../../../protocol/engine.ts';
+import type {
+  Confinement,
+  EngineEvent,
+  EngineInfo,
+  ObservedContainer,
+} from '../../../protocol/base/engine.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';

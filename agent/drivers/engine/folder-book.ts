@@ -1,8 +1,8 @@
 /** Remembers on disk which file or folder each bind mount has led to, so that no task gets another one unnoticed (rule D25). */
 import { mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import type { FolderPlan, StaleFolder } from '../../../protocol/engine.ts';
-import { shellWord } from '../../../protocol/shared/shell-word.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import type { FolderPlan, StaleFolder } from '../../../protocol/base/engine.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { writeStateFile } from '../../base/state-file.ts';
 import { answers, mountOf, presentMounts } from '../../base/system/mounts.ts';
 import { StartBlocked } from './contract.ts';

@@ -1,7 +1,7 @@
 /** Host folders that tasks write to through bind mounts. */
 import { existsSync, mkdirSync, opendirSync, statSync } from 'node:fs';
-import { isEmptyFolder } from '../../../protocol/shared/empty-folder.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import type { StoredVolume } from './contract.ts';
 import { missingVolume } from './missing-volume.ts';
 import { mendFolder } from './replace-folder.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { cpus, freemem, totalmem } from 'node:os';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 /** Load of the whole host, 0 to 1000 each: CPU of all cores since the last call, and memory that is not available. */
 export interface Usage {

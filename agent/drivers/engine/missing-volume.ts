@@ -1,6 +1,6 @@
-import { isFolder } from '../../../protocol/shared/folder.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 
-/** The error of a start whose volume is gone: an empty replacement would hide the loss (rule D2). `protocol/data/volumes/advice.ts` adds what to do. */
+/** The error of a start whose volume is gone: an empty replacement would hide the loss (rule D2). `protocol/model/volumes/advice.ts` adds what to do. */
 export const missingVolume = (name: string): string =>
   `${isFolder(name) ? 'bind mount' : 'volume'} ${name} is missing: is its disk mounted?`;
 

@@ -1,5 +1,5 @@
 import { platform } from 'node:os';
-import type { EngineEvent, EngineOp } from '../../../protocol/engine.ts';
+import type { EngineEvent, EngineOp } from '../../../protocol/base/engine.ts';
 import type { Engine } from './contract.ts';
 import { usageReader } from './host-usage.ts';
 import { dockerArch } from './process/identity.ts';

@@ -5,7 +5,7 @@ import type {
   ObservedContainer,
   PullPolicy,
   Requirement,
-} from '../../../protocol/engine.ts';
+} from '../../../protocol/base/engine.ts';
 import { type Semaphore, semaphore } from '../../base/semaphore.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';

@@ -1,4 +1,4 @@
-import type { ClaimId, ContainerPlan, ObservedContainer } from '../../../protocol/engine.ts';
+import type { ClaimId, ContainerPlan, ObservedContainer } from '../../../protocol/base/engine.ts';
 import {
   CHECK_LABEL,
   CLAIM_LABEL,
@@ -6,7 +6,7 @@ import {
   HOST_LABEL,
   JOINED_LABEL,
   MESH_LABEL,
-} from '../../../protocol/shared/labels.ts';
+} from '../../../protocol/base/formats/labels.ts';
 
 /** Owner of containers. Several agents, also of several meshes, may share one engine. */
 export interface Owner {

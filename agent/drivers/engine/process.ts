@@ -1,6 +1,6 @@
 import { platform } from 'node:os';
 import { resolve } from 'node:path';
-import type { EngineEvent } from '../../../protocol/engine.ts';
+import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
 import type { Engine, EngineSetup, LogLine, LogOptions } from './contract.ts';

@@ -1,4 +1,4 @@
-import type { ClaimId, EngineEvent, ObservedContainer } from '../../../protocol/engine.ts';
+import type { ClaimId, EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 
 /**
  * Puts events in order and drops duplicates. While an inventory is taken, all other events wait. Otherwise a

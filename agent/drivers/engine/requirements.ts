@@ -1,9 +1,9 @@
 /** Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs, runtimes and platforms. */
 
 import { stat } from 'node:fs/promises';
-import type { Requirement } from '../../../protocol/engine.ts';
-import { partsOfMount } from '../../../protocol/services/shared-folders.ts';
-import { emulatorNames, type Machine, runsOn } from '../../../protocol/shared/platform.ts';
+import type { Requirement } from '../../../protocol/base/engine.ts';
+import { emulatorNames, type Machine, runsOn } from '../../../protocol/base/formats/platform.ts';
+import { partsOfMount } from '../../../protocol/model/services/shared-folders.ts';
 import { answers } from '../../base/system/mounts.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { hasSharedFolder } from './shared-folder.ts';

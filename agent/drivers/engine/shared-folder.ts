@@ -1,7 +1,7 @@
 /** Tells a folder that all hosts share from the bare folder under its mount point (rule D26). */
 import { realpathSync } from 'node:fs';
-import { isServerType } from '../../../protocol/shared/folder.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isServerType } from '../../../protocol/base/formats/folder.ts';
 import { mountOf, plannedMounts } from '../../base/system/mounts.ts';
 
 /** `point`: where other hosts have it mounted; `/`: nowhere. */

@@ -1,10 +1,10 @@
 /** Reads configs, secrets and logins from the core when the engine needs them. */
 
-import type { HostId } from '../../../protocol/identity.ts';
-import { readContent } from '../../../protocol/objects/files/content.ts';
-import { read } from '../../../protocol/objects/store.ts';
-import { login } from '../../../protocol/objects/types/login.ts';
-import type { ReadState } from '../../../protocol/state.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { ReadState } from '../../../protocol/base/state.ts';
+import { readContent } from '../../../protocol/model/objects/files/content.ts';
+import { read } from '../../../protocol/model/objects/store.ts';
+import { login } from '../../../protocol/model/objects/types/login.ts';
 import type { Settings } from '../../base/settings.ts';
 import { memoryFolder } from './memory.ts';
 import type { FilePlaces } from './with-files.ts';

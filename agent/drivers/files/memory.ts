@@ -1,7 +1,7 @@
 /** Finds a folder on a tmpfs or ramfs of this host, where secrets may be stored in plain text. */
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 const TMPFS = 0x01021994;
 const RAMFS = 0x858458f6;

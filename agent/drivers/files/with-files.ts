@@ -5,8 +5,8 @@
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/engine.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/base/engine.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { rootOf, snapText } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';

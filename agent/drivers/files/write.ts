@@ -1,8 +1,8 @@
 /** Writes a config or secret to the folder of one container. */
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FilePlan } from '../../../protocol/engine.ts';
-import { unpackFolder } from '../../../protocol/files/folder.ts';
+import type { FilePlan } from '../../../protocol/base/engine.ts';
+import { unpackFolder } from '../../../protocol/model/files/folder.ts';
 
 export interface FileContent {
   bytes: Uint8Array;

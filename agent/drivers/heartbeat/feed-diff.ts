@@ -2,8 +2,9 @@
  * Finds the changes of a feed that must be sent to the worker. Most feeds change only the digest, which the worker
  * reads from shared memory.
  */
-import type { HeartbeatFeed, HeartbeatPeer } from '../../../protocol/heartbeat/types.ts';
-import { sameValue } from '../../../protocol/wire/same.ts';
+
+import { sameValue } from '../../../protocol/base/wire/same.ts';
+import type { HeartbeatFeed, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
 import type { WorkerFeed } from './messages.ts';
 
 export interface FeedDiff {

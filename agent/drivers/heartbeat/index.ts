@@ -2,10 +2,14 @@
 
 import { isIP } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { DEFAULTS } from '../../../protocol/config.ts';
-import type { HeartbeatCounters, HeartbeatTunables } from '../../../protocol/heartbeat/machine.ts';
-import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatReport } from '../../../protocol/heartbeat/types.ts';
-import type { Address } from '../../../protocol/identity.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
+import type { HeartbeatCounters, HeartbeatTunables } from '../../../protocol/membership/heartbeat/machine.ts';
+import type {
+  HeartbeatFeed,
+  HeartbeatIdentity,
+  HeartbeatReport,
+} from '../../../protocol/membership/heartbeat/types.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { createFeedDiff } from './feed-diff.ts';
 import type { FromWorker, WorkerStart } from './messages.ts';

@@ -8,9 +8,9 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto';
-import { TAG_BYTES } from '../../../protocol/heartbeat/packet.ts';
-import type { HeartbeatIdentity, PairMac } from '../../../protocol/heartbeat/types.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
+import type { HeartbeatIdentity, PairMac } from '../../../protocol/membership/heartbeat/types.ts';
 
 /** DER headers (RFC 8410) that turn 32 raw bytes into a key that Node can read. */
 const PRIVATE_HEADER = Buffer.from('302e020100300506032b656e04220420', 'hex');

@@ -1,8 +1,12 @@
 /** Messages between the main thread and the heartbeat worker. */
 
-import type { HeartbeatTunables } from '../../../protocol/heartbeat/machine.ts';
-import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatReport } from '../../../protocol/heartbeat/types.ts';
-import type { Address } from '../../../protocol/identity.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
+import type { HeartbeatTunables } from '../../../protocol/membership/heartbeat/machine.ts';
+import type {
+  HeartbeatFeed,
+  HeartbeatIdentity,
+  HeartbeatReport,
+} from '../../../protocol/membership/heartbeat/types.ts';
 import type { SharedWords } from './shared.ts';
 
 export interface WorkerStart {

@@ -2,9 +2,10 @@
  * Memory shared by the main thread and the heartbeat worker. The memory outlives a worker. All times in it are
  * milliseconds of the same clock.
  */
-import type { HeartbeatCounters } from '../../../protocol/heartbeat/machine.ts';
-import type { Digest } from '../../../protocol/heartbeat/types.ts';
-import type { Millis } from '../../../protocol/time.ts';
+
+import type { Millis } from '../../../protocol/base/time.ts';
+import type { HeartbeatCounters } from '../../../protocol/membership/heartbeat/machine.ts';
+import type { Digest } from '../../../protocol/membership/heartbeat/types.ts';
 
 const COUNTERS = [
   'sent',

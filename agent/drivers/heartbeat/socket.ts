@@ -1,7 +1,7 @@
 /** Opens a UDP socket for numeric addresses. On an IPv6 wildcard address it also serves IPv4. */
 import { createSocket, type SocketOptions } from 'node:dgram';
 import { isIP, isIPv4 } from 'node:net';
-import type { Address } from '../../../protocol/identity.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
 
 const MAPPED = '::ffff:';
 

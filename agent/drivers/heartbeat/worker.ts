@@ -1,7 +1,7 @@
 /** The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does delays it. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { createHeartbeat, stepHeartbeat } from '../../../protocol/heartbeat/machine.ts';
-import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/heartbeat/types.ts';
+import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
+import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
 import { createPairKeys } from './keys.ts';
 import type { FromWorker, WorkerFeed, WorkerStart } from './messages.ts';
 import { raiseThreadPriority } from './priority.ts';

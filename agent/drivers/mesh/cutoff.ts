@@ -3,7 +3,7 @@
  * handshake: its short link carries only messages, so that the core can tell it of its removal.
  */
 import type { Connection } from '@libp2p/interface';
-import type { Certificate } from '../../../protocol/trust/certificate.ts';
+import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
 import type { Link, LinkTable } from './links.ts';
 
 /** `void`: a stranger whose chain rests on a removed host */

@@ -1,6 +1,6 @@
 /** Dials a member whose id is not known yet, as that of an invite, and says in one line why that has failed. */
 import type { Connection } from '@libp2p/interface';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { doubled } from '../../base/waiting.ts';
 import { toMultiaddr } from './address.ts';
 import { FIRST_MS, MAX_MS } from './limits.ts';

@@ -1,8 +1,8 @@
 /** Keeps connections to the ring neighbours, and connects to other hosts on demand. */
 
 import type { Connection, Stream } from '@libp2p/interface';
-import type { LinkTarget } from '../../../protocol/effect.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { LinkTarget } from '../../../protocol/base/effect.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { doubled } from '../../base/waiting.ts';
 import { FIRST_MS, MAX_MS } from './limits.ts';

@@ -3,7 +3,7 @@
  * about ten times a busy mesh's needs (rule R16). Excess messages are neither read nor relayed; repair delivers
  * their rows later.
  */
-import { type Allowance, type Budget, spend } from '../../../protocol/budget.ts';
+import { type Allowance, type Budget, spend } from '../../../protocol/base/budget.ts';
 
 const BYTES: Allowance = { perSecond: 2 * 1024 * 1024, atOnce: 8 * 1024 * 1024 };
 const MESSAGES: Allowance = { perSecond: 400, atOnce: 2_000 };

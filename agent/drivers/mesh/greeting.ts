@@ -4,10 +4,10 @@
  * connection, and a host that restarts replaces its old connection.
  */
 
-import { ADMISSION_BYTES, MAX_ADMISSIONS } from '../../../protocol/invites/admission.ts';
-import { escapeBreaks } from '../../../protocol/shared/line-breaks.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { bytes, list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { escapeBreaks } from '../../../protocol/base/text/line-breaks.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import { bytes, list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { ADMISSION_BYTES, MAX_ADMISSIONS } from '../../../protocol/control/invites/admission.ts';
 import type { CallStream } from './frame-stream.ts';
 
 export const GREETING_PROTOCOL = '/shoal/certificate/1';

@@ -4,8 +4,8 @@
  */
 
 import type { Connection } from '@libp2p/interface';
-import type { HostId } from '../../../protocol/identity.ts';
-import type { Certificate } from '../../../protocol/trust/certificate.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
 import type { Outcome } from './greeting.ts';
 import { handshakeMs, type Lives } from './limits.ts';
 

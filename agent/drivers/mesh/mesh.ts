@@ -4,10 +4,10 @@
  */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
-import type { LinkTarget } from '../../../protocol/effect.ts';
-import type { Address, HostId, MeshId } from '../../../protocol/identity.ts';
-import type { Certificate } from '../../../protocol/trust/certificate.ts';
-import type { Crypto } from '../../../protocol/trust/crypto.ts';
+import type { LinkTarget } from '../../../protocol/base/effect.ts';
+import type { Address, HostId, MeshId } from '../../../protocol/base/identity.ts';
+import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
+import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { boundUnread, countedCall } from './call-streams.ts';

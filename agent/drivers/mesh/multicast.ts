@@ -3,7 +3,7 @@
  * does not work.
  */
 import { createSocket, type Socket } from 'node:dgram';
-import { type Budget, spend } from '../../../protocol/budget.ts';
+import { type Budget, spend } from '../../../protocol/base/budget.ts';
 
 /**
  * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a kernel

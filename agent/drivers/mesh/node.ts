@@ -4,7 +4,7 @@ import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import type { Libp2p } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { createLibp2p } from 'libp2p';
-import type { Address, MeshId } from '../../../protocol/identity.ts';
+import type { Address, MeshId } from '../../../protocol/base/identity.ts';
 import { toMultiaddr } from './address.ts';
 import { type Gossip, introduction } from './gossip.ts';
 import { type Lives, limitHandshakes, MAX_MS } from './limits.ts';

@@ -3,7 +3,7 @@
  * other host.
  */
 import type { Stream } from '@libp2p/interface';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { frame, MAX_FRAME_BYTES, roomFor } from './frame-stream.ts';
 import type { Link } from './links.ts';

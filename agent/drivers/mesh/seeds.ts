@@ -1,6 +1,6 @@
 /** Resolves the names given with `--seed`, and dials the members at their current addresses. */
 import { lookup } from 'node:dns/promises';
-import type { Address } from '../../../protocol/identity.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 
 export interface Seeds {

@@ -1,12 +1,12 @@
 /** Answers the mesh's questions about peers from the core's rows, and looks for the hosts that this host has removed (rule T2). */
 
+import type { ReadState, State } from '../../../protocol/base/state.ts';
 import { removedTargets } from '../../../protocol/gossip/removed.ts';
-import { isRevoked, restsOnRevoked } from '../../../protocol/membership/revoked.ts';
-import { addressOf, hostState, knownHosts } from '../../../protocol/membership/view.ts';
-import { removedHosts } from '../../../protocol/records/merge.ts';
-import type { ReadState, State } from '../../../protocol/state.ts';
-import type { Certificate } from '../../../protocol/trust/certificate.ts';
-import { keyId } from '../../../protocol/trust/crypto.ts';
+import { isRevoked, restsOnRevoked } from '../../../protocol/membership/verdict/revoked.ts';
+import { addressOf, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { removedHosts } from '../../../protocol/rows/records/merge.ts';
+import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Standing } from './cutoff.ts';
 import type { Mesh } from './mesh.ts';

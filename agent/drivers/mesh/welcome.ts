@@ -1,16 +1,16 @@
 /** Runs the handshake on every new connection and checks the peer's certificate. */
 
 import type { Connection, Stream } from '@libp2p/interface';
-import { type Budget, spend } from '../../../protocol/budget.ts';
-import type { HostId, MeshId } from '../../../protocol/identity.ts';
+import { type Budget, spend } from '../../../protocol/base/budget.ts';
+import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
   type Certificate,
   decodeChain,
   encodeChain,
   sameBytes,
   verifyChain,
-} from '../../../protocol/trust/certificate.ts';
-import type { Crypto } from '../../../protocol/trust/crypto.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 import { createCallStream } from './frame-stream.ts';
 import { GREETING_PROTOCOL, type Greeting, greetAsDialer, greetAsListener, type Judge } from './greeting.ts';
 import { handshakeMs } from './limits.ts';

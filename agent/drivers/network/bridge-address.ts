@@ -1,5 +1,5 @@
 /** Finds the Docker bridge of this host's containers, and the host's address there. */
-import { ipv4Bytes, parseIpv4 } from '../../../protocol/addresses/subnet.ts';
+import { ipv4Bytes, parseIpv4 } from '../../../protocol/base/addresses/subnet.ts';
 import { BRIDGES } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
 

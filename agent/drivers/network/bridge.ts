@@ -1,9 +1,9 @@
 /** Keeps the Docker network of this host's block, to which the mesh's containers are attached. */
 
 import { readFile } from 'node:fs/promises';
-import { addressIn, type Block, blockText, blockWith } from '../../../protocol/addresses/range.ts';
-import type { HostNetwork } from '../../../protocol/network/state.ts';
-import { BRIDGE_LABEL } from '../../../protocol/shared/labels.ts';
+import { addressIn, type Block, blockText, blockWith } from '../../../protocol/base/addresses/range.ts';
+import { BRIDGE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { HostNetwork } from '../../../protocol/network/overlay/state.ts';
 import { BRIDGES } from '../../base/system/link-names.ts';
 import { withBody } from '../engine/docker/client.ts';
 import { CallFailed, type Connection, isStatus } from '../engine/docker/connection.ts';

@@ -1,11 +1,11 @@
 /** Checks the network from one host: its own faults, and which hosts it reaches. */
 
 import { readFileSync } from 'node:fs';
-import { addressIn } from '../../../protocol/addresses/range.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { addressOf } from '../../../protocol/membership/view.ts';
-import { blockOf } from '../../../protocol/services/leases.ts';
-import type { State } from '../../../protocol/state.ts';
+import { addressIn } from '../../../protocol/base/addresses/range.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { addressOf } from '../../../protocol/membership/verdict/view.ts';
+import { blockOf } from '../../../protocol/model/leases.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { askEcho, type Echo, type Echoed, openEcho } from './echo.ts';

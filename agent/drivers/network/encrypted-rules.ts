@@ -1,6 +1,6 @@
 /** The firewall's rules for an encrypted network: only the tunnel's packets pass WireGuard, and no packet of a container leaves beside it (rule X3). */
-import { addressIn } from '../../../protocol/addresses/range.ts';
-import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/plan.ts';
+import { addressIn } from '../../../protocol/base/addresses/range.ts';
+import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { DEVICES, quoted, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
 import { BLOCK, setOf } from './nft-text.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
-import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Settings } from '../../base/settings.ts';
 import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
 import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';

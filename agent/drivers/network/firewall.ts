@@ -3,9 +3,9 @@
  * any chain is final; `base/system/firewall-openings.ts` accepts packets that other rules would drop.
  */
 
-import { addressIn, blockText } from '../../../protocol/addresses/range.ts';
-import { METRICS_PORT } from '../../../protocol/contract/names.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { addressIn, blockText } from '../../../protocol/base/addresses/range.ts';
+import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
   DEVICES,

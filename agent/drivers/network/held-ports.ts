@@ -5,7 +5,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import type { Entry } from '../../../protocol/network/entries.ts';
+import type { Entry } from '../../../protocol/network/overlay/entries.ts';
 import { holderText } from '../../base/system/port-holder.ts';
 
 type Port = Pick<Entry, 'protocol' | 'port'>;

@@ -6,7 +6,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { Tuple } from './conntrack.ts';
 import { AF_INET, openRawSocket } from './raw-socket.ts';
 

@@ -1,7 +1,7 @@
 /** Programs the kernel's firewall, tunnel and routes, if the plan has changed or another program has touched them. */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   bringLegacyOpenings,
   bringOpenings,

@@ -1,9 +1,9 @@
 /** Brings the tunnel, neighbours, forwarding entries and routes to the plan, and changes only entries that differ. */
 import { readdir, readlink } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { addressIn, type Block, blockText, touchesBlock } from '../../../protocol/addresses/range.ts';
-import { contains, parseIpv4, parseSubnet, type Subnet } from '../../../protocol/addresses/subnet.ts';
-import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/plan.ts';
+import { addressIn, type Block, blockText, touchesBlock } from '../../../protocol/base/addresses/range.ts';
+import { contains, parseIpv4, parseSubnet, type Subnet } from '../../../protocol/base/addresses/subnet.ts';
+import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { isEverywhere } from '../../base/system/address.ts';
 import {
   DEVICES,

@@ -4,10 +4,14 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Block, blockText } from '../../../protocol/addresses/range.ts';
-import { type NetworkPeer, type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
-import type { HostNetwork } from '../../../protocol/network/state.ts';
-import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { type Block, blockText } from '../../../protocol/base/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import {
+  type NetworkPeer,
+  type NetworkPlan,
+  WIREGUARD_BYTES,
+} from '../../../protocol/network/overlay/plan.ts';
+import type { HostNetwork } from '../../../protocol/network/overlay/state.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { bringOpenings, MARK } from '../../base/system/firewall-openings.ts';
 import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../../base/system/link-names.ts';

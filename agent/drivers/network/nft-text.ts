@@ -1,6 +1,6 @@
 /** Parts of rules in the language of nftables, which several of our tables use. */
-import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
-import type { Resident } from '../../../protocol/network/circles.ts';
+import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import type { Resident } from '../../../protocol/network/overlay/circles.ts';
 
 /** Deletes a table. It is added first, since deleting a missing table is an error. */
 export const emptied = (family: string, table: string): string =>

@@ -1,6 +1,6 @@
 /** Opens ports on this host for tasks anywhere: binds them, then programs the rules and the ways back. */
-import type { Entry } from '../../../protocol/network/entries.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import type { Entry } from '../../../protocol/network/overlay/entries.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { PORTS_TABLE } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';

@@ -3,8 +3,8 @@
  * the reason.
  */
 import { isIPv4 } from 'node:net';
-import { freeRange } from '../../../protocol/addresses/range.ts';
-import type { HostNetwork, NetworkConfig } from '../../../protocol/network/state.ts';
+import { freeRange } from '../../../protocol/base/addresses/range.ts';
+import type { HostNetwork, NetworkConfig } from '../../../protocol/network/overlay/state.ts';
 import type { Settings } from '../../base/settings.ts';
 import { currentAddress } from '../../base/system/address.ts';
 import { claim } from '../../base/system/claim.ts';

@@ -3,8 +3,8 @@
  * each host's agent at its address on the overlay network, where a refusal counts as an answer too.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
-import type { NetworkPeer } from '../../../protocol/network/plan.ts';
+import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { probeTcp } from '../mesh/probe.ts';
 
 const ANSWER_MS = 2_000;

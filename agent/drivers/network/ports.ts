@@ -7,10 +7,14 @@
  *
  * A packet that is on its way through these rules while they are replaced finds their maps empty. Such packets are dropped, so that TCP sends them again.
  */
-import { addressIn, blockText, blockWith } from '../../../protocol/addresses/range.ts';
-import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../../protocol/network/backends.ts';
-import type { Entry } from '../../../protocol/network/entries.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { addressIn, blockText, blockWith } from '../../../protocol/base/addresses/range.ts';
+import {
+  BACKEND_PORTS,
+  BACKEND_RANGE,
+  type LocalBackend,
+} from '../../../protocol/network/overlay/backends.ts';
+import type { Entry } from '../../../protocol/network/overlay/entries.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { BRIDGES, PORT_MARK, PORTS_TABLE, quoted, TUNNEL } from '../../base/system/link-names.ts';
 import { BLOCK, blockSetOf, elementsOf, emptied } from './nft-text.ts';
 import { numberOf } from './ways-back.ts';

@@ -6,8 +6,8 @@
  * packets take the slow path, where `firewall.ts` decides on them. Only the server's host takes the fast path: the client's host may have
  * translated the address of a service, and must then change the replies back (rule L7).
  */
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   FIRST_CLIENT_PORT,
   LOW_PORT_MARK,

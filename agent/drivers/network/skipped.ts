@@ -1,5 +1,5 @@
 /** Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so that they still apply. */
-import { contains, parseSubnet } from '../../../protocol/addresses/subnet.ts';
+import { contains, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
 import { type Chain, isOurs } from './ruleset.ts';
 
 /** Netfilter hooks on the slow path between a container and the tunnel, by nftables family. */

@@ -3,7 +3,7 @@
  * datagrams come, so flows that lead to no present task are deleted. All other flows stay with their task.
  */
 import { networkInterfaces } from 'node:os';
-import type { Entry } from '../../../protocol/network/entries.ts';
+import type { Entry } from '../../../protocol/network/overlay/entries.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { PORT_MARK } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';

@@ -1,8 +1,8 @@
 /** Keeps the tables of the firewall, the fast path and the addresses of services. They change in one transaction, so all know the same containers. */
-import type { Block } from '../../../protocol/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
-import type { Translation } from '../../../protocol/network/translations.ts';
-import { sameValue } from '../../../protocol/wire/same.ts';
+import type { Block } from '../../../protocol/base/addresses/range.ts';
+import { sameValue } from '../../../protocol/base/wire/same.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { Translation } from '../../../protocol/network/overlay/translations.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
 import { ADDRESSES_TABLE, TABLE } from '../../base/system/link-names.ts';

@@ -3,7 +3,7 @@
  * would cost more than all other work. Our own changes of links count too; the next check then finds all in order.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
 import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
 import type { RuleChanges } from './rule-changes.ts';

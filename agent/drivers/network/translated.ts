@@ -1,8 +1,8 @@
 /** The firewall's rules for connections to the addresses of services, which `translations.ts` has led to tasks (rules L5, L7). */
-import { addressIn, blockText } from '../../../protocol/addresses/range.ts';
-import { SERVICE_RANGE } from '../../../protocol/addresses/service-block.ts';
-import { ANY_PORT } from '../../../protocol/membership/endpoints.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { addressIn, blockText } from '../../../protocol/base/addresses/range.ts';
+import { SERVICE_RANGE } from '../../../protocol/base/addresses/service-block.ts';
+import { ANY_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { BRIDGES, FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted } from '../../base/system/link-names.ts';
 import { BLOCK, blockSetOf, byResident, elementsOf, setOf } from './nft-text.ts';
 

@@ -5,11 +5,11 @@
  * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a zone for such flows, and a flow
  * that is led to another task counts as a new one.
  */
-import { addressIn, type Block, blockText } from '../../../protocol/addresses/range.ts';
-import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/addresses/service-block.ts';
-import type { Translation } from '../../../protocol/network/translations.ts';
-import { hash32 } from '../../../protocol/random.ts';
-import { sameValue } from '../../../protocol/wire/same.ts';
+import { addressIn, type Block, blockText } from '../../../protocol/base/addresses/range.ts';
+import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';
+import { hash32 } from '../../../protocol/base/random.ts';
+import { sameValue } from '../../../protocol/base/wire/same.ts';
+import type { Translation } from '../../../protocol/network/overlay/translations.ts';
 import { ADDRESSES_TABLE, BRIDGES, quoted } from '../../base/system/link-names.ts';
 import { elementsOf, emptied } from './nft-text.ts';
 

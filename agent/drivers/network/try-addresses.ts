@@ -1,6 +1,6 @@
 /** Tries the addresses of services for `shoal doctor`, from the network namespaces of this host's tasks. No service gets a request. */
-import { ANY_PORT } from '../../../protocol/membership/endpoints.ts';
-import type { AddressTarget } from '../../../protocol/queries/addresses.ts';
+import { ANY_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
+import type { AddressTarget } from '../../../protocol/views/queries/addresses.ts';
 import { semaphore } from '../../base/semaphore.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { run } from '../../base/system/tools.ts';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { z } from 'zod';
-import { parseSubnet, type Subnet } from '../../../protocol/addresses/subnet.ts';
-import type { Address } from '../../../protocol/identity.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { parseSubnet, type Subnet } from '../../../protocol/base/addresses/subnet.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
 import { outwardDevice } from '../../base/system/address.ts';
 import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';

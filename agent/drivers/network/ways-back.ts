@@ -4,9 +4,9 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
-import { addressIn, type Block, blockWith, parseRange } from '../../../protocol/addresses/range.ts';
-import { BACKEND_RANGE } from '../../../protocol/network/backends.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { addressIn, type Block, blockWith, parseRange } from '../../../protocol/base/addresses/range.ts';
+import { BACKEND_RANGE } from '../../../protocol/network/overlay/backends.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
   PORT_MARK,

@@ -1,8 +1,8 @@
 /** Writes WireGuard's configuration, and reads what the device holds of it. */
 import { hkdfSync } from 'node:crypto';
-import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
-import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { publicKeyOf } from '../../base/keys/node-crypto.ts';
 
 /** Keeps the way through a NAT router open. It also makes a new peer begin the handshake at once. */

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
-import { INSTALL_TEXT } from '../../../protocol/shared/encryption.ts';
+import { INSTALL_TEXT } from '../../../protocol/base/words/encryption.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { WIREGUARD } from '../../base/system/link-names.ts';
 import { isInstalled, run, TimedOut } from '../../base/system/tools.ts';

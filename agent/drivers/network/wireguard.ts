@@ -1,10 +1,10 @@
 /** Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets travel in an encrypted network. */
 
 import { z } from 'zod';
-import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
-import { type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
-import type { HostNetwork } from '../../../protocol/network/state.ts';
-import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import { type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/overlay/plan.ts';
+import type { HostNetwork } from '../../../protocol/network/overlay/state.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { ROUTE_PROTOCOL, WIREGUARD } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';

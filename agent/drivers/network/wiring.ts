@@ -1,7 +1,7 @@
 /** Reads the devices that the fast path joins: the tunnel, the bridge of this host's block, and the links of its containers. */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
+import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
 import { DEVICES, PROBE_LINK, TUNNEL } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
 

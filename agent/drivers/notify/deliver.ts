@@ -1,5 +1,5 @@
 /** Sends one message to one target, in one try. */
-import type { AlertMessage, Target } from '../../../protocol/contract/notify.ts';
+import type { AlertMessage, Target } from '../../../protocol/base/contract/notify.ts';
 import { faultOf, Refusal } from './fault.ts';
 import { send } from './http.ts';
 import { REQUESTS } from './requests.ts';

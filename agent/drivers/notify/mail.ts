@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectByTls } from 'node:tls';
 import { createTransport } from 'nodemailer';
-import type { AlertMessage, Target } from '../../../protocol/contract/notify.ts';
+import type { AlertMessage, Target } from '../../../protocol/base/contract/notify.ts';
 import { settledWithin, within } from '../../base/waiting.ts';
 import { CONNECTING } from './connect.ts';
 import { Refusal } from './fault.ts';

@@ -1,5 +1,5 @@
 /** The HTTP request that each kind of target gets. */
-import type { AlertMessage, TargetKind } from '../../../protocol/contract/notify.ts';
+import type { AlertMessage, TargetKind } from '../../../protocol/base/contract/notify.ts';
 import type { Outgoing } from './http.ts';
 import { bodyOf, longBodyOf, titleOf } from './text.ts';
 

@@ -1,5 +1,5 @@
 /** Makes a target of what an operator has given. No message repeats the address. */
-import type { Target, TargetKind } from '../../../protocol/contract/notify.ts';
+import type { Target, TargetKind } from '../../../protocol/base/contract/notify.ts';
 
 const WATCHER_MS = 60_000;
 /** Only the address itself, so that no name, list or line break gets into a header. */

@@ -1,6 +1,6 @@
 /** Words a message for people, within the length that its receiver takes. */
-import type { AlertItem, AlertMessage } from '../../../protocol/contract/notify.ts';
-import { shorten } from '../../../protocol/shared/shorten.ts';
+import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
+import { shorten } from '../../../protocol/base/text/shorten.ts';
 
 const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;

@@ -1,11 +1,11 @@
 /** Asks a container by HTTP whether it is well (rule C31), or waits until it listens (rule C32). */
 
 import { get } from 'node:http';
-import type { ObservedContainer } from '../../../protocol/engine.ts';
-import type { Checked } from '../../../protocol/queries/checks.ts';
-import { readCheck } from '../../../protocol/shared/check.ts';
-import { HTTP_PORT } from '../../../protocol/shared/route.ts';
-import { fromNanos } from '../../../protocol/time.ts';
+import type { ObservedContainer } from '../../../protocol/base/engine.ts';
+import { readCheck } from '../../../protocol/base/formats/check.ts';
+import { HTTP_PORT } from '../../../protocol/base/formats/route.ts';
+import { fromNanos } from '../../../protocol/base/time.ts';
+import type { Checked } from '../../../protocol/views/queries/checks.ts';
 import { backOff, delay, MAX_TIMER_MS } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 

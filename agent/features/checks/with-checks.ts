@@ -1,6 +1,6 @@
 /** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32). */
-import type { EngineEvent, ObservedContainer } from '../../../protocol/engine.ts';
-import { checkedOf } from '../../../protocol/queries/checks.ts';
+import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
+import { checkedOf } from '../../../protocol/views/queries/checks.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { type Finding, type Subject, watchOf } from './watches.ts';

@@ -1,5 +1,5 @@
 /** The call `copy`: files of a container on another host, as a tar archive either way. */
-import { object, oneOf, text } from '../../../protocol/wire/shape.ts';
+import { object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { remoteClientSession } from '../../between/bulk/client.ts';
 import { serveBulkSession } from '../../between/bulk/session.ts';

@@ -2,7 +2,7 @@
  * The calls `proxy` and `entry`: the status of another host's proxy, and that host's test of published ports and
  * domains.
  */
-import { flag, list, nullable, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { flag, list, nullable, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { begin, type Peer, receive, reply } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { ProxyStatus } from './proxy/proxy.ts';

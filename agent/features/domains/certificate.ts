@@ -1,8 +1,8 @@
 /** Reads certificates and keys in PEM, and checks that they match each other and their domain. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import type { Certificate } from '../../../protocol/domains/documents.ts';
-import { minuteText } from '../../../protocol/queries/domains.ts';
-import { isWildcard } from '../../../protocol/shared/route.ts';
+import { isWildcard } from '../../../protocol/base/formats/route.ts';
+import type { Certificate } from '../../../protocol/network/domains/documents.ts';
+import { minuteText } from '../../../protocol/views/queries/domains.ts';
 
 type Pair = Pick<Certificate, 'chain' | 'key'>;
 

@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:tls';
-import type { EntryTargets } from '../../../protocol/queries/entry.ts';
-import { mayServeHttp } from '../../../protocol/shared/web-port.ts';
+import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
+import type { EntryTargets } from '../../../protocol/views/queries/entry.ts';
 import { type Probe, probeTcp } from '../../drivers/mesh/probe.ts';
 import { askHttp } from './request.ts';
 

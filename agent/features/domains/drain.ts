@@ -3,7 +3,7 @@
  * grace period is over (rule E5).
  */
 import { readFile } from 'node:fs/promises';
-import { drainOf } from '../../../protocol/domains/drain.ts';
+import { drainOf } from '../../../protocol/network/domains/drain.ts';
 import { until } from '../../base/waiting.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';

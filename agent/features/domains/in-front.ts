@@ -1,7 +1,7 @@
 /** Judges an address of a domain that belongs to no host: a router, a load balancer, a CDN, or a wrong record. */
 import { isIP } from 'node:net';
-import type { DomainInfo } from '../../../protocol/contract/domains.ts';
-import { CLOUDFLARE } from '../../../protocol/domains/trusted.ts';
+import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
+import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
 import { UNTRUSTED_HEADER } from './proxy/config.ts';
 import { isIn } from './ranges.ts';
 import type { Answer } from './request.ts';

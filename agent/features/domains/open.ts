@@ -1,11 +1,11 @@
 /** Starts what this host needs for domains: its proxy, and the ordering of certificates. */
 
 import { resolve } from 'node:path';
-import type { HostId, MeshId } from '../../../protocol/identity.ts';
-import { hasProxy } from '../../../protocol/membership/proxies.ts';
-import { liveHosts } from '../../../protocol/membership/view.ts';
-import { addressTargets } from '../../../protocol/queries/addresses.ts';
-import { entryTargets } from '../../../protocol/queries/entry.ts';
+import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
+import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { addressTargets } from '../../../protocol/views/queries/addresses.ts';
+import { entryTargets } from '../../../protocol/views/queries/entry.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
 import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';

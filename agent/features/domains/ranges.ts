@@ -1,6 +1,6 @@
 /** Checks addresses and CIDR ranges, and finds an address in them. */
 import { BlockList, isIP } from 'node:net';
-import { ipv4Bytes } from '../../../protocol/addresses/subnet.ts';
+import { ipv4Bytes } from '../../../protocol/base/addresses/subnet.ts';
 
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 

@@ -1,18 +1,22 @@
 /** Describes the domains: joins what the rows, the proxies of all hosts and DNS say. */
 
-import type { DomainInfo } from '../../../protocol/contract/domains.ts';
-import type { KnownDomain } from '../../../protocol/contract/state.ts';
-import { isImageSet, settingsOf } from '../../../protocol/domains/documents.ts';
-import { rangesOf } from '../../../protocol/domains/trusted.ts';
-import { proxyHosts, publicAddressesOf, renewingHosts } from '../../../protocol/domains/zones/hosts.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hasProxy } from '../../../protocol/membership/proxies.ts';
-import { hostName, hostState, knownHosts, listedAddress } from '../../../protocol/membership/view.ts';
-import { listDomains } from '../../../protocol/queries/domains.ts';
-import { entryTargets } from '../../../protocol/queries/entry.ts';
-import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
-import { INGRESS_LABEL } from '../../../protocol/shared/labels.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
+import type { KnownDomain } from '../../../protocol/base/contract/state.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
+import { INGRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
+import { hostName, hostState, knownHosts, listedAddress } from '../../../protocol/membership/verdict/view.ts';
+import { isImageSet, settingsOf } from '../../../protocol/network/domains/documents.ts';
+import { rangesOf } from '../../../protocol/network/domains/trusted.ts';
+import {
+  proxyHosts,
+  publicAddressesOf,
+  renewingHosts,
+} from '../../../protocol/network/domains/zones/hosts.ts';
+import { listDomains } from '../../../protocol/views/queries/domains.ts';
+import { entryTargets } from '../../../protocol/views/queries/entry.ts';
 import type { Core } from '../../loop/core.ts';
 import { refusedPorts } from './checkup.ts';
 import type { Domains } from './open.ts';

@@ -1,7 +1,8 @@
 /** Counts the requests in the log of this host's proxy, and tells the core once a second (rule E11). */
-import { NO_REQUESTS, type RequestCount } from '../../../protocol/domains/requests.ts';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
-import { integer, list, object, text } from '../../../protocol/wire/shape.ts';
+
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
+import { NO_REQUESTS, type RequestCount } from '../../../protocol/network/domains/requests.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';

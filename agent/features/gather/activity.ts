@@ -1,7 +1,7 @@
 /** Adds to starting tasks what their hosts say of them. Hosts are asked in the background, so a slow host delays no answer. */
-import type { TaskInfo } from '../../../protocol/contract/api.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { slotOf } from '../../../protocol/slot.ts';
+import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
 import { activityCall, type SlotActivity, type Working } from '../../between/calls/activity.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 

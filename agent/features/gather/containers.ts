@@ -1,19 +1,19 @@
 /** Finds the containers behind tasks, for reading logs and running commands. */
 
-import type { TaskState } from '../../../protocol/contract/api.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { specifiedSlots } from '../../../protocol/placement/slots.ts';
-import { taskName } from '../../../protocol/placement/task-name.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
-import { findService, isFailure } from '../../../protocol/services/find.ts';
-import { isAtStop, type Service } from '../../../protocol/services/read.ts';
-import { failure } from '../../../protocol/shared/errors.ts';
-import { stoppedText } from '../../../protocol/shared/stopped.ts';
-import { slotOf } from '../../../protocol/slot.ts';
-import type { State } from '../../../protocol/state.ts';
-import { taskIdOf } from '../../../protocol/task-id.ts';
+import { specifiedSlots } from '../../../protocol/auction/placement/slots.ts';
+import { taskName } from '../../../protocol/auction/placement/task-name.ts';
+import type { TaskState } from '../../../protocol/base/contract/api.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import { failure } from '../../../protocol/base/failures/errors.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { taskIdOf } from '../../../protocol/base/task-id.ts';
+import { stoppedText } from '../../../protocol/base/words/stopped.ts';
+import { findService, isFailure } from '../../../protocol/model/services/find.ts';
+import { isAtStop, type Service } from '../../../protocol/model/services/read.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 
 export interface TaskContainer {
   task: string;

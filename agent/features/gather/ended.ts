@@ -1,14 +1,14 @@
 /** Finds the ended containers of a service by asking each host which containers it has kept. */
 
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
-import { taskName } from '../../../protocol/placement/task-name.ts';
-import { awayWithTasks, type EndedContainer } from '../../../protocol/queries/ended.ts';
-import { claimsOfOrigin } from '../../../protocol/records/table.ts';
-import type { Service } from '../../../protocol/services/read.ts';
-import { slotService } from '../../../protocol/slot.ts';
-import type { State } from '../../../protocol/state.ts';
-import { taskIdOf } from '../../../protocol/task-id.ts';
+import { taskName } from '../../../protocol/auction/placement/task-name.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { slotService } from '../../../protocol/base/slot.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { taskIdOf } from '../../../protocol/base/task-id.ts';
+import { hostName, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
+import { claimsOfOrigin } from '../../../protocol/rows/records/table.ts';
+import { awayWithTasks, type EndedContainer } from '../../../protocol/views/queries/ended.ts';
 import { noAnswer, within } from '../../base/waiting.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { ownEnded, remoteEnded } from '../../between/calls/ended.ts';

@@ -2,9 +2,9 @@
  * Merges the events of several hosts into one list without duplicates. Events are duplicates if they have the same
  * id, or the same topic at about the same time.
  */
-import type { EventInfo } from '../../../protocol/contract/api.ts';
-import type { MeshEvent } from '../../../protocol/events.ts';
-import { hlcWall } from '../../../protocol/time.ts';
+import type { EventInfo } from '../../../protocol/base/contract/api.ts';
+import { hlcWall } from '../../../protocol/base/time.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
 import { order } from '../../loop/events.ts';
 
 export interface Story {

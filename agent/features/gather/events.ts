@@ -1,11 +1,11 @@
 /** Gathers the events of all hosts in order, each once, and names the hosts that did not answer. */
 
-import type { EventGap, EventInfo } from '../../../protocol/contract/api.ts';
-import type { MeshEvent } from '../../../protocol/events.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName, hostState } from '../../../protocol/membership/view.ts';
-import { isOperator } from '../../../protocol/objects/readers.ts';
-import { hlcWall } from '../../../protocol/time.ts';
+import type { EventGap, EventInfo } from '../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hlcWall } from '../../../protocol/base/time.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import { hostName, hostState } from '../../../protocol/membership/verdict/view.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import { type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';

@@ -3,13 +3,13 @@
  * waits for another, and new containers are looked for every half second.
  */
 
-import type { LogLine } from '../../../protocol/contract/api.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { isOver } from '../../../protocol/queries/ended.ts';
-import { jobInfo } from '../../../protocol/queries/jobs.ts';
-import { KEPT_CONTAINERS } from '../../../protocol/reconcile/kept.ts';
-import { isRunOver, runFrom } from '../../../protocol/shared/job-words.ts';
-import { isoText } from '../../../protocol/time.ts';
+import type { LogLine } from '../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { isoText } from '../../../protocol/base/time.ts';
+import { isRunOver, runFrom } from '../../../protocol/base/words/job-words.ts';
+import { KEPT_CONTAINERS } from '../../../protocol/reconcile/containers/kept.ts';
+import { isOver } from '../../../protocol/views/queries/ended.ts';
+import { jobInfo } from '../../../protocol/views/queries/jobs.ts';
 import { delay } from '../../base/waiting.ts';
 import { containersOf, type TaskContainer } from './containers.ts';
 import { type EndedSearch, searchEnded } from './ended.ts';

@@ -1,6 +1,6 @@
 /** Reads the logs of several services at once. While following, it adds services and tasks that appear later. */
-import type { LogLine } from '../../../protocol/contract/api.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { LogLine } from '../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { delay } from '../../base/waiting.ts';
 import { followLogs, logOf } from './follow-logs.ts';
 import { inOrder } from './in-order.ts';

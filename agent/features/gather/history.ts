@@ -1,9 +1,9 @@
 /** Collects past usage from the hosts, and adds up the tasks of each service. */
 
-import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/contract/history.ts';
-import { domainsOf } from '../../../protocol/domains/routes.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName } from '../../../protocol/membership/view.ts';
+import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/base/contract/history.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
+import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { remoteHistory } from '../history/call.ts';
 import { DOMAIN, OWN_HOST, SEEN_HOST, SERVICE } from '../history/names.ts';

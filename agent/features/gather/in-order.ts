@@ -1,5 +1,5 @@
 /** Merges the lines of several logs in order of time. */
-import type { LogLine } from '../../../protocol/contract/api.ts';
+import type { LogLine } from '../../../protocol/base/contract/api.ts';
 
 /** Timeout for a log's next line. After that the other logs go on, and this log's lines come out of order. */
 const TIMEOUT_MS = 2_000;

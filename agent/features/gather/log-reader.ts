@@ -3,8 +3,8 @@
  * as a host that does not answer, come as lines of their own.
  */
 
-import type { LogLine, TaskState } from '../../../protocol/contract/api.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { LogLine, TaskState } from '../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { LogFailed, remoteLogs } from '../../between/calls/logs.ts';

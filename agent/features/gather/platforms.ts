@@ -1,19 +1,24 @@
 /** Finds the platforms of a command's images: at their registries, or on the hosts if no registry has them (rule N23). */
 
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import type { PlatformFindings } from '../../../protocol/queries/platforms.ts';
-import { foreignPlatform, listedPlatforms } from '../../../protocol/queries/platforms.ts';
-import type { TagFindings } from '../../../protocol/queries/tags.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
-import { describeHost } from '../../../protocol/services/constraints/describe.ts';
-import { findService, isFailure, serviceNamed } from '../../../protocol/services/find.ts';
-import { isBuilt } from '../../../protocol/services/options/built.ts';
-import { storedPlatforms } from '../../../protocol/services/platforms.ts';
-import { digestOf, familiarImage, imageFault, withoutDigest } from '../../../protocol/shared/image-name.ts';
-import { platformOf, runsOn } from '../../../protocol/shared/platform.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import {
+  digestOf,
+  familiarImage,
+  imageFault,
+  withoutDigest,
+} from '../../../protocol/base/formats/image-name.ts';
+import { platformOf, runsOn } from '../../../protocol/base/formats/platform.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
+import { describeHost } from '../../../protocol/model/services/constraints/describe.ts';
+import { findService, isFailure, serviceNamed } from '../../../protocol/model/services/find.ts';
+import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import { storedPlatforms } from '../../../protocol/model/services/platforms.ts';
+import type { PlatformFindings } from '../../../protocol/views/queries/platforms.ts';
+import { foreignPlatform, listedPlatforms } from '../../../protocol/views/queries/platforms.ts';
+import type { TagFindings } from '../../../protocol/views/queries/tags.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { type Asked, type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';

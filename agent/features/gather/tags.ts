@@ -1,8 +1,8 @@
 /** Resolves a command's image tags to digests at their registries, so that all hosts run the same image. */
 
-import type { Command } from '../../../protocol/input.ts';
-import type { TagFinding, TagFindings } from '../../../protocol/queries/tags.ts';
-import { tagsToRead } from '../../../protocol/queries/tags.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { TagFinding, TagFindings } from '../../../protocol/views/queries/tags.ts';
+import { tagsToRead } from '../../../protocol/views/queries/tags.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Core } from '../../loop/core.ts';
 

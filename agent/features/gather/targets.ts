@@ -1,12 +1,18 @@
 /** Finds the tasks that a list of service, task, stack and host names refers to. */
-import type { TargetInfo, TaskInfo } from '../../../protocol/contract/api.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostName, knownHosts } from '../../../protocol/membership/view.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { findHost, findService, findStack, isFailure, notFound } from '../../../protocol/services/find.ts';
-import type { Service } from '../../../protocol/services/read.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { TargetInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { hostName, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import {
+  findHost,
+  findService,
+  findStack,
+  isFailure,
+  notFound,
+} from '../../../protocol/model/services/find.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { findTarget } from './containers.ts';
 
 /** Tasks of one service: `slot` and `hostId` limit them; null means all. */

@@ -1,14 +1,15 @@
 /** Names the paths at which a deploy gives services volumes without a name, as far as this host has their images (rule D18). */
-import type { DeployResult } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { allUnnamed, isScratchPath } from '../../../protocol/data/volumes/unnamed.ts';
-import { isOneOff } from '../../../protocol/placement/one-off.ts';
-import { containerOptions } from '../../../protocol/services/options/index.ts';
-import { joinsOf } from '../../../protocol/services/options/joins.ts';
-import { isJob } from '../../../protocol/services/read.ts';
-import { makesVersion } from '../../../protocol/shared/standing.ts';
-import { filledNote, unnamedNote } from '../../../protocol/shared/unnamed-note.ts';
-import { slotService } from '../../../protocol/slot.ts';
+
+import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import type { DeployResult } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { slotService } from '../../../protocol/base/slot.ts';
+import { makesVersion } from '../../../protocol/base/wait/standing.ts';
+import { filledNote, unnamedNote } from '../../../protocol/base/words/unnamed-note.ts';
+import { containerOptions } from '../../../protocol/model/services/options/index.ts';
+import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
+import { isJob } from '../../../protocol/model/services/read.ts';
+import { allUnnamed, isScratchPath } from '../../../protocol/model/volumes/unnamed.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Core } from '../../loop/core.ts';

@@ -1,5 +1,5 @@
 /** The call `history`: the past usage that another host has kept. The answer is a head, then one message for each series. */
-import { encode } from '../../../protocol/wire/codec.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
 import {
   type Check,
   integer,
@@ -8,7 +8,7 @@ import {
   object,
   ShapeError,
   text,
-} from '../../../protocol/wire/shape.ts';
+} from '../../../protocol/base/wire/shape.ts';
 import { oneLine, oneLineOf } from '../../base/system/error-text.ts';
 import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
-import { hostBody, hostState, nearPeers } from '../../../protocol/membership/view.ts';
-import { slotService, splitClaimId } from '../../../protocol/slot.ts';
-import type { State } from '../../../protocol/state.ts';
+import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { hostBody, hostState, nearPeers } from '../../../protocol/membership/verdict/view.ts';
 import { isForContainers } from '../../base/system/link-names.ts';
 import { type Counters, readTraffic, type Traffic } from '../../drivers/engine/counters.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';

@@ -2,7 +2,7 @@
 import { constants, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fewOf } from '../../../protocol/shared/few-of.ts';
+import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';

@@ -1,7 +1,7 @@
 /** Notes which images shoal brings to this host, and under which names (rule N22). */
 
-import { type Brought, DEPLOY_MS } from '../../../protocol/images/removal.ts';
-import { digestOf, familiarImage } from '../../../protocol/shared/image-name.ts';
+import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { type Brought, DEPLOY_MS } from '../../../protocol/reconcile/images/removal.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
 import type { WatchArrival } from '../../drivers/engine/docker/pull.ts';
 import type { Ledger } from './ledger.ts';

@@ -1,6 +1,6 @@
 /** The call `image`: an image that is in no registry, from another host. */
-import { MAX_CHAINS } from '../../../protocol/shared/image-archive.ts';
-import { list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { MAX_CHAINS } from '../../../protocol/base/formats/image-archive.ts';
+import { list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { remoteBulkSession, type StartCarrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { serveSession } from '../../between/calls/exec.ts';
 import type { Peer } from '../../between/calls/opening.ts';

@@ -1,6 +1,6 @@
 /** The call `images`: lists the images of another host, or removes those that nothing needs. */
-import { encode } from '../../../protocol/wire/codec.ts';
-import { flag, integer, list, nullable, object, oneOf, text } from '../../../protocol/wire/shape.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { flag, integer, list, nullable, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';

@@ -1,5 +1,5 @@
 /** The call `platforms`: asks another host for the platforms of its copies of images, and for the processors that it emulates. */
-import { flag, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { flag, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { question } from '../../between/calls/question.ts';
 import type { Images } from './open.ts';
 

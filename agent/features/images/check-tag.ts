@@ -1,6 +1,6 @@
 /** Asks the registry for the digest of a tag that services follow, with the logins of the mesh. */
-import type { Outcome } from '../../../protocol/duties/duty.ts';
-import type { CheckAction, CheckResult } from '../../../protocol/duties/types/image-check.ts';
+import type { Outcome } from '../../../protocol/control/duties/duty.ts';
+import type { CheckAction, CheckResult } from '../../../protocol/control/duties/types/image-check.ts';
 import type { Engine } from '../../drivers/engine/contract.ts';
 
 export async function checkTag(engine: Engine, { query }: CheckAction): Promise<Outcome<CheckResult>> {

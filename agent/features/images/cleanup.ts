@@ -1,13 +1,14 @@
-/** Lists this host's images with their use, and removes those that `protocol/images` gives up (rule N22). */
-import type { ImageInfo } from '../../../protocol/contract/images.ts';
-import { settingsOf } from '../../../protocol/domains/documents.ts';
+/** Lists this host's images with their use, and removes those that `protocol/reconcile/images` gives up (rule N22). */
+import type { ImageInfo } from '../../../protocol/base/contract/images.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { settingsOf } from '../../../protocol/network/domains/documents.ts';
 import {
   imageNeeds,
   isAccountedFor,
   type Need,
   needFinder,
   whyIncomplete,
-} from '../../../protocol/images/needs.ts';
+} from '../../../protocol/reconcile/images/needs.ts';
 import {
   mayRemove,
   type Occasion,
@@ -15,8 +16,7 @@ import {
   type StoredImage,
   useOf,
   withNeeds,
-} from '../../../protocol/images/removal.ts';
-import type { State } from '../../../protocol/state.ts';
+} from '../../../protocol/reconcile/images/removal.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';

@@ -1,6 +1,6 @@
 /** Fetches images that are in no registry from other hosts. */
 
-import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Count } from '../../drivers/engine/docker/pull.ts';

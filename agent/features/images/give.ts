@@ -1,4 +1,4 @@
-import { layerFilter, sharedLayers } from '../../../protocol/shared/image-archive.ts';
+import { layerFilter, sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
 import { startSum } from '../../between/bulk/trailer.ts';
 import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';

@@ -1,8 +1,8 @@
 /** The file in which a host notes the images that shoal has brought. Docker cannot add a label to an existing image. */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import type { Brought } from '../../../protocol/images/removal.ts';
-import { sameValue } from '../../../protocol/wire/same.ts';
+import { sameValue } from '../../../protocol/base/wire/same.ts';
+import type { Brought } from '../../../protocol/reconcile/images/removal.ts';
 import { writeStateFile } from '../../base/state-file.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';

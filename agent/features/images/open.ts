@@ -1,7 +1,7 @@
 /** Starts the care of this host's images: the notes of those that shoal brought, their names and their removal. */
 
-import { imageNeeds } from '../../../protocol/images/needs.ts';
-import { familiarImage, isImageId } from '../../../protocol/shared/image-name.ts';
+import { familiarImage, isImageId } from '../../../protocol/base/formats/image-name.ts';
+import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';

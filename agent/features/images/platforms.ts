@@ -1,6 +1,6 @@
 /** Tells the platforms of this host's copies of images, and the processors that it emulates. */
 import { readdir } from 'node:fs/promises';
-import { digestOf } from '../../../protocol/shared/image-name.ts';
+import { digestOf } from '../../../protocol/base/formats/image-name.ts';
 import { type Connection, field, nullIfMissing, text } from '../../drivers/engine/docker/connection.ts';
 import { isImageReference } from '../../drivers/engine/docker/image.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';

@@ -1,9 +1,9 @@
 /** Makes an image present on a host before a task there needs it. Also serves the call `prepareImage`. */
 
 import { z } from 'zod';
-import type { HostId } from '../../../protocol/identity.ts';
-import { cleanPath } from '../../../protocol/shared/folder.ts';
-import { withoutDigest } from '../../../protocol/shared/image-name.ts';
+import { cleanPath } from '../../../protocol/base/formats/folder.ts';
+import { withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';

@@ -1,6 +1,6 @@
 /** Wraps an engine so that it gets images from other hosts if the core says that no registry has them. */
 
-import type { EngineEvent } from '../../../protocol/engine.ts';
+import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Count } from '../../drivers/engine/docker/pull.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';

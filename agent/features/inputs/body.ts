@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { labelsCheck } from '../../../protocol/objects/types/shapes.ts';
-import { escapeBreaks } from '../../../protocol/shared/line-breaks.ts';
-import { readStored } from '../../../protocol/wire/shape.ts';
+import { escapeBreaks } from '../../../protocol/base/text/line-breaks.ts';
+import { readStored } from '../../../protocol/base/wire/shape.ts';
+import { labelsCheck } from '../../../protocol/model/objects/types/shapes.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Checks a request body. The error names the wrong key. */

@@ -1,7 +1,7 @@
 /** The body of a request that deploys services. */
 import { z } from 'zod';
-import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { MAX_REFUSED } from '../../../protocol/services/auto-release.ts';
+import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { MAX_REFUSED } from '../../../protocol/model/services/auto-release.ts';
 import { fileBody } from './file-input.ts';
 
 /** Milliseconds until something expires. */

@@ -1,15 +1,15 @@
 /** Turns the files of a request into the form of the core, and back. */
 import { z } from 'zod';
-import type { BackupFile } from '../../../protocol/contract/backup.ts';
-import { FILE_KINDS, type FileInput } from '../../../protocol/contract/files.ts';
-import { packFolder, unpackFolder } from '../../../protocol/files/folder.ts';
-import { type Content, readContent } from '../../../protocol/objects/files/content.ts';
-import { changedAt, detailsOf } from '../../../protocol/objects/files/details.ts';
-import type { Version } from '../../../protocol/objects/files/versions.ts';
-import { FILE_TYPES } from '../../../protocol/objects/index.ts';
-import type { State } from '../../../protocol/state.ts';
-import { stampedAt } from '../../../protocol/time.ts';
-import { ShapeError } from '../../../protocol/wire/shape.ts';
+import type { BackupFile } from '../../../protocol/base/contract/backup.ts';
+import { FILE_KINDS, type FileInput } from '../../../protocol/base/contract/files.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { stampedAt } from '../../../protocol/base/time.ts';
+import { ShapeError } from '../../../protocol/base/wire/shape.ts';
+import { packFolder, unpackFolder } from '../../../protocol/model/files/folder.ts';
+import { type Content, readContent } from '../../../protocol/model/objects/files/content.ts';
+import { changedAt, detailsOf } from '../../../protocol/model/objects/files/details.ts';
+import type { Version } from '../../../protocol/model/objects/files/versions.ts';
+import { FILE_TYPES } from '../../../protocol/model/objects/index.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 const content = z.base64();

@@ -1,7 +1,8 @@
 /** Finds the service that a request names. */
-import { findService } from '../../../protocol/services/find.ts';
-import type { Service } from '../../../protocol/services/read.ts';
-import type { State } from '../../../protocol/state.ts';
+
+import type { State } from '../../../protocol/base/state.ts';
+import { findService } from '../../../protocol/model/services/find.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
 import { orFail } from './or-fail.ts';
 
 export function namedService(state: State, name: string): Service {

@@ -1,6 +1,6 @@
 /** Ends a request with the failure that the core has named. */
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Returns the result, or ends the request with the failure. */

@@ -5,8 +5,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { addressOf, hostState, knownHosts } from '../../../protocol/membership/view.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { addressOf, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
 import {

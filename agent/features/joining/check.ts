@@ -3,10 +3,10 @@
  * its neighbours. Otherwise the hosts would accuse each other for ever (rule V23).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostId } from '../../../protocol/identity.ts';
-import { type Unproven, unprovenMembers } from '../../../protocol/membership/unproven.ts';
-import { knownHosts } from '../../../protocol/membership/view.ts';
-import { fewOf } from '../../../protocol/shared/few-of.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { type Unproven, unprovenMembers } from '../../../protocol/membership/verdict/unproven.ts';
+import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Joining } from './meet.ts';
 import { CONNECT_MS, createPatience, isSlow, type Patience } from './patience.ts';

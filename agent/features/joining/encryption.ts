@@ -1,7 +1,7 @@
 /** Keeps a host that cannot encrypt from making or joining an encrypted mesh. */
 
-import { isEncrypted } from '../../../protocol/network/encrypted.ts';
-import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
+import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
+import { isEncrypted } from '../../../protocol/network/overlay/encrypted.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import type { Network } from '../../drivers/network/network.ts';
 import { type Core, commandAt } from '../../loop/core.ts';

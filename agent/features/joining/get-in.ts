@@ -1,6 +1,6 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
 
-import { ownLimit, surplusText } from '../../../protocol/invites/list.ts';
+import { ownLimit, surplusText } from '../../../protocol/control/invites/list.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
 import { delay, settledWithin } from '../../base/waiting.ts';
 import { type Core, commandAt } from '../../loop/core.ts';

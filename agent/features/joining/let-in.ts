@@ -2,11 +2,15 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { HostId } from '../../../protocol/identity.ts';
-import { ADMISSION_BYTES, MAX_ADMISSIONS, signAdmission } from '../../../protocol/invites/admission.ts';
-import { canJudge, INVITE_REFUSED, refuseStranger } from '../../../protocol/invites/judge.ts';
-import { type Use, usesIn } from '../../../protocol/invites/uses.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import {
+  ADMISSION_BYTES,
+  MAX_ADMISSIONS,
+  signAdmission,
+} from '../../../protocol/control/invites/admission.ts';
+import { canJudge, INVITE_REFUSED, refuseStranger } from '../../../protocol/control/invites/judge.ts';
+import { type Use, usesIn } from '../../../protocol/control/invites/uses.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';

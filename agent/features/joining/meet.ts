@@ -1,9 +1,9 @@
 /** The first step of a join: dials the addresses of an invite until a member has sent its list of members. */
 
-import type { Address, HostId } from '../../../protocol/identity.ts';
-import { INVITE_REFUSED } from '../../../protocol/invites/judge.ts';
-import { isStarting } from '../../../protocol/membership/unproven.ts';
-import { knownHosts } from '../../../protocol/membership/view.ts';
+import type { Address, HostId } from '../../../protocol/base/identity.ts';
+import { INVITE_REFUSED } from '../../../protocol/control/invites/judge.ts';
+import { isStarting } from '../../../protocol/membership/verdict/unproven.ts';
+import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';

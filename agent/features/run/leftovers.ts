@@ -1,7 +1,7 @@
 /** Removes ended one-off commands whose agent and client were both lost. The next run of the same service calls this. */
-import type { ServiceDetail } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { ONE_OFF_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceDetail } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { ONE_OFF_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import { oneOffPrefix } from './spec.ts';

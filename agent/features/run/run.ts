@@ -1,9 +1,9 @@
 /** The operation that runs a one-off command: creates its service, passes on its output, and removes the service at the end. */
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
-import type { RunNews, RunResult } from '../../../protocol/contract/run.ts';
-import { isOneOff } from '../../../protocol/placement/one-off.ts';
-import { failure } from '../../../protocol/shared/errors.ts';
+import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
+import { failure } from '../../../protocol/base/failures/errors.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { delay, until, within } from '../../base/waiting.ts';

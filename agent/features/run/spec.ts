@@ -3,8 +3,8 @@
  * proxies find the service.
  */
 
-import type { RunRequest } from '../../../protocol/contract/run.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { RunRequest } from '../../../protocol/base/contract/run.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   LABEL_PREFIX,
   MOUNT_POINTS_LABEL,
@@ -12,8 +12,8 @@ import {
   PULL_POLICY_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
-} from '../../../protocol/shared/labels.ts';
-import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+} from '../../../protocol/base/formats/labels.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 
 /** `host` is the host's id. */
 type OneOff = Omit<RunRequest, 'service'>;

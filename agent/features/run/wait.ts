@@ -1,5 +1,5 @@
 /** Waits until a one-off command has ended, and reports why it does not start. */
-import type { HostState, TaskInfo } from '../../../protocol/contract/api.ts';
+import type { HostState, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { delay } from '../../base/waiting.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';

@@ -2,8 +2,8 @@
 
 import { hash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync } from 'node:fs';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
-import { admittedUsers } from '../../../protocol/users/admitted.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
 import { writeStateFile } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';

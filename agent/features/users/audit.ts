@@ -1,9 +1,10 @@
 /** Logs the events of users, and has two other operator hosts keep them, so that they outlive this host (rule A6). */
-import type { MeshEvent } from '../../../protocol/events.ts';
-import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
-import { isOperator } from '../../../protocol/objects/readers.ts';
-import type { State } from '../../../protocol/state.ts';
-import { list, object } from '../../../protocol/wire/shape.ts';
+
+import type { State } from '../../../protocol/base/state.ts';
+import { list, object } from '../../../protocol/base/wire/shape.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { order } from '../../between/calls/order.ts';

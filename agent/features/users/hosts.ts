@@ -1,9 +1,10 @@
 /** Asks the operator hosts whom they admit, by the call `users`. */
-import { isTooOld } from '../../../protocol/membership/level.ts';
-import { hostName, presentHosts } from '../../../protocol/membership/view.ts';
-import { isOperator } from '../../../protocol/objects/readers.ts';
-import { admittedUsers } from '../../../protocol/users/admitted.ts';
-import { dictionary, integer, nullable, object, text } from '../../../protocol/wire/shape.ts';
+
+import { dictionary, integer, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
+import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
+import { isTooOld } from '../../../protocol/membership/verdict/level.ts';
+import { hostName, presentHosts } from '../../../protocol/membership/verdict/view.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';

@@ -1,10 +1,10 @@
 /** Registers the calls: requests from one host to another, outside of gossip. A call has its file with its feature, or in calls/. */
 
-import { CALLER_NAME, type Caller } from '../../../protocol/contract/rights.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import type { EndedContainer } from '../../../protocol/queries/ended.ts';
-import { decode } from '../../../protocol/wire/codec.ts';
-import { nullable, object, text } from '../../../protocol/wire/shape.ts';
+import { CALLER_NAME, type Caller } from '../../../protocol/base/contract/rights.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { decode } from '../../../protocol/base/wire/codec.ts';
+import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
+import type { EndedContainer } from '../../../protocol/views/queries/ended.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { activityCall } from '../../between/calls/activity.ts';

@@ -1,8 +1,9 @@
 /** Replaces the container of one task, on whatever host it runs. */
-import { STILL_STARTING } from '../../../protocol/commands/restart.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { slotOf } from '../../../protocol/slot.ts';
-import type { State } from '../../../protocol/state.ts';
+
+import { slotOf } from '../../../protocol/base/slot.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { STILL_STARTING } from '../../../protocol/control/commands/services/restart.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';

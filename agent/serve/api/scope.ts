@@ -1,19 +1,19 @@
 /** Keeps a user to its stacks on the routes that give the core no command to judge, and records what it does there (rules A6, A7). */
 
-import type { Routes } from '../../../protocol/contract/api.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { User } from '../../../protocol/contract/rights.ts';
-import { ROUTE_TABLE, type Scope } from '../../../protocol/contract/routes.ts';
-import type { Happening } from '../../../protocol/events.ts';
-import { read as readObject } from '../../../protocol/objects/store.ts';
-import { stackFile } from '../../../protocol/objects/types/stack-file.ts';
-import { findService, findStack } from '../../../protocol/services/find.ts';
-import type { Service } from '../../../protocol/services/read.ts';
-import { limited } from '../../../protocol/shared/rights.ts';
-import { shorten } from '../../../protocol/shared/shorten.ts';
-import type { State } from '../../../protocol/state.ts';
-import { firstOf } from '../../../protocol/users/asked.ts';
-import { refusal, refuseService } from '../../../protocol/users/host-access.ts';
+import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { User } from '../../../protocol/base/contract/rights.ts';
+import { ROUTE_TABLE, type Scope } from '../../../protocol/base/contract/routes.ts';
+import { limited } from '../../../protocol/base/formats/rights.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { firstOf } from '../../../protocol/control/users/asked.ts';
+import { refusal, refuseService } from '../../../protocol/control/users/host-access.ts';
+import type { Happening } from '../../../protocol/membership/verdict/happened.ts';
+import { read as readObject } from '../../../protocol/model/objects/store.ts';
+import { stackFile } from '../../../protocol/model/objects/types/stack-file.ts';
+import { findService, findStack } from '../../../protocol/model/services/find.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
 import type { Operations } from '../../between/operations/registry.ts';
 import { findRunning, findTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';

@@ -1,9 +1,8 @@
 /**
  * Connects a client to a command or file copy in a task's container, on any host. The upgraded connection carries
- * frames both ways (protocol/shared/exec-frames.ts) until the exit code.
+ * frames both ways (protocol/base/formats/exec-frames.ts) until the exit code.
  */
 import type { Socket } from 'node:net';
-import type { HostId } from '../../../protocol/identity.ts';
 import {
   EXEC_FRAME,
   EXEC_PROTOCOL,
@@ -11,7 +10,8 @@ import {
   execFrameReader,
   exitFrame,
   sizeOf,
-} from '../../../protocol/shared/exec-frames.ts';
+} from '../../../protocol/base/formats/exec-frames.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';

@@ -1,8 +1,8 @@
 /** Follows the core's state for all clients of `GET /state` together. Without a client there is no timer and no overview. */
-import type { Freshness } from '../../../protocol/contract/api.ts';
-import type { MeshState, StateLine } from '../../../protocol/contract/state.ts';
-import { changeBetween } from '../../../protocol/overview/change.ts';
-import { type Grain, hasNews, NO_OVERVIEW, nextOverview } from '../../../protocol/overview/overview.ts';
+import type { Freshness } from '../../../protocol/base/contract/api.ts';
+import type { MeshState, StateLine } from '../../../protocol/base/contract/state.ts';
+import { changeBetween } from '../../../protocol/views/overview/change.ts';
+import { type Grain, hasNews, NO_OVERVIEW, nextOverview } from '../../../protocol/views/overview/overview.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Paced } from '../requests/lines.ts';
 

@@ -5,9 +5,9 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { User } from '../../../protocol/contract/rights.ts';
-import { admittedUsers } from '../../../protocol/users/admitted.ts';
-import { sameValue } from '../../../protocol/wire/same.ts';
+import type { User } from '../../../protocol/base/contract/rights.ts';
+import { sameValue } from '../../../protocol/base/wire/same.ts';
+import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { fingerprintOf } from '../../features/users/account.ts';

@@ -1,7 +1,7 @@
 /** The request, the reply and the errors of a handler of Docker's API. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Right } from '../../../protocol/contract/rights.ts';
+import type { Right } from '../../../protocol/base/contract/rights.ts';
 import type { Looking } from '../../data/volumes/call-volumes.ts';
 import type { Dial } from '../../drivers/engine/docker/dial.ts';
 import type { Recording } from '../../features/gather/events.ts';

@@ -1,9 +1,9 @@
 /** Answers one request of Docker's API. No request can end the agent. */
 
 import { type IncomingMessage, ServerResponse } from 'node:http';
-import type { Caller } from '../../../protocol/contract/rights.ts';
-import { httpStatus } from '../../../protocol/shared/errors.ts';
-import { allows } from '../../../protocol/shared/rights.ts';
+import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import { httpStatus } from '../../../protocol/base/failures/errors.ts';
+import { allows } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';

@@ -1,7 +1,7 @@
 /** Serves the pages on the overlay network too, while a service has `x-shoal: {metrics: true}`, and only to the tasks of such services. */
 import type { Server } from 'node:http';
-import { addressIn } from '../../../protocol/addresses/range.ts';
-import { METRICS_PORT } from '../../../protocol/contract/names.ts';
+import { addressIn } from '../../../protocol/base/addresses/range.ts';
+import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Network } from '../../drivers/network/network.ts';

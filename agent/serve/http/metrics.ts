@@ -4,14 +4,14 @@
  */
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import type { HostInfo } from '../../../protocol/contract/api.ts';
-import type { JobInfo } from '../../../protocol/contract/jobs.ts';
-import { listDomains } from '../../../protocol/queries/domains.ts';
-import { listHosts } from '../../../protocol/queries/hosts.ts';
-import { listJobs } from '../../../protocol/queries/jobs.ts';
-import { serviceInfo, updateWaitMs } from '../../../protocol/queries/services.ts';
-import { isFailed, lastEnded } from '../../../protocol/shared/job-words.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { HostInfo } from '../../../protocol/base/contract/api.ts';
+import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { isFailed, lastEnded } from '../../../protocol/base/words/job-words.ts';
+import { listDomains } from '../../../protocol/views/queries/domains.ts';
+import { listHosts } from '../../../protocol/views/queries/hosts.ts';
+import { listJobs } from '../../../protocol/views/queries/jobs.ts';
+import { serviceInfo, updateWaitMs } from '../../../protocol/views/queries/services.ts';
 import type { Identity } from '../../base/keys/keys.ts';
 import { VERSION } from '../../base/system/version.ts';
 import type { DnsNumbers } from '../../drivers/dns/counters.ts';

@@ -1,7 +1,7 @@
 /** Serves `/healthz` and `/metrics` over HTTP to everybody who can reach `--http`. These pages change nothing. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { Address } from '../../../protocol/identity.ts';
-import { ownTroubles } from '../../../protocol/queries/hosts.ts';
+import type { Address } from '../../../protocol/base/identity.ts';
+import { ownTroubles } from '../../../protocol/views/queries/hosts.ts';
 import type { Log } from '../../base/system/log.ts';
 import { holderText } from '../../base/system/port-holder.ts';
 import { keepRoom } from '../../base/system/room.ts';

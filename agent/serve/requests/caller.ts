@@ -8,8 +8,8 @@ import {
   MAX_CALLER_CHARACTERS,
   RIGHT_HEADER,
   type Right,
-} from '../../../protocol/contract/rights.ts';
-import { allows } from '../../../protocol/shared/rights.ts';
+} from '../../../protocol/base/contract/rights.ts';
+import { allows } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** `ofSocket` is the caller of a request without headers. A header that cannot be read is refused, since it may mean to lower the right. */

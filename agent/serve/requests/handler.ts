@@ -1,12 +1,12 @@
 /** The types of endpoint groups. A group has a handler for each of its routes, and declares the `Parts` of a member that they need. */
 
-import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
-import type { Route } from '../../../protocol/contract/routes.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { freshness } from '../../../protocol/queries/hosts.ts';
-import { limited } from '../../../protocol/shared/rights.ts';
-import type { State } from '../../../protocol/state.ts';
-import { refuseAsked } from '../../../protocol/users/asked.ts';
+import type { Envelope, Routes } from '../../../protocol/base/contract/api.ts';
+import type { Route } from '../../../protocol/base/contract/routes.ts';
+import { limited } from '../../../protocol/base/formats/rights.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { refuseAsked } from '../../../protocol/control/users/asked.ts';
+import { freshness } from '../../../protocol/views/queries/hosts.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';

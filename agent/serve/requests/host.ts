@@ -1,8 +1,8 @@
 /** This host's agent as the API sees it: a member of a mesh, or waiting to become one. */
 
-import type { Range } from '../../../protocol/addresses/range.ts';
-import type { Membership, Ping } from '../../../protocol/contract/api.ts';
-import type { InviteNote } from '../../../protocol/objects/types/invite.ts';
+import type { Range } from '../../../protocol/base/addresses/range.ts';
+import type { Membership, Ping } from '../../../protocol/base/contract/api.ts';
+import type { InviteNote } from '../../../protocol/model/objects/types/invite.ts';
 import type { KeyFiles } from '../../base/keys/keys.ts';
 import type { Core } from '../../loop/core.ts';
 

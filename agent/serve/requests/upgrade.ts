@@ -1,8 +1,8 @@
 /** Handles HTTP upgrades. Node does not read the body of an upgrade request, so this module reads it. */
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import { httpStatus } from '../../../protocol/shared/errors.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import { httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { BODY_MS } from './read-body.ts';
 
 /** Returns the body and the bytes after it. Throws one line if the body is too long or does not come. */

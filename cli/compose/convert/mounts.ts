@@ -5,9 +5,9 @@ import {
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
   SHARED_LABEL,
-} from '../../../protocol/shared/labels.ts';
-import { isSocketPath } from '../../../protocol/shared/socket.ts';
-import { standbyLabels } from '../../../protocol/shared/standby.ts';
+} from '../../../protocol/base/formats/labels.ts';
+import { isSocketPath } from '../../../protocol/base/formats/socket.ts';
+import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isBound, isMade } from '../resolve/volumes.ts';
 

@@ -3,8 +3,8 @@
  * written into a label.
  */
 
-import type { PortConfig } from '../../../protocol/contract/spec.ts';
-import { PORT_ADDRESSES_LABEL } from '../../../protocol/shared/labels.ts';
+import type { PortConfig } from '../../../protocol/base/contract/spec.ts';
+import { PORT_ADDRESSES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { PortDraft } from '../draft.ts';
 import { byText } from './by-text.ts';
 

@@ -13,9 +13,9 @@ import type {
   ServiceSpec,
   TaskTemplate,
   UpdateConfig,
-} from '../../../protocol/contract/spec.ts';
-import { dependsOnText } from '../../../protocol/shared/depends-on.ts';
-import { familiarImage } from '../../../protocol/shared/image-name.ts';
+} from '../../../protocol/base/contract/spec.ts';
+import { dependsOnText } from '../../../protocol/base/formats/depends-on.ts';
+import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
   CREATE_LABEL,
@@ -30,8 +30,8 @@ import {
   REBALANCE_LABEL,
   UPDATE_LABEL,
   WATCH_REQUESTS_LABEL,
-} from '../../../protocol/shared/labels.ts';
-import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../../protocol/shared/spec.ts';
+} from '../../../protocol/base/formats/labels.ts';
+import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type {
   DependencyDraft,
   DeployDraft,

@@ -1,6 +1,6 @@
-/** Docker's specification has no keys for these options, so they are labels. `protocol/services/options/` applies them. */
+/** Docker's specification has no keys for these options, so they are labels. `protocol/model/services/options/` applies them. */
 
-import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/shared/labels.ts';
+import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
 import type { ServiceDraft, ShareDraft } from '../draft.ts';
 
 export const sharesAsLabels = (

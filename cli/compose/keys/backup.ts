@@ -1,6 +1,6 @@
 /** Reads `x-shoal.backup` of the file or of a volume. `resolve/backups.ts` checks it against the services. */
-import { KEEP_RULES, type Keep } from '../../../protocol/contract/backups.ts';
-import { addressFault, MAX_KEPT } from '../../../protocol/shared/backups.ts';
+import { KEEP_RULES, type Keep } from '../../../protocol/base/contract/backups.ts';
+import { addressFault, MAX_KEPT } from '../../../protocol/base/formats/backups.ts';
 import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

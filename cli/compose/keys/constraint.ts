@@ -1,5 +1,5 @@
 /** Reads placement constraints and preferences, which say on which hosts a service may run. */
-import { hint } from '../../../protocol/shared/nearest.ts';
+import { hint } from '../../../protocol/base/text/nearest.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readText, refuse, reject, type Scope, within } from '../read/values.ts';
 import { note } from '../report.ts';

@@ -1,5 +1,5 @@
 /** Reads `depends_on` of a service: a list of services, or a map with a condition for each. */
-import { CONDITIONS } from '../../../protocol/contract/services.ts';
+import { CONDITIONS } from '../../../protocol/base/contract/services.ts';
 import type { DependencyDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readChoice, readFlag, readList, readText, type Scope, within } from '../read/values.ts';

@@ -1,5 +1,5 @@
 /** The keys under `deploy` and the maps in it. */
-import type { ResourceAmount } from '../../../protocol/contract/spec.ts';
+import type { ResourceAmount } from '../../../protocol/base/contract/spec.ts';
 import type { DeployDraft } from '../draft.ts';
 import { readBytes, readChoice, readCount, readList, readNanoCpus } from '../read/values.ts';
 import { readConstraint, readPreference } from './constraint.ts';

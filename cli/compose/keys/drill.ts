@@ -1,5 +1,5 @@
 /** Reads `x-shoal.drill` of the file. `resolve/drill.ts` checks it against the services. */
-import { SAVED_SOURCES } from '../../../protocol/contract/clones.ts';
+import { SAVED_SOURCES } from '../../../protocol/base/contract/clones.ts';
 import { parseMillis } from '../../text/duration.ts';
 import type { DrillDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';

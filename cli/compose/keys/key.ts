@@ -3,8 +3,8 @@
  * difference with Docker is ignored without a message.
  */
 
-import { CREATE_LABEL } from '../../../protocol/shared/labels.ts';
-import { nearest } from '../../../protocol/shared/nearest.ts';
+import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { nearest } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { isMap, type Scope, within } from '../read/values.ts';
@@ -54,7 +54,7 @@ export const field = <Draft, Name extends keyof Draft>(
   });
 
 /**
- * Reads a value that goes into Docker's TaskTemplate unchanged, at `place`. An option in `protocol/services/options/` applies it.
+ * Reads a value that goes into Docker's TaskTemplate unchanged, at `place`. An option in `protocol/model/services/options/` applies it.
  */
 export const option = (
   place: string,

@@ -1,7 +1,7 @@
 /** Reads `labels` and `deploy.labels` of a service, and checks the label with the service's domains. */
 
-import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
-import { readRoutes } from '../../../protocol/shared/route.ts';
+import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { readRoutes } from '../../../protocol/base/formats/route.ts';
 import type { Value } from '../read/tree.ts';
 import { readLabels, reject, type Scope, within } from '../read/values.ts';
 

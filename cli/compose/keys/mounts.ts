@@ -1,8 +1,8 @@
 /** Reads `volumes` and `tmpfs` of a service: named volumes, bind mounts and tmpfs mounts. */
 
-import { PROPAGATIONS } from '../../../protocol/shared/folder.ts';
-import type { Relabel } from '../../../protocol/shared/selinux.ts';
-import { VOLUME_NAME } from '../../../protocol/shared/spec.ts';
+import { PROPAGATIONS } from '../../../protocol/base/formats/folder.ts';
+import type { Relabel } from '../../../protocol/base/formats/selinux.ts';
+import { VOLUME_NAME } from '../../../protocol/base/formats/spec.ts';
 import type { MountDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

@@ -1,5 +1,5 @@
 /** Reads `networks` of a service and of the file. They say which services reach each other. */
-import { asksForEncryption } from '../../../protocol/shared/encryption.ts';
+import { asksForEncryption } from '../../../protocol/base/words/encryption.ts';
 import type { NetworkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

@@ -1,6 +1,6 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
-import { CHECK_FORMS, readCheck } from '../../../protocol/shared/check.ts';
+import { CHECK_FORMS, readCheck } from '../../../protocol/base/formats/check.ts';
 import {
   ACCESS_LABEL,
   BUILT_ID_LABEL,
@@ -8,8 +8,8 @@ import {
   ENGINE_SOCKET_LABEL,
   MESH_SOCKET_LABEL,
   SOCKET_LABEL,
-} from '../../../protocol/shared/labels.ts';
-import { nearest } from '../../../protocol/shared/nearest.ts';
+} from '../../../protocol/base/formats/labels.ts';
+import { nearest } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readParsed, readText, type Scope, within } from '../read/values.ts';

@@ -1,5 +1,5 @@
 /** Reads `restart` of a service, and `deploy.restart_policy`, which wins if both are written. */
-import type { RestartPolicy } from '../../../protocol/contract/spec.ts';
+import type { RestartPolicy } from '../../../protocol/base/contract/spec.ts';
 import type { DeployDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { readChoice, readCount, readNanos, readOptional, type Scope } from '../read/values.ts';

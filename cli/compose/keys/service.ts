@@ -1,6 +1,6 @@
 /** The keys of a service. The table contains the whole Compose specification, in alphabetical order. */
 
-import { PRIVILEGED_LABEL, SHM_SIZE_LABEL } from '../../../protocol/shared/labels.ts';
+import { PRIVILEGED_LABEL, SHM_SIZE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

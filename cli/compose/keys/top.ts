@@ -1,7 +1,7 @@
 /** The keys at the top of a compose file. */
 
-import { nearest } from '../../../protocol/shared/nearest.ts';
-import { isReserved } from '../../../protocol/shared/stack-name.ts';
+import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
+import { nearest } from '../../../protocol/base/text/nearest.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isMap, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';

@@ -1,6 +1,7 @@
 /** Reads `ulimits` of a service: for each name one number, or a soft and a hard one. */
-import { hint } from '../../../protocol/shared/nearest.ts';
-import { ULIMIT_NAMES } from '../../../protocol/shared/ulimit-names.ts';
+
+import { ULIMIT_NAMES } from '../../../protocol/base/formats/ulimit-names.ts';
+import { hint } from '../../../protocol/base/text/nearest.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readParsed, reject, type Scope, within } from '../read/values.ts';
 import { field, type Keys, readKeys } from './key.ts';

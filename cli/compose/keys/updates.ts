@@ -1,5 +1,5 @@
 /** Reads `deploy.update_config` and `deploy.rollback_config`. */
-import type { UpdateConfig } from '../../../protocol/contract/spec.ts';
+import type { UpdateConfig } from '../../../protocol/base/contract/spec.ts';
 import type { Value } from '../read/tree.ts';
 import { readChoice, readCount, readNanos, readParsed, type Scope } from '../read/values.ts';
 import { field, type Keys, readKeys } from './key.ts';

@@ -1,6 +1,6 @@
 /** Reads `volumes` of the file: the named volumes that its services share. */
-import { VOLUME_NAME } from '../../../protocol/shared/spec.ts';
-import { mountFault, withSlot } from '../../../protocol/shared/templates.ts';
+import { VOLUME_NAME } from '../../../protocol/base/formats/spec.ts';
+import { mountFault, withSlot } from '../../../protocol/base/formats/templates.ts';
 import type { ProjectDraft, VolumeDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

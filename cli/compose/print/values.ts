@@ -1,6 +1,6 @@
 /** Makes, fills and writes the values of a merged file. A text of such a value is as a file has it, with `$$` for `$`. */
 import { Document, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml';
-import { tryOr } from '../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { interpolate, type Lookup } from '../read/interpolate.ts';
 import type { MapValue, Value } from '../read/tree.ts';
 import { isNull } from '../read/values.ts';

@@ -1,7 +1,7 @@
 /** Reads a small file or folder with its permissions. */
 import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FileInput } from '../../../protocol/contract/files.ts';
+import type { FileInput } from '../../../protocol/base/contract/files.ts';
 
 /** One file, or the files of a folder, packed to be deployed with a service. */
 export interface Packed {

@@ -1,5 +1,5 @@
 /** Rejects invalid Docker templates in texts that hosts fill in. */
-import { templateFault } from '../../../protocol/shared/templates.ts';
+import { templateFault } from '../../../protocol/base/formats/templates.ts';
 import type { Value } from './tree.ts';
 import { reject, type Scope } from './values.ts';
 

@@ -1,5 +1,5 @@
 /** Functions that read single values. Each returns the typed value, or reports what was expected and returns undefined. */
-import { hint } from '../../../protocol/shared/nearest.ts';
+import { hint } from '../../../protocol/base/text/nearest.ts';
 import { parseNanos } from '../../text/duration.ts';
 import { lostLetters } from '../../text/text-file.ts';
 import { note, problem, type Report, unsupported } from '../report.ts';

@@ -1,8 +1,8 @@
 /** Gives each service the label for the backups of its stack and its volumes. */
 import { calendar } from '../../../agent/base/system/calendar.ts';
-import { type BackupSettings, KEEP_RULES } from '../../../protocol/contract/backups.ts';
-import { kindOfAddress } from '../../../protocol/shared/backups.ts';
-import { BACKUP_LABEL } from '../../../protocol/shared/labels.ts';
+import { type BackupSettings, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
+import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { BackupDraft, FileUseDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { problem, type Report } from '../report.ts';

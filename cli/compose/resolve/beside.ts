@@ -4,8 +4,8 @@
  * run the service.
  */
 import { resolve } from 'node:path';
-import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/shared/files.ts';
-import { isSystemPath } from '../../../protocol/shared/folder.ts';
+import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
+import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';

@@ -1,6 +1,6 @@
 /** Lists the images that have to be built for the services of the files. */
 import { resolve } from 'node:path';
-import { familiarImage } from '../../../protocol/shared/image-name.ts';
+import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { inCreate } from '../keys/key.ts';
 

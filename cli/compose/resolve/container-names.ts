@@ -1,6 +1,6 @@
 /** Adds DNS aliases to services: their `container_name`, since shoal names containers itself, and the aliases in `links`. */
 
-import { isReserved } from '../../../protocol/shared/stack-name.ts';
+import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';

@@ -1,7 +1,7 @@
 /** Gives each service the label with the settings for the drills of its stack. */
 import { calendar } from '../../../agent/base/system/calendar.ts';
-import type { DrillSettings } from '../../../protocol/contract/clones.ts';
-import { DRILL_LABEL } from '../../../protocol/shared/labels.ts';
+import type { DrillSettings } from '../../../protocol/base/contract/clones.ts';
+import { DRILL_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';

@@ -1,7 +1,7 @@
 /** Reads the files that services name by `env_file` and `label_file`. Values in the compose file itself win over these files. */
 
 import { relative } from 'node:path';
-import { templateFault } from '../../../protocol/shared/templates.ts';
+import { templateFault } from '../../../protocol/base/formats/templates.ts';
 import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { parseDotenv, parseRaw } from '../read/dotenv.ts';

@@ -1,8 +1,8 @@
 /** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none for HTTP. */
 
-import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
-import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/shared/route.ts';
-import { mayServeHttp } from '../../../protocol/shared/web-port.ts';
+import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
+import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
 

@@ -1,8 +1,8 @@
 /** Reads the content of configs and secrets that services use, and names them for the mesh. */
 import { readFileSync, statSync } from 'node:fs';
 import { relative } from 'node:path';
-import type { FileInput } from '../../../protocol/contract/files.ts';
-import { MAX_BYTES } from '../../../protocol/shared/files.ts';
+import type { FileInput } from '../../../protocol/base/contract/files.ts';
+import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
 import { problem } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';

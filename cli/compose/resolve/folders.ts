@@ -1,7 +1,7 @@
 /** Resolves the paths of bind mounts, and notes which mounts tie services to hosts. */
 import { join, resolve } from 'node:path';
-import type { LocalFile } from '../../../protocol/contract/local-files.ts';
-import { isSystemPath } from '../../../protocol/shared/folder.ts';
+import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
+import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { MountDraft, ProjectDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 

@@ -1,5 +1,5 @@
 /** Checks the ports of each service after all files are merged, and settles those that name IPv4 or IPv6 alone. */
-import { MAX_PORTS } from '../../../protocol/shared/ports.ts';
+import { MAX_PORTS } from '../../../protocol/base/formats/ports.ts';
 import type { PortDraft, ProjectDraft } from '../draft.ts';
 import { ANY_IPV4, ANY_IPV6, portId } from '../keys/ports.ts';
 import { note, type Report, unsupported } from '../report.ts';

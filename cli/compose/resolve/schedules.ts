@@ -5,7 +5,7 @@ import {
   SCHEDULE_LABEL,
   TIMEOUT_LABEL,
   TIMEZONE_LABEL,
-} from '../../../protocol/shared/labels.ts';
+} from '../../../protocol/base/formats/labels.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { addOption } from '../keys/key.ts';
 import type { Position } from '../read/position.ts';

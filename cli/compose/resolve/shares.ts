@@ -1,5 +1,5 @@
 /** Checks the services whose containers use the network, processes or volumes of another service. */
-import { findCircle } from '../../../protocol/shared/depends-on.ts';
+import { findCircle } from '../../../protocol/base/formats/depends-on.ts';
 import type { ProjectDraft, ServiceDraft, ShareDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 

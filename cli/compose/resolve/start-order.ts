@@ -2,7 +2,7 @@
  * Checks that `depends_on` names only services of the project and has no cycle. A service that another waits for with
  * `service_completed_successfully` runs once.
  */
-import { findCircle } from '../../../protocol/shared/depends-on.ts';
+import { findCircle } from '../../../protocol/base/formats/depends-on.ts';
 import type { DependencyDraft, ProjectDraft } from '../draft.ts';
 import { problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';

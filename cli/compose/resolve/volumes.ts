@@ -1,7 +1,7 @@
 /** Resolves what the file says about how its volumes are made: drivers, their options and labels. */
 import { resolve } from 'node:path';
-import { isOnServer } from '../../../protocol/shared/folder.ts';
-import { standbyFault } from '../../../protocol/shared/standby.ts';
+import { isOnServer } from '../../../protocol/base/formats/folder.ts';
+import { standbyFault } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 

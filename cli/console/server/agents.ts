@@ -1,10 +1,10 @@
 /** The agents that the console may use, and the check that each must pass first. */
 
-import type { Ping } from '../../../protocol/contract/api.ts';
-import type { Caller } from '../../../protocol/contract/rights.ts';
-import type { StateLine } from '../../../protocol/contract/state.ts';
-import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/shared/releases.ts';
-import { shellWord } from '../../../protocol/shared/shell-word.ts';
+import type { Ping } from '../../../protocol/base/contract/api.ts';
+import type { Caller } from '../../../protocol/base/contract/rights.ts';
+import type { StateLine } from '../../../protocol/base/contract/state.ts';
+import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { asCaller, bySocket } from '../../client/way.ts';
 import { CommandError } from '../../failure.ts';

@@ -1,5 +1,5 @@
 /** Finds the agents for `shoal console`: those that the user names, and the remembered hosts of the same mesh. */
-import type { Caller, User } from '../../../protocol/contract/rights.ts';
+import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
 import type { Context } from '../../context.ts';
 import { type Remembered, readContexts } from '../../contexts/store.ts';
 import { CommandError } from '../../failure.ts';

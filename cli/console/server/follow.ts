@@ -1,6 +1,6 @@
 /** Follows the state on one agent, and changes to another when that one ends or falls silent. */
-import type { User } from '../../../protocol/contract/rights.ts';
-import type { StateLine } from '../../../protocol/contract/state.ts';
+import type { User } from '../../../protocol/base/contract/rights.ts';
+import type { StateLine } from '../../../protocol/base/contract/state.ts';
 import type { Client } from '../../client/client.ts';
 import { type Agent, messageOf, stateOf } from './agents.ts';
 

@@ -1,6 +1,6 @@
 /** Hides values that look like passwords before they reach a browser, by the rule of `--dry-run`. */
-import { HIDDEN, looksSecret } from '../../../protocol/shared/passwords.ts';
-import { IMAGE_LABEL } from '../../../protocol/shared/spec.ts';
+import { HIDDEN, looksSecret } from '../../../protocol/base/formats/passwords.ts';
+import { IMAGE_LABEL } from '../../../protocol/base/formats/spec.ts';
 
 /** Keys of answers below which users' own settings lie. */
 const SETTINGS = new Set(['spec', 'labels']);

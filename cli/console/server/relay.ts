@@ -1,6 +1,6 @@
 /** Carries out one request of a tab. A change is sent once, and a lost answer is reported as such. */
-import type { Routes } from '../../../protocol/contract/api.ts';
-import { ROUTE_TABLE } from '../../../protocol/contract/routes.ts';
+import type { Routes } from '../../../protocol/base/contract/api.ts';
+import { ROUTE_TABLE } from '../../../protocol/base/contract/routes.ts';
 import type { Client } from '../../client/client.ts';
 import { CommandError, isUnknownRoute } from '../../failure.ts';
 import { IN_DOUBT, type Request } from '../messages.ts';

@@ -1,6 +1,6 @@
 /** Connects a tab to a command in a task. */
 import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
-import { EXEC_FRAME, execFrameReader, exitCodeOf } from '../../../protocol/shared/exec-frames.ts';
+import { EXEC_FRAME, execFrameReader, exitCodeOf } from '../../../protocol/base/formats/exec-frames.ts';
 
 /** The tab's side of one request. */
 export interface Channel {

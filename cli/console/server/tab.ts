@@ -2,10 +2,10 @@
 import { PassThrough } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
-import type { ExecRequest } from '../../../protocol/contract/api.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import { ROUTE_TABLE, type RouteKind } from '../../../protocol/contract/routes.ts';
-import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/shared/exec-frames.ts';
+import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import { ROUTE_TABLE, type RouteKind } from '../../../protocol/base/contract/routes.ts';
+import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/base/formats/exec-frames.ts';
 import { CommandError } from '../../failure.ts';
 import type { Request, ToPage, ToServer } from '../messages.ts';
 import { messageOf } from './agents.ts';

@@ -1,8 +1,8 @@
 /** Commands of outside observers: API clients that have read something, DNS clients, and readers of disks. */
 
-import type { ServiceChange } from '../../../protocol/contract/spec.ts';
-import { explain } from '../../../protocol/naming/explain.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/naming/zone.ts';
+import type { ServiceChange } from '../../../protocol/base/contract/spec.ts';
+import { explain } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
 import { running } from '../../engine/engine.ts';
 import type { Host } from '../../machine/host.ts';
 import { alive, stateOf } from '../../mesh/mesh.ts';

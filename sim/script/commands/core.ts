@@ -2,9 +2,9 @@
  * Commands for cores driven by hand: which there are, which hears which, what their engines report, and time.
  */
 
-import type { Effect } from '../../../protocol/effect.ts';
-import type { ProbeOutcome } from '../../../protocol/input.ts';
-import { publishSelf } from '../../../protocol/membership/self.ts';
+import type { Effect } from '../../../protocol/base/effect.ts';
+import type { ProbeOutcome } from '../../../protocol/base/input.ts';
+import { publishSelf } from '../../../protocol/membership/verdict/self.ts';
 import {
   addCore,
   type Core,

@@ -1,9 +1,9 @@
 /** Commands that operators give to a host, and the host's answers. They work for cores and for a mesh. */
 
-import type { PortConfig, ServiceMode, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { CommandResult } from '../../../protocol/effect.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/shared/labels.ts';
+import type { PortConfig, ServiceMode, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { CommandResult } from '../../../protocol/base/effect.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
 import { hostIdOf } from '../../machine/crypto.ts';
 import { alive, command, stateOf } from '../../mesh/mesh.ts';
 import { coreNamed, feed } from '../cores.ts';

@@ -1,16 +1,16 @@
 /** Commands that show slots and claims as each host sees them. */
 
-import type { ClaimEntry } from '../../../protocol/claims/order.ts';
-import { compareClaims } from '../../../protocol/claims/order.ts';
-import { claimStatus, isLost } from '../../../protocol/claims/status.ts';
+import type { ClaimEntry } from '../../../protocol/auction/claims/order.ts';
+import { compareClaims } from '../../../protocol/auction/claims/order.ts';
+import { claimStatus, isLost } from '../../../protocol/auction/claims/status.ts';
+import { nominate } from '../../../protocol/auction/placement/nominate.ts';
+import { viewSlot } from '../../../protocol/auction/placement/slots.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { bidDelayMs } from '../../../protocol/gossip/bid-delay.ts';
-import { hostName, isDrained } from '../../../protocol/membership/view.ts';
-import { nominate } from '../../../protocol/placement/nominate.ts';
-import { viewSlot } from '../../../protocol/placement/slots.ts';
-import { stewardOf } from '../../../protocol/reconcile/rollout.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
-import type { State } from '../../../protocol/state.ts';
+import { hostName, isDrained } from '../../../protocol/membership/verdict/view.ts';
+import { stewardOf } from '../../../protocol/reconcile/containers/rollout.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import { word } from '../parse.ts';
 import {
   agreed,

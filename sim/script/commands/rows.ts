@@ -1,12 +1,12 @@
 /** Commands that write rows by hand, valid and forged ones, and carry them between cores. */
 
-import { NO_CONTAINER, RUN } from '../../../protocol/records/claim.ts';
-import type { Bodies } from '../../../protocol/records/index.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
-import { hlcFromWall } from '../../../protocol/time.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { hlcFromWall } from '../../../protocol/base/time.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { NO_CONTAINER, RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Bodies } from '../../../protocol/rows/records/index.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { TRUE_WALL_MS } from '../../machine/clocks.ts';
 import { createCrypto, MESH } from '../../machine/crypto.ts';
 import { type Core, coreNamed, hand, rowsOf, settleCore } from '../cores.ts';

@@ -1,6 +1,7 @@
 /** Commands that show services as each host reads them: fields, versions, generations. */
-import { idsOf } from '../../../protocol/records/table.ts';
-import { portsOf, replicasOf } from '../../../protocol/services/read.ts';
+
+import { portsOf, replicasOf } from '../../../protocol/model/services/read.ts';
+import { idsOf } from '../../../protocol/rows/records/table.ts';
 import { word } from '../parse.ts';
 import {
   agreed,

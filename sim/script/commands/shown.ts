@@ -1,7 +1,7 @@
 /** Commands that show what a simulated mesh presents to users: tasks, names, containers, messages. */
 
-import type { ZoneService } from '../../../protocol/naming/zone-view.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { running } from '../../engine/engine.ts';
 import { alive } from '../../mesh/mesh.ts';
 import { RESTLESS } from '../../network/fabric.ts';

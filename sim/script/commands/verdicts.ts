@@ -1,9 +1,9 @@
 /** Commands that show membership as each host sees it: states, observers, verdicts. */
 
-import { observersIn } from '../../../protocol/membership/observers.ts';
-import { alertsAbout, judge, votersOn } from '../../../protocol/membership/verdict.ts';
-import { hostName, hostState, knownHosts, peerOf } from '../../../protocol/membership/view.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { alertsAbout, judge, votersOn } from '../../../protocol/membership/verdict/verdict.ts';
+import { hostName, hostState, knownHosts, peerOf } from '../../../protocol/membership/verdict/view.ts';
 import { word } from '../parse.ts';
 import { agreed, type Handler, hostNamed, viewsOn } from '../session.ts';
 

@@ -1,5 +1,5 @@
 /** The zone of 1,000 services with 5 endpoints each, in the format of every server, and the questions about it. */
-import type { ZoneDelta, ZoneHost, ZoneService } from '../../../protocol/naming/zone-view.ts';
+import type { ZoneDelta, ZoneHost, ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 
 export const DOMAIN = 'shoal.internal';
 const SERVICES = 1_000;

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { readTextFile, TextFileError } from '../../../cli/text/text-file.ts';
-import { createRandom, nextFraction, type Random } from '../../../protocol/random.ts';
+import { createRandom, nextFraction, type Random } from '../../../protocol/base/random.ts';
 import { InputError, readNumber, readTable } from './table.ts';
 
 export interface Size {

@@ -1,11 +1,11 @@
 /** Plays a list on the real cores of the simulator. Each task is a service with one replica, given to the hosts in turn. */
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { isEverybodyHeard, liveHosts } from '../../../protocol/membership/view.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
-import { idOfName } from '../../../protocol/services/read.ts';
-import { slotOf } from '../../../protocol/slot.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
+import { isEverybodyHeard, liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { idOfName } from '../../../protocol/model/services/read.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import { createMesh, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import type { Figures } from '../figures.ts';
 import { createLedger, type Ledger } from './ledger.ts';

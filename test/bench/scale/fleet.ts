@@ -1,6 +1,6 @@
 /** A mesh to measure: either all its hosts are real cores (whole.ts), or one is (light.ts). */
-import type { HostId } from '../../../protocol/identity.ts';
-import type { Millis } from '../../../protocol/time.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Millis } from '../../../protocol/base/time.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { serviceSpec } from '../../../sim/mesh/mesh.ts';
 import { runUntil, type World } from '../../../sim/world/world.ts';

@@ -1,15 +1,19 @@
 /** The network of one real core among stand-ins. Its neighbours send real heartbeats, confirm its rows and repair with it. */
-import { DEFAULTS } from '../../../protocol/config.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Message } from '../../../protocol/base/message.ts';
+import { nextFraction } from '../../../protocol/base/random.ts';
+import type { Millis } from '../../../protocol/base/time.ts';
 import { answerBuckets, answerHeld, answerWant } from '../../../protocol/gossip/repair.ts';
-import { createHeartbeat, type HeartbeatState, stepHeartbeat } from '../../../protocol/heartbeat/machine.ts';
-import { TICK_MS } from '../../../protocol/heartbeat/timing.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { isObserver } from '../../../protocol/membership/accuse.ts';
-import type { Message } from '../../../protocol/message.ts';
-import { nextFraction } from '../../../protocol/random.ts';
-import { mergeRow } from '../../../protocol/records/merge.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import type { Millis } from '../../../protocol/time.ts';
+import {
+  createHeartbeat,
+  type HeartbeatState,
+  stepHeartbeat,
+} from '../../../protocol/membership/heartbeat/machine.ts';
+import { TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
+import { isObserver } from '../../../protocol/membership/verdict/accuse.ts';
+import { mergeRow } from '../../../protocol/rows/records/merge.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { createMac, MESH } from '../../../sim/machine/crypto.ts';
 import { type Happening, stepMachine } from '../../../sim/machine/heartbeats.ts';

@@ -2,20 +2,21 @@
  * A mesh of any size with one real core, which holds the rows of all hosts. The others are stand-ins. This file has what they do in
  * place of deciding, which is all that is modelled: when they accuse, what they write after a boot, and how they fill slots.
  */
-import { createService } from '../../../protocol/change/spec-rows.ts';
-import { DEFAULTS, defaultConfig } from '../../../protocol/config.ts';
-import { TICK_MS } from '../../../protocol/heartbeat/timing.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { observersIn } from '../../../protocol/membership/observers.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import { nominate } from '../../../protocol/placement/nominate.ts';
-import { nextFraction } from '../../../protocol/random.ts';
-import { KINDS } from '../../../protocol/records/index.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { readService } from '../../../protocol/services/read.ts';
-import { beginCommand } from '../../../protocol/services/write.ts';
-import { type Slot, slotOf } from '../../../protocol/slot.ts';
-import { decode } from '../../../protocol/wire/codec.ts';
+
+import { nominate } from '../../../protocol/auction/placement/nominate.ts';
+import { DEFAULTS, defaultConfig } from '../../../protocol/base/config.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { nextFraction } from '../../../protocol/base/random.ts';
+import { type Slot, slotOf } from '../../../protocol/base/slot.ts';
+import { decode } from '../../../protocol/base/wire/codec.ts';
+import { createService } from '../../../protocol/control/change/spec-rows.ts';
+import { TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
+import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { readService } from '../../../protocol/model/services/read.ts';
+import { beginCommand } from '../../../protocol/model/services/write.ts';
+import { KINDS } from '../../../protocol/rows/records/index.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
 import { createHost, startAgent } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { createPaths } from '../../../sim/network/paths.ts';

@@ -1,6 +1,7 @@
 /** Counts what the real cores of a mesh send, and the processor time that they take. */
+
+import type { Message } from '../../../protocol/base/message.ts';
 import { encodeMessage } from '../../../protocol/gossip/validate.ts';
-import type { Message } from '../../../protocol/message.ts';
 import type { Agent } from '../../../sim/machine/host.ts';
 import type { Sent } from '../../../sim/network/fabric.ts';
 

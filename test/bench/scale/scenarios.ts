@@ -1,8 +1,8 @@
 /** The scenarios that a mesh goes through while it is measured. All times are virtual, except the processor's. */
-import type { HostId } from '../../../protocol/identity.ts';
-import { isStartWindowOver } from '../../../protocol/membership/verdict.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import type { Millis } from '../../../protocol/time.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Millis } from '../../../protocol/base/time.ts';
+import { isStartWindowOver } from '../../../protocol/membership/verdict/verdict.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { after } from '../../../sim/world/world.ts';

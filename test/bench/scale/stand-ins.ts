@@ -1,15 +1,15 @@
 /** Hosts without a core. They have real keys and write real rows, but all share one state, and decide nothing. */
 import { createAgent } from '../../../protocol/agent.ts';
-import { defaultConfig } from '../../../protocol/config.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import type { HostBody } from '../../../protocol/records/host.ts';
-import type { Bodies, Kind } from '../../../protocol/records/index.ts';
-import { mergeRow } from '../../../protocol/records/merge.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import type { State } from '../../../protocol/state.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { defaultConfig } from '../../../protocol/base/config.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import type { HostBody } from '../../../protocol/rows/records/host.ts';
+import type { Bodies, Kind } from '../../../protocol/rows/records/index.ts';
+import { mergeRow } from '../../../protocol/rows/records/merge.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../../sim/machine/crypto.ts';
 import { createMesh, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,8 +1,8 @@
 /** The links of a mesh by its rings, and the time that a flood takes along them. */
-import { DEFAULTS } from '../../../protocol/config.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { createRings, observersOf } from '../../../protocol/membership/rings.ts';
-import type { Millis } from '../../../protocol/time.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Millis } from '../../../protocol/base/time.ts';
+import { createRings, observersOf } from '../../../protocol/membership/verdict/rings.ts';
 import { type Paths, sendReliably } from '../../../sim/network/paths.ts';
 import { after, createWorld, runUntil, START_MS } from '../../../sim/world/world.ts';
 

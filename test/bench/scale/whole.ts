@@ -1,7 +1,7 @@
 /** A mesh in which every host is a real core. Its memory grows as the square of its size. */
-import type { HostId } from '../../../protocol/identity.ts';
-import { rowKey } from '../../../protocol/records/row.ts';
-import type { Millis } from '../../../protocol/time.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Millis } from '../../../protocol/base/time.ts';
+import { rowKey } from '../../../protocol/rows/records/row.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, createMesh, deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { type Fleet, runFor, runUntilDone, SERVICE, SETTLE_MS } from './fleet.ts';

@@ -1,5 +1,5 @@
 /** Picks the parts of `--json` documents that must be the same as in an earlier release's answers. */
-import type { HostInfo, ServiceDetail, TaskInfo } from '../../../protocol/contract/api.ts';
+import type { HostInfo, ServiceDetail, TaskInfo } from '../../../protocol/base/contract/api.ts';
 
 /** Paths of keys in `before` that `now` lacks. Of lists only the first items are compared. */
 export const missingIn = (now: unknown, before: unknown, path = ''): string[] => {

@@ -7,7 +7,7 @@ import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 import { aboutLossOf, startReceiver } from '../../receivers.ts';
 import { madeUpKey } from '../../unit/made-up-key.ts';

@@ -1,6 +1,6 @@
 /** The screen of invites. */
 import { expect, it } from 'vitest';
-import type { InviteInfo } from '../../../protocol/contract/invites.ts';
+import type { InviteInfo } from '../../../protocol/base/contract/invites.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 
 export function cases(bed: () => Bed): void {

@@ -6,8 +6,8 @@ import { expect, test } from 'vitest';
 import { scratchBytes, writeTick } from '../../../agent/features/history/file.ts';
 import { TICK_MS } from '../../../agent/features/history/point.ts';
 import { createClient } from '../../../cli/client/client.ts';
-import type { Routes } from '../../../protocol/contract/api.ts';
-import { summaryOf } from '../../../protocol/shared/history.ts';
+import { summaryOf } from '../../../cli/words/history.ts';
+import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { Host } from '../../cli/hosts.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 

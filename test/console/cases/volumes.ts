@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { volumeFolder } from '../../cli/hosts.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 import { type Bed, seriousFindings } from '../harness.ts';

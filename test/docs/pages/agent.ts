@@ -1,7 +1,7 @@
 /** The page of the agent's settings, from the table behind `shoal agent --help`. */
 
 import { DEFAULTS, FLAGS, variableOf } from '../../../agent/startup/settings.ts';
-import { RANGE_BITS } from '../../../protocol/addresses/range.ts';
+import { RANGE_BITS } from '../../../protocol/base/addresses/range.ts';
 import { type Blocks, code, fenced, sentence, table } from '../markdown.ts';
 
 type Flag = keyof typeof FLAGS;

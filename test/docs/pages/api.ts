@@ -1,10 +1,14 @@
-/** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
-import { API_PREFIX } from '../../../protocol/contract/api.ts';
-import type { ErrorCode } from '../../../protocol/contract/errors.ts';
-import { CALLER_HEADER, MAX_CALLER_CHARACTERS, RIGHT_HEADER } from '../../../protocol/contract/rights.ts';
-import { ROUTE_TABLE, type RouteKind } from '../../../protocol/contract/routes.ts';
-import { httpStatus } from '../../../protocol/shared/errors.ts';
-import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
+/** The page of the HTTP API, from the routes and types of protocol/base/contract/ with their comments. */
+import { API_PREFIX } from '../../../protocol/base/contract/api.ts';
+import type { ErrorCode } from '../../../protocol/base/contract/errors.ts';
+import {
+  CALLER_HEADER,
+  MAX_CALLER_CHARACTERS,
+  RIGHT_HEADER,
+} from '../../../protocol/base/contract/rights.ts';
+import { ROUTE_TABLE, type RouteKind } from '../../../protocol/base/contract/routes.ts';
+import { httpStatus } from '../../../protocol/base/failures/errors.ts';
+import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { declarationOf, type Route, routeGroups, routesOf, typesIn } from '../contract.ts';
 import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
 import { stateStream } from './state-stream.ts';
@@ -58,7 +62,7 @@ function answerText(kind: RouteKind, { parts: { out = '' } }: Route): string {
 function routeBlocks(route: Route): Blocks {
   const { name, about, parts } = route;
   if (about === '')
-    throw new Error(`${name}: write a comment above it in protocol/contract/ that says what it does`);
+    throw new Error(`${name}: write a comment above it in protocol/base/contract/ that says what it does`);
   const { needs, kind } = ROUTE_TABLE[name as keyof typeof ROUTE_TABLE];
   const lines = [
     `Needs: ${linkTo('Rights', code(needs))}`,

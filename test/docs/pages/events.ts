@@ -1,5 +1,5 @@
 /** The page of events, from the table of kinds. */
-import { EVENT_KINDS } from '../../../protocol/event-kinds.ts';
+import { EVENT_KINDS } from '../../../protocol/base/event-kinds.ts';
 import { declarationOf } from '../contract.ts';
 import { type Blocks, code, fenced, plain, table } from '../markdown.ts';
 

@@ -1,4 +1,4 @@
-/** The page of `x-shoal` and labels. The rows of `shoal.*` are the comments of protocol/shared/labels.ts. */
+/** The page of `x-shoal` and labels. The rows of `shoal.*` are the comments of protocol/base/formats/labels.ts. */
 import { readFileSync } from 'node:fs';
 import { SERVICE_SETTINGS } from '../../../cli/compose/keys/own.ts';
 import { type Blocks, code, fenced, table } from '../markdown.ts';
@@ -11,13 +11,13 @@ const COMMON: Labels = {
   role: '`manager` or `worker`, for constraints on `node.role`. Every host has a role until some host has it as this label.',
 };
 
-const SOURCE = readFileSync(new URL('../../../protocol/shared/labels.ts', import.meta.url), 'utf8');
+const SOURCE = readFileSync(new URL('../../../protocol/base/formats/labels.ts', import.meta.url), 'utf8');
 const LABEL = /^\/\*\*(.*?)\*\/\nexport const \w+ = '(.*?)';/gms;
 
 /** Returns the labels under a heading of the source, each with its comment. */
 function under(heading: string): Labels {
   const section = SOURCE.split('\n// ## ').find((text) => text.startsWith(`${heading}\n`));
-  if (section === undefined) throw new Error(`protocol/shared/labels.ts has no heading "${heading}"`);
+  if (section === undefined) throw new Error(`protocol/base/formats/labels.ts has no heading "${heading}"`);
   return Object.fromEntries(
     [...section.matchAll(LABEL)].map(([, about = '', name]) => [name, about.replace(/\n \*?/g, '').trim()]),
   );

@@ -1,6 +1,6 @@
 /** The section of the API's page that explains `GET /state`. */
-import { API_PREFIX } from '../../../protocol/contract/api.ts';
-import type { TroubleKind } from '../../../protocol/contract/troubles.ts';
+import { API_PREFIX } from '../../../protocol/base/contract/api.ts';
+import type { TroubleKind } from '../../../protocol/base/contract/troubles.ts';
 import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
 
 const TROUBLES: Record<TroubleKind, string> = {

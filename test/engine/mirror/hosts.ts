@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { withArrivals } from '../../../agent/data/volumes/arrivals.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import type { State } from '../../../protocol/state.ts';
-import { decode } from '../../../protocol/wire/codec.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { decode } from '../../../protocol/base/wire/codec.ts';
 
 export const [H1, H2] = ['h1', 'h2'] as [HostId, HostId];
 

@@ -4,17 +4,17 @@ import type { CallStream } from '../../../agent/drivers/mesh/frame-stream.ts';
 import { greetAsDialer, greetAsListener, type Judge } from '../../../agent/drivers/mesh/greeting.ts';
 import type { Admitter } from '../../../agent/drivers/mesh/welcome.ts';
 import { openAdmitter } from '../../../agent/features/joining/let-in.ts';
-import { signAdmission } from '../../../protocol/invites/admission.ts';
-import type { Random } from '../../../protocol/random.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { Random } from '../../../protocol/base/random.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { signAdmission } from '../../../protocol/control/invites/admission.ts';
 import {
   type Certificate,
   decodeChain,
   encodeChain,
   signCertificate,
   verifyChain,
-} from '../../../protocol/trust/certificate.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../../sim/machine/crypto.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';

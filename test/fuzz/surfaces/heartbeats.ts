@@ -1,5 +1,5 @@
 /** Heartbeats, most of them with a member's valid tag, through the heartbeat machine and the core's steps. */
-import { idPrefix, idShort, sealPacket, TAG_BYTES } from '../../../protocol/heartbeat/packet.ts';
+import { idPrefix, idShort, sealPacket, TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { wall } from '../../../sim/machine/clocks.ts';
 import { createMac, hostIdOf } from '../../../sim/machine/crypto.ts';

@@ -1,11 +1,11 @@
 /** Invites as `shoal join` reads them. Most have a valid checksum, and half have valid signatures over changed certificates. */
-import type { Random } from '../../../protocol/random.ts';
+import type { Random } from '../../../protocol/base/random.ts';
 import {
   type Certificate,
   type CertificateBody,
   signCertificate,
-} from '../../../protocol/trust/certificate.ts';
-import { formatInvite, parseInvite } from '../../../protocol/trust/invite.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import { formatInvite, parseInvite } from '../../../protocol/rows/trust/invite.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { createCrypto, hostIdOf } from '../../../sim/machine/crypto.ts';
 import { pick } from '../../../sim/run/event.ts';

@@ -1,8 +1,9 @@
 /** Messages of a connected member, through the decoder and the core's steps. */
+
+import type { Message } from '../../../protocol/base/message.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { decodeMessage, encodeMessage } from '../../../protocol/gossip/validate.ts';
-import type { Message } from '../../../protocol/message.ts';
-import { rowFingerprint } from '../../../protocol/records/table.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { rowFingerprint } from '../../../protocol/rows/records/table.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { hostIdOf } from '../../../sim/machine/crypto.ts';
 import { pick } from '../../../sim/run/event.ts';

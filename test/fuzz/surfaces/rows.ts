@@ -1,10 +1,10 @@
 /** Rows with a valid signature of a member, through the merge, the core's steps and the queries of the API. */
 import fc from 'fast-check';
+import type { Random } from '../../../protocol/base/random.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { decodeRow, encodeRow } from '../../../protocol/gossip/validate.ts';
-import type { Random } from '../../../protocol/random.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { createCrypto, hostIdOf, MESH } from '../../../sim/machine/crypto.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';

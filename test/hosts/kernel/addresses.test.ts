@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
 import { shortcutOf } from '../../../agent/drivers/network/shortcut.ts';
 import { translationRulesOf } from '../../../agent/drivers/network/translations.ts';
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import { CLONE_MAC } from '../../../protocol/network/address.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
-import type { Translation } from '../../../protocol/network/translations.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import { CLONE_MAC } from '../../../protocol/network/overlay/address.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import type { Translation } from '../../../protocol/network/overlay/translations.ts';
 import { available } from '../setup.ts';
 import {
   addContainer,

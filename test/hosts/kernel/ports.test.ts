@@ -1,8 +1,8 @@
 // The rules for ports in a real kernel: a packet that meets them while they are replaced costs no connection (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { portRulesOf } from '../../../agent/drivers/network/ports.ts';
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import type { Entry } from '../../../protocol/network/entries.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import type { Entry } from '../../../protocol/network/overlay/entries.ts';
 import { available } from '../setup.ts';
 import { addContainer, type Namespace, openNamespace, type Place, wireHost } from './namespaces.ts';
 

@@ -1,8 +1,8 @@
 // The agent's rules in a real kernel: a UDP client that keeps its source port follows a published port's service (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { portRulesOf } from '../../../agent/drivers/network/ports.ts';
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import type { Entry } from '../../../protocol/network/entries.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import type { Entry } from '../../../protocol/network/overlay/entries.ts';
 import { available } from '../setup.ts';
 import { addContainer, type Namespace, openNamespace, type Place, wireHost } from './namespaces.ts';
 

@@ -1,6 +1,6 @@
 // A visitor that takes only the first address of a name, and the loss of that host.
 import { setTimeout as pause } from 'node:timers/promises';
-import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/shared/labels.ts';
+import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type Bed, type Host, until } from '../bed.ts';
 import { tell } from '../mesh.ts';
 import { HEAL_MS } from '../run.ts';

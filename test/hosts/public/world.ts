@@ -1,6 +1,6 @@
 // A mesh of real hosts with all that domains need around it: DNS, a certificate authority, and images.
 import { afterAll, beforeAll, beforeEach } from 'vitest';
-import type { DomainInfo } from '../../../protocol/contract/domains.ts';
+import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import { type Bed, type Host, until } from '../bed.ts';
 import { tell } from '../mesh.ts';
 import { restore, type Stacks } from '../restore.ts';

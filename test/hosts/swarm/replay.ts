@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { SwarmObject } from '../../../protocol/swarm/objects.ts';
+import type { SwarmObject } from '../../../protocol/views/swarm/objects.ts';
 import type { Bed } from '../bed.ts';
 import { HEAL_MS } from '../run.ts';
 import { type Answer, send } from './send.ts';

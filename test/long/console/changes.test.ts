@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { TaskInfo } from '../../../protocol/contract/api.ts';
+import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { confirm, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { type Bed, raiseConsole, seriousFindings } from '../../console/harness.ts';

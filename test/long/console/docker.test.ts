@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { TUNNEL_PORT } from '../../../agent/base/system/link-names.ts';
-import type { TroubleKind } from '../../../protocol/contract/troubles.ts';
+import type { TroubleKind } from '../../../protocol/base/contract/troubles.ts';
 import { confirm, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { launchBrowser, openLink, type RunningConsole, startConsole } from '../../console/harness.ts';

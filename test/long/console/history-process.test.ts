@@ -1,7 +1,7 @@
 // Past usage with the engine `process:`, which `npm start` uses.
 import { afterAll, expect, it } from 'vitest';
-import type { HistoryInfo } from '../../../protocol/contract/history.ts';
-import { summaryOf } from '../../../protocol/shared/history.ts';
+import { summaryOf } from '../../../cli/words/history.ts';
+import type { HistoryInfo } from '../../../protocol/base/contract/history.ts';
 import { deploy, endAll, on, twoHosts } from '../../cli/hosts.ts';
 
 afterAll(endAll);

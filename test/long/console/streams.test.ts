@@ -1,6 +1,6 @@
 // Logs, shell and timeline in Chromium under a flood, in a read-only console, and while the console's host is killed.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { EventInfo } from '../../../protocol/contract/streams.ts';
+import type { EventInfo } from '../../../protocol/base/contract/streams.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { type Bed, openLink, raiseConsole, socketFlags, startConsole } from '../../console/harness.ts';
 import { enter, logTexts } from '../../console/reading.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { WhatIf } from '../../../protocol/contract/whatif.ts';
+import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';

@@ -2,18 +2,18 @@
 
 import { expect, it } from 'vitest';
 import { inSlices } from '../../../agent/data/standby/whatif.ts';
-import { createService } from '../../../protocol/change/spec-rows.ts';
-import type { WhatIf } from '../../../protocol/contract/whatif.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import { bidBody } from '../../../protocol/placement/auction.ts';
-import { nominate } from '../../../protocol/placement/nominate.ts';
-import { viewSlot } from '../../../protocol/placement/slots.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
-import { readService } from '../../../protocol/services/read.ts';
-import { beginCommand } from '../../../protocol/services/write.ts';
-import type { State } from '../../../protocol/state.ts';
-import { questionsOf, whatIf } from '../../../protocol/whatif/answer.ts';
-import type { Question } from '../../../protocol/whatif/trial.ts';
+import { bidBody } from '../../../protocol/auction/placement/auction.ts';
+import { nominate } from '../../../protocol/auction/placement/nominate.ts';
+import { viewSlot } from '../../../protocol/auction/placement/slots.ts';
+import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { createService } from '../../../protocol/control/change/spec-rows.ts';
+import { questionsOf, whatIf } from '../../../protocol/control/whatif/answer.ts';
+import type { Question } from '../../../protocol/control/whatif/trial.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { readService } from '../../../protocol/model/services/read.ts';
+import { beginCommand } from '../../../protocol/model/services/write.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
 import { createStandIns, write } from '../../bench/scale/stand-ins.ts';
 import { reserving, service } from '../../unit/whatif/compare.ts';
 

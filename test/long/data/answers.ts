@@ -1,8 +1,8 @@
 // What agents answer about data, in the forms that do not depend on the wording of a message.
 import { join } from 'node:path';
-import type { EventInfo, VolumeInfo } from '../../../protocol/contract/api.ts';
-import type { Failure } from '../../../protocol/contract/errors.ts';
-import type { Trouble, TroubleKind } from '../../../protocol/contract/troubles.ts';
+import type { EventInfo, VolumeInfo } from '../../../protocol/base/contract/api.ts';
+import type { Failure } from '../../../protocol/base/contract/errors.ts';
+import type { Trouble, TroubleKind } from '../../../protocol/base/contract/troubles.ts';
 import type { Host } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { api, cli } from '../../hosts/scenario.ts';

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { BackupInfo } from '../../../protocol/contract/backups.ts';
-import { RESTIC_IMAGE } from '../../../protocol/shared/backups.ts';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import { RESTIC_IMAGE } from '../../../protocol/base/formats/backups.ts';
 import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

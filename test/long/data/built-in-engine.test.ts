@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import {
   createHost,
   endAgent,

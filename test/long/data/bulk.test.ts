@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { EXEC_FRAME, execFrame, exitFrame } from '../../../protocol/shared/exec-frames.ts';
+import { EXEC_FRAME, execFrame, exitFrame } from '../../../protocol/base/formats/exec-frames.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';

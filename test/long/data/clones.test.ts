@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Drill } from '../../../protocol/contract/clones.ts';
+import type { Drill } from '../../../protocol/base/contract/clones.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';

@@ -1,7 +1,7 @@
 // PostgreSQL moves between two real hosts under pgbench, and loses no acknowledged row. h1 has ext4, and h2 has xfs.
 // Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { MoveProgress } from '../../../protocol/contract/moves.ts';
+import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';

@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { BackupInfo } from '../../../protocol/contract/backups.ts';
-import type { RestoredStack, RestoredVolume } from '../../../protocol/contract/recover.ts';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import type { RestoredStack, RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import { type BackupServer, startSftp } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

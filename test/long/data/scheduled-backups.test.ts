@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { BackupInfo } from '../../../protocol/contract/backups.ts';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { type BackupServer, startS3, startSftp } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

@@ -1,7 +1,7 @@
 // PostgreSQL with a standby copy on the hosts of a bed: its file, the time of its copy, and the takeover.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { type Bed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { HEAL_MS } from '../../hosts/scenario.ts';

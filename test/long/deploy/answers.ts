@@ -1,6 +1,6 @@
 // Reads troubles and events as data, so that a test does not depend on their wording.
-import type { EventInfo } from '../../../protocol/contract/streams.ts';
-import type { Trouble } from '../../../protocol/contract/troubles.ts';
+import type { EventInfo } from '../../../protocol/base/contract/streams.ts';
+import type { Trouble } from '../../../protocol/base/contract/troubles.ts';
 import type { Host } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { api } from '../../hosts/scenario.ts';

@@ -1,7 +1,7 @@
 // Domains behind a stand-in for Cloudflare, with real Caddy and a real ACME server. Each test goes on where the last one ended.
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { troublesAt, warningsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';

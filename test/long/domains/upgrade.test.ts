@@ -1,6 +1,6 @@
 // The proxy of a host of release 0.4 through an upgrade (rule E9). The tested Caddy stands for both images.
 import { expect, it, onTestFinished } from 'vitest';
-import { DEFAULT_PROXY_IMAGE } from '../../../protocol/shared/domains.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
 import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { prepareCaddyImage } from '../../hosts/public/images.ts';

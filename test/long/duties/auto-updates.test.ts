@@ -1,9 +1,9 @@
 /** More cases of automatic updates in virtual time: other update policies, failed migrations and checks, rollbacks. */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { die } from '../../../sim/engine/hands.ts';
 import { commandOk, heal, runFor, split } from '../../../sim/mesh/mesh.ts';

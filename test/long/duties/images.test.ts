@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { AutoUpdateInfo } from '../../../protocol/contract/auto-update.ts';
+import type { AutoUpdateInfo } from '../../../protocol/base/contract/auto-update.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Bed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

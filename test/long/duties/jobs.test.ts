@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { JobInfo } from '../../../protocol/contract/jobs.ts';
+import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
 import { APPS } from '../../hosts/apps/recipes.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';

@@ -1,7 +1,7 @@
 // A job that runs each minute while one host is away, in virtual time (rule J6). SHOAL_TEST_RUNS=43200 plays a month.
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { KEPT_CONTAINERS } from '../../../protocol/reconcile/kept.ts';
+import { KEPT_CONTAINERS } from '../../../protocol/reconcile/containers/kept.ts';
 import { boot, cutPower, startAgent } from '../../../sim/machine/host.ts';
 import { deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { jobSpec } from '../../../sim/workload/schedule.ts';

@@ -5,7 +5,7 @@ import { connectDocker } from '../../../agent/drivers/engine/docker/connection.t
 import { expectOpen } from '../../../agent/drivers/engine/docker/leaving.ts';
 import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { TIMING, type Timing } from '../../../agent/drivers/engine/timing.ts';
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { HOST, MESH, plan, QUICK } from '../../engine/beds.ts';
 import {
   eventually,

@@ -1,4 +1,4 @@
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import type { ImageModel } from '../../../sim/engine/engine.ts';
 
 /** One behaviour of containers, as a program and as the model's description of it. */

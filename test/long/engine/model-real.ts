@@ -1,6 +1,6 @@
 import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
 import type { Timing } from '../../../agent/drivers/engine/timing.ts';
-import type { EngineOp } from '../../../protocol/engine.ts';
+import type { EngineOp } from '../../../protocol/base/engine.ts';
 import type { Outage } from '../../../sim/engine/engine.ts';
 import type { LostAnswer } from '../../../sim/engine/trouble.ts';
 import { HOST, MESH, QUICK } from '../../engine/beds.ts';

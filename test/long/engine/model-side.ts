@@ -1,4 +1,4 @@
-import type { EngineOp } from '../../../protocol/engine.ts';
+import type { EngineOp } from '../../../protocol/base/engine.ts';
 import type { Outage } from '../../../sim/engine/engine.ts';
 import type { LostAnswer } from '../../../sim/engine/trouble.ts';
 

@@ -1,5 +1,5 @@
-import type { EngineOp } from '../../../protocol/engine.ts';
-import { createRandom } from '../../../protocol/random.ts';
+import type { EngineOp } from '../../../protocol/base/engine.ts';
+import { createRandom } from '../../../protocol/base/random.ts';
 import {
   attach,
   createEngine,

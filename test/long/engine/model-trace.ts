@@ -1,4 +1,4 @@
-import type { EngineEvent, ObservedContainer, PortPlan } from '../../../protocol/engine.ts';
+import type { EngineEvent, ObservedContainer, PortPlan } from '../../../protocol/base/engine.ts';
 
 /** Turns events into lines that are equal for two engines: ids become numbers, reasons their classes. */
 export function tracer(): (event: EngineEvent) => string {

@@ -1,5 +1,5 @@
 /** The parts of steps. */
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { BEHAVIOURS, type BehaviourName, imageOf } from './model-behaviours.ts';
 import type { Side } from './model-side.ts';
 

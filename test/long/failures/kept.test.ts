@@ -3,8 +3,8 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { createRandom, nextBelow, nextFraction } from '../../../protocol/random.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { createRandom, nextBelow, nextFraction } from '../../../protocol/base/random.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
 import { troublesAt } from '../../hosts/findings.ts';

@@ -2,7 +2,7 @@
 // images and engines.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { EventInfo, LogLine } from '../../../protocol/contract/api.ts';
+import type { EventInfo, LogLine } from '../../../protocol/base/contract/api.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { containersOf, running } from '../../hosts/containers.ts';
 import { eventsAt, troublesAt, warningsAt } from '../../hosts/findings.ts';

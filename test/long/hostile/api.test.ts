@@ -1,8 +1,8 @@
 /** The API's socket while clients never finish their requests or never read the answers. */
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { API_PREFIX } from '../../../protocol/contract/api.ts';
-import { EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
+import { API_PREFIX } from '../../../protocol/base/contract/api.ts';
+import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { type Bed, endAll, expectUnharmed, startBed, under } from '../../hostile/bed.ts';
 import { crowd } from '../../hostile/crowd.ts';
 

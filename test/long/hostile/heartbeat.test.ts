@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Identity, loadIdentity } from '../../../agent/base/keys/keys.ts';
 import { createPairKeys } from '../../../agent/drivers/heartbeat/keys.ts';
-import { idPrefix, sealPacket } from '../../../protocol/heartbeat/packet.ts';
+import { idPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
 import { type Agent, type Bed, endAll, expectUnharmed, startBed, under } from '../../hostile/bed.ts';
 import { shoot } from '../../hostile/datagrams.ts';
 import { garbage, mutated } from '../../hostile/noise.ts';

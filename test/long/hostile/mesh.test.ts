@@ -7,8 +7,8 @@ import { loadIdentity } from '../../../agent/base/keys/keys.ts';
 import { GREETING_PROTOCOL } from '../../../agent/drivers/mesh/greeting.ts';
 import { CALL_PROTOCOL } from '../../../agent/drivers/mesh/mesh.ts';
 import { FRAMES_PROTOCOL } from '../../../agent/drivers/mesh/outbox.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
 import { encodeMessage } from '../../../protocol/gossip/validate.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
 import {
   type Bed,
   endAll,

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { type Ran, shoal as runCommand } from '../../cli/run.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { compose, composeAvailable } from '../../hosts/compose.ts';

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NetworkInfo } from '../../../protocol/contract/api.ts';
+import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
 import type { Laptop } from '../../hosts/laptop.ts';

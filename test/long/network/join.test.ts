@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import { createClient } from '../../../cli/client/client.ts';
-import { parseInvite } from '../../../protocol/trust/invite.ts';
+import { parseInvite } from '../../../protocol/rows/trust/invite.ts';
 import {
   createHost,
   endAgent,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
-import type { DeployPlan } from '../../../protocol/contract/api.ts';
+import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';

@@ -1,6 +1,6 @@
 // A removed host has the keys of certificates and of the ACME account, so the mesh replaces them (rule S2).
 import { describe, expect, it } from 'vitest';
-import { decode } from '../../../protocol/wire/codec.ts';
+import { decode } from '../../../protocol/base/wire/codec.ts';
 import { until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { visit } from '../../hosts/public/visitor.ts';

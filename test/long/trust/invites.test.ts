@@ -7,10 +7,10 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
-import type { EventInfo } from '../../../protocol/contract/api.ts';
-import type { HostInfo } from '../../../protocol/contract/hosts.ts';
-import type { InviteInfo } from '../../../protocol/contract/invites.ts';
-import { formatInvite, parseInvite } from '../../../protocol/trust/invite.ts';
+import type { EventInfo } from '../../../protocol/base/contract/api.ts';
+import type { HostInfo } from '../../../protocol/base/contract/hosts.ts';
+import type { InviteInfo } from '../../../protocol/base/contract/invites.ts';
+import { formatInvite, parseInvite } from '../../../protocol/rows/trust/invite.ts';
 import { createHost, endAgent, endAll, type Host, on, startAgent, until } from '../../cli/hosts.ts';
 import { run } from '../../hosts/run.ts';
 

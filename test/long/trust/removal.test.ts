@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ErrorCode } from '../../../protocol/contract/errors.ts';
+import type { ErrorCode } from '../../../protocol/base/contract/errors.ts';
 import type { Ran } from '../../cli/run.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { NODE } from '../../../cli/install/archive.ts';
 import { makePackage, programOf } from '../../../cli/install/make.ts';
-import type { HostInfo } from '../../../protocol/contract/api.ts';
+import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, type Result, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';

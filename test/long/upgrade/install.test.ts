@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { buildOf } from '../../../cli/bundle/build.ts';
 import { type Client, createClient } from '../../../cli/client/client.ts';
-import type { Ping } from '../../../protocol/contract/api.ts';
+import type { Ping } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from '../../hosts/bed.ts';
 import { containersOf, happenings, running } from '../../hosts/containers.ts';

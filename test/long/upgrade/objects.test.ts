@@ -5,9 +5,9 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/client/client.ts';
-import type { EventInfo } from '../../../protocol/contract/api.ts';
-import type { Restored } from '../../../protocol/contract/restore.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+import type { EventInfo } from '../../../protocol/base/contract/api.ts';
+import type { Restored } from '../../../protocol/base/contract/restore.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { shoal as runCommand } from '../../cli/run.ts';
 import { REPO } from '../../hosts/agent.ts';
@@ -27,7 +27,7 @@ services:
 secrets: { key: { external: true } }
 `;
 
-const WEBHOOK = `import { object, text } from '../../wire/shape.ts';
+const WEBHOOK = `import { object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
 
 export const webhook: ObjectType<{ url: string }> = {
@@ -47,8 +47,8 @@ function shoalWithWebhooks(tree: string): string {
   for (const name of ['agent', 'cli', 'protocol', 'package.json', 'package-lock.json'])
     cpSync(join(REPO, name), join(tree, name), { recursive: true });
   symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
-  writeFileSync(join(tree, 'protocol/objects/types/webhook.ts'), WEBHOOK);
-  const index = join(tree, 'protocol/objects/index.ts');
+  writeFileSync(join(tree, 'protocol/model/objects/types/webhook.ts'), WEBHOOK);
+  const index = join(tree, 'protocol/model/objects/index.ts');
   const listed = readFileSync(index, 'utf8').replace('  network,\n', '$&  webhook,\n');
   writeFileSync(index, `import { webhook } from './types/webhook.ts';\n${listed}`);
   return join(tree, 'cli/shoal');

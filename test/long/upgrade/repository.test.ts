@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { BackupInfo } from '../../../protocol/contract/backups.ts';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';

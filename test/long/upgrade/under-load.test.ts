@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LEVEL } from '../../../protocol/membership/level.ts';
+import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, SHOP_APPS, untilAllReached } from '../../hosts/apps/shop.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
 import { ok, type Result } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
-import type { Restored } from '../../../protocol/contract/restore.ts';
+import type { Restored } from '../../../protocol/base/contract/restore.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { BUSYBOX_IMAGE, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

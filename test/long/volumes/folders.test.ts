@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';

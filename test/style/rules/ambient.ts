@@ -58,7 +58,7 @@ export const ambient: Rule = {
 function plant(what: string, text: string): Plant {
   return {
     what,
-    files: { 'protocol/naming/a.ts': `\n${text}\n` },
-    fault: /protocol\/naming\/a\.ts:2: .* in protocol\//,
+    files: { 'protocol/network/dns/a.ts': `\n${text}\n` },
+    fault: /protocol\/network\/dns\/a\.ts:2: .* in protocol\//,
   };
 }

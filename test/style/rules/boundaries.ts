@@ -12,7 +12,7 @@ interface Border {
 }
 
 /** files that the command line shares with the agent: the routes with their types, and pure helpers */
-const SHARED = /^protocol\/(contract|shared)\//;
+const SHARED = /^protocol\/base\/(contract|failures|formats|text|wait|words)\//;
 
 /** the package's manifest, from which the version is read */
 const MANIFEST = 'package.json';
@@ -24,10 +24,10 @@ const within =
   (path: string): boolean =>
     folders.includes(topOf(path));
 
-/** The console's page runs in a browser, and shares only its messages and routes with its server. */
+/** The console's page runs in a browser, and shares only its messages and routes with its server, and `words/` with the command line. */
 const PAGE = 'cli/console/page/';
 const PAGE_BORDER: Border = {
-  files: (path) => /^cli\/console\/(page\/|[^/]+$)/.test(path) || SHARED.test(path),
+  files: (path) => /^cli\/(words\/|console\/(page\/|[^/]+$))/.test(path) || SHARED.test(path),
   packages: ['@preact/signals', '@xterm/addon-fit', '@xterm/xterm', 'preact', 'uplot'],
   noNode: true,
 };
@@ -70,7 +70,7 @@ export const boundaries: Rule = {
     plant('agent', 'cli', 'agent/api.ts', "import { COMMANDS } from '../cli/commands/index.ts';"),
     plant('sim', 'agent/main.ts', 'sim/host.ts', "import '../agent/main.ts';"),
     plant('sim', 'libp2p', 'sim/host.ts', "const node = await import('libp2p');"),
-    plant('protocol', 'agent', 'protocol/placement/a.ts', "export { turn } from '../../agent/loop/loop.ts';"),
+    plant('protocol', 'agent', 'protocol/auction/a.ts', "export { turn } from '../../agent/loop/loop.ts';"),
     plant('protocol', 'node:fs', 'protocol/a.ts', "import { readFileSync } from 'node:fs';"),
     plant('protocol', 'fs', 'protocol/a.ts', "import type { Stats } from 'fs';"),
     plant('protocol', 'msgpackr', 'protocol/a.ts', "import { pack } from 'msgpackr';"),
@@ -125,7 +125,7 @@ function judge(tree: Tree, source: Source, found: Import): string[] {
 function judgePackage(tree: Tree, source: Source, specifier: string, border: Border): string[] {
   const top = topOf(source.path);
   const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
-  const isCodec = name === 'msgpackr' && source.path.startsWith('protocol/wire/');
+  const isCodec = name === 'msgpackr' && source.path.startsWith('protocol/base/wire/');
   if (border.packages && !border.packages.includes(name) && !isCodec)
     return [`${top}/ may not import ${specifier}`];
   const names = (manifest: string, group: string): boolean =>

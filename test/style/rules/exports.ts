@@ -21,18 +21,18 @@ export const unusedExports: Rule = {
   plants: [
     {
       what: 'a constant',
-      files: { 'protocol/time.ts': '/** \n */\nexport const now = 1;\n' },
-      fault: /protocol\/time\.ts:3: nobody imports now/,
+      files: { 'protocol/base/time.ts': '/** \n */\nexport const now = 1;\n' },
+      fault: /protocol\/base\/time\.ts:3: nobody imports now/,
     },
     {
       what: 'a type whose name another file uses for something else',
-      files: { 'protocol/time.ts': 'export interface TaskInfo {}\n' },
-      fault: /protocol\/time\.ts:1: nobody imports TaskInfo/,
+      files: { 'protocol/base/time.ts': 'export interface TaskInfo {}\n' },
+      fault: /protocol\/base\/time\.ts:1: nobody imports TaskInfo/,
     },
     {
       what: 'a function used in its own file only',
-      files: { 'protocol/time.ts': 'export function late(): void {\n  late();\n}\n' },
-      fault: /protocol\/time\.ts:1: nobody imports late/,
+      files: { 'protocol/base/time.ts': 'export function late(): void {\n  late();\n}\n' },
+      fault: /protocol\/base\/time\.ts:1: nobody imports late/,
     },
   ],
 };

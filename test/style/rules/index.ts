@@ -4,6 +4,7 @@ import { ambient } from './ambient.ts';
 import { boundaries } from './boundaries.ts';
 import { citations } from './citations.ts';
 import { contract } from './contract.ts';
+import { coreWings } from './core-wings.ts';
 import { cycles } from './cycles.ts';
 import { unusedExports } from './exports.ts';
 import { labels } from './labels.ts';
@@ -23,6 +24,7 @@ export const RULES: Rule[] = [
   boundaries,
   cycles,
   wings,
+  coreWings,
   layers,
   writers,
   contract,

@@ -2,7 +2,7 @@ import type { Rule } from '../rule.ts';
 import { type Source, sourceOf } from '../source.ts';
 import { lineOf, scripts } from '../tree.ts';
 
-const HOME = 'protocol/shared/labels.ts';
+const HOME = 'protocol/base/formats/labels.ts';
 /** Matches `shoal.` at the start of a word or after `Labels.`, but not in a path or a host name. */
 const LABEL = /(?<=[Ll]abels\.|[^\w/.-])shoal\.(?=[\w$'`])[\w.-]*/g;
 /** The mesh's domain, a domain in examples, and the name of a container that never exists. */

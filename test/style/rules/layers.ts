@@ -3,17 +3,20 @@ import { sourceOf } from '../source.ts';
 import { scripts, type Tree } from '../tree.ts';
 
 /**
- * A folder of the core, of its `data/`, or of a wing of the agent. A file beside the folders of a wing is a part too,
- * since a circle may lead through it. All folders of the core may use the files beside them.
+ * A folder in a wing of the core or of the agent. In the agent, a file beside the folders is a part too, since a circle may lead
+ * through it. All folders of the core may use the files beside them.
  */
-const PART = /^protocol\/(?:data\/)?[^/]+\/|^agent\/[^/]+\/[^/]+\/?/;
+const PART = /^protocol\/[^/]+\/[^/]+\/|^agent\/[^/]+\/[^/]+\/?/;
+
+/** Imports between wings have rules of their own. */
+const wingOf = (path: string): string => path.split('/', 2).join('/');
 
 /** For each part the parts that it needs, each with one import as an example. */
 type Needs = Map<string, Map<string, string>>;
 
 /** Finds folders that need each other, by types too. Each may need only folders that do not need it. */
 export const layers: Rule = {
-  name: 'the folders of protocol/, and those of each wing of agent/, need each other in one direction',
+  name: 'the folders of each wing of protocol/ and agent/ need each other in one direction',
   check: (tree) => {
     const needs = neededParts(tree);
     const faults = [...needs]
@@ -47,35 +50,20 @@ export const layers: Rule = {
     {
       what: 'two folders, one by a type',
       files: {
-        'protocol/a/one.ts': "import { two } from '../b/two.ts';\nexport type One = typeof two;\n",
-        'protocol/b/two.ts': "import type { One } from '../a/one.ts';\nexport const two: One = 2;\n",
+        'protocol/model/a/one.ts': "import { two } from '../b/two.ts';\nexport type One = typeof two;\n",
+        'protocol/model/b/two.ts': "import type { One } from '../a/one.ts';\nexport const two: One = 2;\n",
       },
-      fault: /protocol\/a\/one\.ts:1: protocol\/a\/ needs protocol\/b\/ needs protocol\/a\//,
-    },
-    {
-      what: 'two folders of protocol/data/',
-      files: {
-        'protocol/data/a/one.ts': "import '../b/two.ts';\n",
-        'protocol/data/b/two.ts': "import type { One } from '../a/other.ts';\n",
-      },
-      fault: /protocol\/data\/a\/ needs protocol\/data\/b\//,
-    },
-    {
-      what: 'a folder of protocol/data/ and one outside',
-      files: {
-        'protocol/data/a/one.ts': "import '../../b/two.ts';\n",
-        'protocol/b/two.ts': "type One = import('../data/a/other.ts').One;\n",
-      },
-      fault: /protocol\/data\/a\/ needs protocol\/b\//,
+      fault:
+        /protocol\/model\/a\/one\.ts:1: protocol\/model\/a\/ needs protocol\/model\/b\/ needs protocol\/model\/a\//,
     },
     {
       what: 'three folders',
       files: {
-        'protocol/a/one.ts': "import type { Two } from '../b/two.ts';\nexport type One = Two;\n",
-        'protocol/b/two.ts': "import type { Three } from '../c/three.ts';\nexport type Two = Three;\n",
-        'protocol/c/three.ts': "import type { One } from '../a/one.ts';\nexport type Three = One;\n",
+        'protocol/model/a/one.ts': "import type { Two } from '../b/two.ts';\nexport type One = Two;\n",
+        'protocol/model/b/two.ts': "import type { Three } from '../c/three.ts';\nexport type Two = Three;\n",
+        'protocol/model/c/three.ts': "import type { One } from '../a/one.ts';\nexport type Three = One;\n",
       },
-      fault: /protocol\/b\/ needs protocol\/c\//,
+      fault: /protocol\/model\/b\/ needs protocol\/model\/c\//,
     },
   ],
 };
@@ -89,7 +77,7 @@ function neededParts(tree: Tree): Needs {
     needs.set(part, needed);
     for (const { target = '', line } of sourceOf(path, text).imports) {
       const other = PART.exec(target)?.[0];
-      if (other && other !== part) needed.set(other, `${path}:${line}`);
+      if (other && other !== part && wingOf(other) === wingOf(part)) needed.set(other, `${path}:${line}`);
     }
   }
   return needs;

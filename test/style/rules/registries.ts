@@ -4,10 +4,10 @@ import { scripts, type Tree } from '../tree.ts';
 
 /** Folders with one file for each kind of thing. `declares` tells such a file from shared code. */
 const REGISTRIES: { folder: string; declares: RegExp }[] = [
-  { folder: 'protocol/records', declares: /^export const (\w+): RecordKind</m },
-  { folder: 'protocol/placement/constraints', declares: /^export const (\w+): Filter\b/m },
-  { folder: 'protocol/services/options', declares: /^export const (\w+): Option</m },
-  { folder: 'protocol/naming/types', declares: /^export const (\w+): RecordType\b/m },
+  { folder: 'protocol/rows/records', declares: /^export const (\w+): RecordKind</m },
+  { folder: 'protocol/auction/placement/constraints', declares: /^export const (\w+): Filter\b/m },
+  { folder: 'protocol/model/services/options', declares: /^export const (\w+): Option</m },
+  { folder: 'protocol/network/dns/types', declares: /^export const (\w+): RecordType\b/m },
   { folder: 'cli/commands', declares: /^export const (define): CommandModule\b/m },
   { folder: 'sim/checks', declares: /^export const (\w+): Check\b/m },
   { folder: 'test/style/rules', declares: /^export const (\w+): Rule\b/m },
@@ -27,8 +27,9 @@ export const registries: Rule = {
   plants: [
     {
       what: 'a record kind that nobody imports',
-      files: { 'protocol/records/claim.ts': 'export const claim: RecordKind<object> = {};\n' },
-      fault: /protocol\/records\/claim\.ts: "claim" is not listed in protocol\/records\/index\.ts/,
+      files: { 'protocol/rows/records/claim.ts': 'export const claim: RecordKind<object> = {};\n' },
+      fault:
+        /protocol\/rows\/records\/claim\.ts: "claim" is not listed in protocol\/rows\/records\/index\.ts/,
     },
     {
       what: 'a check that is imported but not listed',

@@ -2,12 +2,12 @@ import type { Rule } from '../rule.ts';
 import { lineOf, scripts } from '../tree.ts';
 
 /** `records/` merges the rows, and `gossip/` collects their tombstones. */
-const OWNERS = /^protocol\/(objects|services|records|gossip)\//;
+const OWNERS = /^protocol\/(model\/(objects|services)|rows\/records|gossip|control\/change)\//;
 /** the kind as an argument after a table or the state, or as a key of the table's index */
 const PASSED = /(?:\b(?:table|state),\s*|\bkinds\.get\(|\.has\()'service'/g;
 /** the kind in a comparison or a new row; in DNS and in the agent, other things have such a kind */
 const COMPARED = /\bkind(?: [!=]==|:) 'service'/g;
-const HAS_ROWS = /^protocol\/(?!naming\/|contract\/)/;
+const HAS_ROWS = /^protocol\/(?!network\/dns\/|base\/contract\/)/;
 
 /** Finds code that reads or writes rows of kind `service` itself. Objects are stored in that kind too (rule O1). */
 export const storedKind: Rule = {
@@ -17,7 +17,7 @@ export const storedKind: Rule = {
     const faults = files.flatMap(([path, text]) =>
       [...text.matchAll(PASSED), ...(HAS_ROWS.test(path) ? text.matchAll(COMPARED) : [])].map(
         ({ index }) =>
-          `${path}:${lineOf(text, index)}: names the stored kind: use services/rows.ts, or a type in protocol/objects/`,
+          `${path}:${lineOf(text, index)}: names the stored kind: use services/rows.ts, or a type in protocol/model/objects/`,
       ),
     );
     return { faults, seen: files.length };
@@ -25,7 +25,7 @@ export const storedKind: Rule = {
   plants: [
     {
       what: 'a write',
-      files: { 'protocol/commands/a.ts': "\nwriteAt(state, 'service', id);\n" },
+      files: { 'protocol/control/commands/a.ts': "\nwriteAt(state, 'service', id);\n" },
       fault: /a\.ts:2: names the stored kind/,
     },
     {

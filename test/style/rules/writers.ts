@@ -2,7 +2,7 @@ import type { Plant, Rule } from '../rule.ts';
 import { type Source, sourceOf } from '../source.ts';
 import { lineOf, scripts } from '../tree.ts';
 
-const CHANGE = 'protocol/change/';
+const CHANGE = 'protocol/control/change/';
 /** The functions that write a specification. */
 const WRITERS = [
   'createService',

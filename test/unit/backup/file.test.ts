@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import { differences } from '../../../agent/data/mesh-backup/difference.ts';
 import { readBackup, writeBackup } from '../../../cli/backup/file.ts';
-import type { Backup } from '../../../protocol/contract/api.ts';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-backup-'));
 const file = join(folder, 'mesh.json');

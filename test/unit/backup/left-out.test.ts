@@ -1,8 +1,8 @@
 /** A restore names the data that it does not bring back (rules D20, D22). */
 import { expect, it } from 'vitest';
 import { differences } from '../../../agent/data/mesh-backup/difference.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { backupServices, backupVolumes } from '../../../protocol/queries/backup.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { backupServices, backupVolumes } from '../../../protocol/views/queries/backup.ts';
 import { commandOk, deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
 

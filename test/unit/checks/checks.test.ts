@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { RUN } from '../../../protocol/records/claim.ts';
-import { rowKey } from '../../../protocol/records/row.ts';
-import { insertEntry } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { rowKey } from '../../../protocol/rows/records/row.ts';
+import { insertEntry } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { CHECKS } from '../../../sim/checks/index.ts';
 import { die } from '../../../sim/engine/engine.ts';
 import { killAgent } from '../../../sim/machine/host.ts';

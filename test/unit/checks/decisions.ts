@@ -1,13 +1,13 @@
 /** Proves that checks of single decisions can fail, each with a decision that it must report. */
 
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { revoke } from '../../../protocol/gossip/revoke.ts';
-import { OPEN } from '../../../protocol/membership/state.ts';
-import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
-import type { Entry } from '../../../protocol/records/kind.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { entriesOf, insertEntry } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import { OPEN } from '../../../protocol/membership/verdict/state.ts';
+import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { entriesOf, insertEntry } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import type { Asked, Wrote } from '../../../sim/checks/check.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,13 +1,13 @@
 /** Ways to break a host by hand. */
 
-import type { ObservedContainer } from '../../../protocol/engine.ts';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import type { PeerState } from '../../../protocol/membership/state.ts';
-import type { ZoneTask } from '../../../protocol/naming/zone-view.ts';
-import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
-import type { Entry } from '../../../protocol/records/kind.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { removeRow } from '../../../protocol/records/table.ts';
+import type { ObservedContainer } from '../../../protocol/base/engine.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import type { PeerState } from '../../../protocol/membership/verdict/state.ts';
+import type { ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
+import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
+import { removeRow } from '../../../protocol/rows/records/table.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Work } from '../../../protocol/claims/work.ts';
+import type { Work } from '../../../protocol/auction/claims/work.ts';
 import { watch } from '../../../sim/checks/index.ts';
 import { stallMain } from '../../../sim/machine/host.ts';
 import { command, createMesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,6 +1,6 @@
 /** Breaks a mesh with a scheduled job or a target of alerts by hand. */
-import { ownerBody } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import { ownerBody } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { jobSpec } from '../../../sim/workload/schedule.ts';

@@ -3,12 +3,12 @@
  * report, and a similar real fault, which it must.
  */
 import { describe, expect, it } from 'vitest';
-import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
-import type { Entry } from '../../../protocol/records/kind.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { entryOf } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
-import { slotService } from '../../../protocol/slot.ts';
+import { slotService } from '../../../protocol/base/slot.ts';
+import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
+import { entryOf } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
 import { die, perform } from '../../../sim/engine/engine.ts';
 import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';

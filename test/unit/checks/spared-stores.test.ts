@@ -3,10 +3,10 @@
  * which it must not report, and a similar real fault, which it must.
  */
 import { describe, expect, it } from 'vitest';
-import type { Message } from '../../../protocol/message.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { entriesOf, insertEntry } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import type { Message } from '../../../protocol/base/message.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { entriesOf, insertEntry } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
 import { wipe } from '../../../sim/machine/disk.ts';
 import type { Host } from '../../../sim/machine/host.ts';

@@ -4,12 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { OPEN } from '../../../protocol/membership/state.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import type { Message } from '../../../protocol/message.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { insertEntry } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import type { Message } from '../../../protocol/base/message.ts';
+import { OPEN } from '../../../protocol/membership/verdict/state.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { insertEntry } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { type Check, createMemory, type Memory } from '../../../sim/checks/check.ts';
 import { createMesh, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../sim/network/paths.ts';

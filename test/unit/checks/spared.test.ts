@@ -4,14 +4,14 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { Failed, Failure, Reason } from '../../../protocol/reasons/reason.ts';
-import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
-import type { Entry } from '../../../protocol/records/kind.ts';
-import { rowKey } from '../../../protocol/records/row.ts';
-import { insertEntry } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
-import { claimId } from '../../../protocol/slot.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import type { Failed, Failure, Reason } from '../../../protocol/base/reasons/reason.ts';
+import { claimId } from '../../../protocol/base/slot.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { rowKey } from '../../../protocol/rows/records/row.ts';
+import { insertEntry } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
 import { cure, die, restart, sicken } from '../../../sim/engine/engine.ts';
 import { freeze } from '../../../sim/machine/host.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { BACKUP_LABEL } from '../../../protocol/shared/labels.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { load, mistakes } from './load-text.ts';
 
 const file = (top: string, volume = ''): string => `

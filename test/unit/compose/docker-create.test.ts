@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
-import { containerOptions } from '../../../protocol/services/options/index.ts';
+import { containerOptions } from '../../../protocol/model/services/options/index.ts';
 import { load, withKeys } from './load-text.ts';
 
 const RECORDED: Record<string, object> = JSON.parse(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { DRILL_LABEL } from '../../../protocol/shared/labels.ts';
+import { DRILL_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { load, mistakes } from './load-text.ts';
 
 const file = (settings: string): string => `

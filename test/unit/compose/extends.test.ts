@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** `extends`, `include`, and the tags `!reset` and `!override`. */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { load, mistakes } from './load-text.ts';
 
 const containerOf = ({ TaskTemplate }: ServiceSpec) => TaskTemplate.ContainerSpec;

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { type Loaded, type LoadOptions, loadCompose } from '../../../cli/compose/load.ts';
 import { ComposeError } from '../../../cli/compose/report.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
 
 export interface Options {
   stack?: string;

@@ -5,8 +5,8 @@ import { numberText } from '../../../cli/compose/read/number.ts';
 import { timeText } from '../../../cli/compose/read/time.ts';
 import { splitWords } from '../../../cli/compose/read/words.ts';
 import { parseMillis, parseNanos } from '../../../cli/text/duration.ts';
-import { familiarImage } from '../../../protocol/shared/image-name.ts';
-import { nearest } from '../../../protocol/shared/nearest.ts';
+import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { nearest } from '../../../protocol/base/text/nearest.ts';
 
 describe('a duration', () => {
   it.each([

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { contentOf } from '../../../agent/features/inputs/file-input.ts';
 import type { Loaded } from '../../../cli/compose/load.ts';
-import { copyOf } from '../../../protocol/commands/copy-state.ts';
-import { carryOut } from '../../../protocol/commands/execute.ts';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import { usesOf } from '../../../protocol/files/uses.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
-import { readService } from '../../../protocol/services/read.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { readService } from '../../../protocol/model/services/read.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 import { load, mistakes } from './load-text.ts';

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Loaded, loadCompose } from '../../../cli/compose/load.ts';
 import { ComposeError } from '../../../cli/compose/report.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
 import { asShoal } from './real/same.ts';
 import { VARIABLES } from './real/variables.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { joinsOf } from '../../../protocol/services/options/joins.ts';
+import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
 import { load, mistakes, withKeys } from './load-text.ts';
 
 /** A file of 2016, with its one mistake. */

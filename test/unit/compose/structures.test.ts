@@ -1,7 +1,7 @@
 /** Compose files with the structure of those that people run are taken, and 20 of them give the services that Docker's client posts. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { load, mistakes } from './load-text.ts';
 import { asShoal } from './real/same.ts';
 import { FOLDER, readStructure, STRUCTURES } from './structures/read.ts';

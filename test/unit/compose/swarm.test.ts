@@ -1,6 +1,6 @@
 /** The keys of `deploy` that Swarm brought into compose files. */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { load, mistakes } from './load-text.ts';
 
 const withDeploy = (text: string): string => `services: {web: {image: b, deploy: {${text}}}}\n`;

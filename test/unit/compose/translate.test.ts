@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** Names, variables, merge keys and several files: what concerns more than a single key of a compose file. */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { stackFault } from '../../../protocol/shared/stack-name.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
 import { load, type Options, withKeys } from './load-text.ts';
 
 const only = (texts: string | string[], options: Options = {}): ServiceSpec => {

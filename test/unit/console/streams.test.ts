@@ -4,7 +4,7 @@ import { logBuffer, MAX_LINES } from '../../../cli/console/page/screens/logs/buf
 import { MAX_LINE_LENGTH, patternOf } from '../../../cli/console/page/screens/logs/plain.ts';
 import { axisOf, columnsOf, outagesOf } from '../../../cli/console/page/screens/timeline/layout.ts';
 import { eventStory, MAX_EVENTS } from '../../../cli/console/page/screens/timeline/story.ts';
-import type { EventInfo, LogLine } from '../../../protocol/contract/api.ts';
+import type { EventInfo, LogLine } from '../../../protocol/base/contract/api.ts';
 
 const iso = (ms: number): string => new Date(ms).toISOString();
 

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { allowFault } from '../../../agent/features/domains/ranges.ts';
-import { readLock } from '../../../protocol/shared/access.ts';
+import { readLock } from '../../../protocol/base/formats/access.ts';
 
 it.each(['staff, except /a /b/*', ' staff except /a, except /b/*\r\n', 'staff,except\t/a,/b/*,'])(
   '%j is read',

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { appsOf } from '../../../agent/features/domains/proxy/config.ts';
 import { type Dialect, NEWEST_DIALECT, negotiate } from '../../../agent/features/domains/proxy/dialect.ts';
-import type { ProxyPlan } from '../../../protocol/domains/proxy.ts';
+import type { ProxyPlan } from '../../../protocol/network/domains/proxy.ts';
 
 const routes = [{ path: '', to: { endpoints: ['192.0.2.1:80'] } }];
 const PLAN: ProxyPlan = {

@@ -1,8 +1,8 @@
 /** The compose key `expose` gives domains their port. */
 import { describe, expect, it } from 'vitest';
-import { routedPorts } from '../../../protocol/domains/routes.ts';
-import { listDomains } from '../../../protocol/queries/domains.ts';
-import { type Route, readRoutes } from '../../../protocol/shared/route.ts';
+import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
+import { routedPorts } from '../../../protocol/network/domains/routes.ts';
+import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { commandOk, deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../mesh/scenario.ts';

@@ -1,11 +1,11 @@
 /** Domains in whole meshes: which service has a name, and where proxies send its requests. */
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { proxyPlan } from '../../../protocol/domains/proxy.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { listDomains } from '../../../protocol/queries/domains.ts';
-import { type Route, readRoutes } from '../../../protocol/shared/route.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
+import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import {
   command,
   commandOk,

@@ -4,18 +4,18 @@ import { newKey } from '../../../agent/features/domains/acme/keys.ts';
 import { problemIn, RateLimit, Refusal } from '../../../agent/features/domains/acme/problem.ts';
 import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
 import { obtainInThread } from '../../../agent/features/domains/acme/thread.ts';
+import { AUTHORITIES } from '../../../protocol/base/formats/domains.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { versionsOf } from '../../../protocol/model/objects/files/versions.ts';
 import {
   type Certificate,
   ONLY,
   type Order,
   readDocument,
   storing,
-} from '../../../protocol/domains/documents.ts';
-import { dueNames, spentDocuments } from '../../../protocol/domains/orders.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { versionsOf } from '../../../protocol/objects/files/versions.ts';
-import { freshness } from '../../../protocol/queries/hosts.ts';
-import { AUTHORITIES } from '../../../protocol/shared/domains.ts';
+} from '../../../protocol/network/domains/documents.ts';
+import { dueNames, spentDocuments } from '../../../protocol/network/domains/orders.ts';
+import { freshness } from '../../../protocol/views/queries/hosts.ts';
 import {
   addHost,
   commandOk,

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { triedZone } from '../../../agent/features/domains/zones/add.ts';
 import { propagationMs } from '../../../agent/features/domains/zones/proof.ts';
 import { find, openProvider } from '../../../agent/features/domains/zones/provider.ts';
-import { addressRecord } from '../../../protocol/domains/zones/records.ts';
+import { addressRecord } from '../../../protocol/network/domains/zones/records.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 
 const NAME = 'www.z.test';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
-import type { Event } from '../../../protocol/input.ts';
-import { readCheck } from '../../../protocol/shared/check.ts';
+import { readCheck } from '../../../protocol/base/formats/check.ts';
+import type { Event } from '../../../protocol/base/input.ts';
 
 const line = (path: string, status: number, waited: number | null = 2, duration = 0.01): string =>
   `${JSON.stringify({ duration, status, waited, path, domain: 'a.test' })}\n`;

@@ -1,7 +1,7 @@
 /** The text of routes, as labels and `shoal expose` take it. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Route, readRoutes, routeText } from '../../../protocol/shared/route.ts';
+import { type Route, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 
 const SEEDED = { seed: 1, numRuns: 500 };
 const cleaned = (text: string): string => {

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
 import { domainTable } from '../../../cli/domains/table.ts';
 import type { Style } from '../../../cli/output/output.ts';
-import type { DomainInfo } from '../../../protocol/contract/domains.ts';
-import { storing } from '../../../protocol/domains/documents.ts';
-import { AUTHORITIES, NO_PORT } from '../../../protocol/shared/domains.ts';
+import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
+import { AUTHORITIES, NO_PORT } from '../../../protocol/base/formats/domains.ts';
+import { storing } from '../../../protocol/network/domains/documents.ts';
 import { commandOk, deploy, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 

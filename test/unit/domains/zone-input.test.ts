@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readToken, readTsigKey } from '../../../agent/features/domains/zones/key.ts';
-import { addressesIn, plainAddress } from '../../../protocol/shared/public-address.ts';
+import { addressesIn, plainAddress } from '../../../protocol/base/formats/public-address.ts';
 
 const SECRET = '//abcDEF+123456789012w==';
 const TOKEN = 'abc-DEF_0123456789012345';

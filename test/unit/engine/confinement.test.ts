@@ -2,8 +2,8 @@
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
 import { confinementIn, withLabels } from '../../../agent/drivers/engine/docker/confinement.ts';
-import type { ContainerPlan } from '../../../protocol/engine.ts';
-import { relabelsOf } from '../../../protocol/shared/selinux.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
+import { relabelsOf } from '../../../protocol/base/formats/selinux.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 
 it.each([

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
 import { rulesFor } from '../../../agent/drivers/engine/docker/host-names.ts';
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 
 const plan: ContainerPlan = {
   name: 'web.1',

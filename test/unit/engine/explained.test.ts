@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { chainsGoneText } from '../../../agent/drivers/engine/docker/chains-gone.ts';
 import { CallFailed, type Connection } from '../../../agent/drivers/engine/docker/connection.ts';
 import { portTaken } from '../../../agent/drivers/engine/docker/port-taken.ts';
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 
 const FOREIGN = { Names: ['/foreign'], Ports: [{ PublicPort: 8081 }] };
 

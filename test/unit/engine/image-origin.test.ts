@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
 import { hostPlatforms, isFromRegistry } from '../../../agent/features/images/platforms.ts';
-import { type ClaimBody, hasRegistryDigest } from '../../../protocol/records/claim.ts';
+import { type ClaimBody, hasRegistryDigest } from '../../../protocol/rows/records/claim.ts';
 
 const ID = `sha256:${'a'.repeat(64)}`;
 const OTHER = `sha256:${'b'.repeat(64)}`;

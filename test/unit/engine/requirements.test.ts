@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { requirementChecker } from '../../../agent/drivers/engine/requirements.ts';
-import { requirementsOf } from '../../../protocol/services/options/index.ts';
+import { requirementsOf } from '../../../protocol/model/services/options/index.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 
 it('a file server that hangs keeps no other path waiting', async () => {

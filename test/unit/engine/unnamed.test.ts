@@ -6,7 +6,7 @@ import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
 import { borrowsData, withUnnamed } from '../../../agent/drivers/engine/docker/unnamed.ts';
 import { withUnnamedNotes } from '../../../agent/features/gather/unnamed-notes.ts';
 import type { Member } from '../../../agent/startup/parts.ts';
-import type { ContainerPlan } from '../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { answering } from '../../engine/requests.ts';
 
 const HostConfig = { VolumesFrom: ['lender:ro'] };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openNone } from '../../../agent/drivers/engine/none.ts';
 import { withFiles } from '../../../agent/drivers/files/with-files.ts';
-import type { Confinement, EngineEvent } from '../../../protocol/engine.ts';
+import type { Confinement, EngineEvent } from '../../../protocol/base/engine.ts';
 
 function open(configs: string, secrets: string) {
   let tell: (event: EngineEvent) => void = () => undefined;

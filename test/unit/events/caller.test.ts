@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { createStory } from '../../../agent/features/gather/event-story.ts';
 import { readEvent } from '../../../agent/loop/events.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { MeshEvent } from '../../../protocol/events.ts';
-import type { Command } from '../../../protocol/input.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
 import { commandOk, runUntilTrue } from '../../../sim/mesh/mesh.ts';
 import { addCore, type Core, createCores, feed, hand, rowsOf } from '../../../sim/script/cores.ts';
 import { imagesOf, release, releaseMesh, shop } from '../mesh/releases.ts';

@@ -1,9 +1,9 @@
 /** Events that the core derives from rows. */
 import { describe, expect, it } from 'vitest';
 import { createStory } from '../../../agent/features/gather/event-story.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { MeshEvent } from '../../../protocol/events.ts';
-import type { Command } from '../../../protocol/input.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
 import {
   addCore,
   type Core,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { createStory } from '../../../agent/features/gather/event-story.ts';
-import type { Command } from '../../../protocol/input.ts';
+import type { Command } from '../../../protocol/base/input.ts';
 import { addCore, createCores, feed, hand, rowsOf } from '../../../sim/script/cores.ts';
 
 it('an event says that a demoted host keeps its rights, and how to take them away', () => {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createStory } from '../../../agent/features/gather/event-story.ts';
 import { eventFiles, openEventRing } from '../../../agent/loop/events.ts';
-import type { MeshEvent } from '../../../protocol/events.ts';
-import { hlcFromWall } from '../../../protocol/time.ts';
+import { hlcFromWall } from '../../../protocol/base/time.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
 
 const NOTHING = { topic: null, service: null, serviceId: null, task: null, from: null, by: null };
 

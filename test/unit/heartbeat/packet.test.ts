@@ -7,7 +7,7 @@ import {
   MAX_PACKET_BYTES,
   openPacket,
   sealPacket,
-} from '../../../protocol/heartbeat/packet.ts';
+} from '../../../protocol/membership/heartbeat/packet.ts';
 import { idOf, testMac } from './world.ts';
 
 const u32 = fc.integer({ min: 0, max: 0xffffffff });

@@ -2,7 +2,7 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { afterEach, expect, it } from 'vitest';
 import { type Heartbeat, spawnWorker, startHeartbeat } from '../../../agent/drivers/heartbeat/index.ts';
-import type { Digest, HeartbeatPeer, HeartbeatReport } from '../../../protocol/heartbeat/types.ts';
+import type { Digest, HeartbeatPeer, HeartbeatReport } from '../../../protocol/membership/heartbeat/types.ts';
 import { idOf } from './world.ts';
 
 interface Node {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createHeartbeat, stepHeartbeat } from '../../../protocol/heartbeat/machine.ts';
-import { openPacket } from '../../../protocol/heartbeat/packet.ts';
+import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
+import { openPacket } from '../../../protocol/membership/heartbeat/packet.ts';
 import {
   createWorld,
   deliver,

@@ -1,14 +1,18 @@
 /** Simulates heartbeat machines in virtual time, with lossy links, frozen and dead hosts, and stalled main loops. */
 
-import { createHeartbeat, type HeartbeatState, stepHeartbeat } from '../../../protocol/heartbeat/machine.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { createRandom, hash32, nextBelow, nextFraction, type Random } from '../../../protocol/base/random.ts';
+import {
+  createHeartbeat,
+  type HeartbeatState,
+  stepHeartbeat,
+} from '../../../protocol/membership/heartbeat/machine.ts';
 import type {
   HeartbeatInput,
   HeartbeatPeer,
   HeartbeatReport,
   PairMac,
-} from '../../../protocol/heartbeat/types.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { createRandom, hash32, nextBelow, nextFraction, type Random } from '../../../protocol/random.ts';
+} from '../../../protocol/membership/heartbeat/types.ts';
 
 export const TUNABLES = { heartbeatMs: 1_000, silenceFloorMs: 2_200, silenceCeilingMs: 5_000 };
 const IP_UDP_BYTES = 28;

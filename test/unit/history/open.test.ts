@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openHistory } from '../../../agent/features/history/open.ts';
 import { rangeOf } from '../../../agent/features/history/range.ts';
-import type { MeshEvent } from '../../../protocol/events.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
 
 it('warns once while its file cannot be written, then keeps figures and restarts again', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'shoal-history-'));

@@ -1,12 +1,12 @@
 /** No command, merge or older host opens a service with an access rule, in virtual time (rules E17 to E20). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listAccess } from '../../../protocol/domains/access/rules.ts';
-import { proxyPlan } from '../../../protocol/domains/proxy.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { hasOpenLabels } from '../../../protocol/services/private.ts';
-import { readRoutes } from '../../../protocol/shared/route.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { readRoutes } from '../../../protocol/base/formats/route.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { hasOpenLabels } from '../../../protocol/model/services/private.ts';
+import { listAccess } from '../../../protocol/network/domains/access/rules.ts';
+import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { command, heal, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, releaseMesh, service } from './releases.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { addressIn, parseRange } from '../../../protocol/addresses/range.ts';
-import { takeAddress } from '../../../protocol/network/address-owners.ts';
-import { blockOf } from '../../../protocol/services/leases.ts';
+import { addressIn, parseRange } from '../../../protocol/base/addresses/range.ts';
+import { blockOf } from '../../../protocol/model/leases.ts';
+import { takeAddress } from '../../../protocol/network/overlay/address-owners.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { addHost, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,16 +1,16 @@
 /** An address that the name of a service has given goes on leading to that service, and names answer before tasks are healthy. */
 import { describe, expect, it } from 'vitest';
-import { blockWith, parseRange } from '../../../protocol/addresses/range.ts';
-import { chooseBlock } from '../../../protocol/addresses/service-block.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { explain } from '../../../protocol/naming/explain.ts';
-import { applyDelta, createZone } from '../../../protocol/naming/zone.ts';
-import { translationsFor } from '../../../protocol/network/translations.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { ADDRESSES_GROUP } from '../../../protocol/services/addresses.ts';
-import { beginCommand, writeGroup } from '../../../protocol/services/write.ts';
-import { editedSpec } from '../../../protocol/swarm/given-spec.ts';
-import { swarmService } from '../../../protocol/swarm/services.ts';
+import { blockWith, parseRange } from '../../../protocol/base/addresses/range.ts';
+import { chooseBlock } from '../../../protocol/base/addresses/service-block.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { ADDRESSES_GROUP } from '../../../protocol/model/services/addresses.ts';
+import { beginCommand, writeGroup } from '../../../protocol/model/services/write.ts';
+import { explain } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createZone } from '../../../protocol/network/dns/zone.ts';
+import { translationsFor } from '../../../protocol/network/overlay/translations.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { editedSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { swarmService } from '../../../protocol/views/swarm/services.ts';
 import { cutPower, type Host, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import { observersIn } from '../../../protocol/membership/observers.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { listHosts } from '../../../protocol/queries/hosts.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { listHosts } from '../../../protocol/views/queries/hosts.ts';
 import { answered } from '../../../sim/checks/truth.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';

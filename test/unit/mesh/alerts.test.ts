@@ -1,15 +1,15 @@
 /** Alerts in virtual time: what is told, when, and how often (rules U1 to U8). */
 import { expect, it } from 'vitest';
-import type { Target } from '../../../protocol/contract/notify.ts';
-import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
-import { FLAPPING_MS } from '../../../protocol/duties/alerts/patience.ts';
-import { hostOfDuty } from '../../../protocol/duties/host.ts';
-import { alerts } from '../../../protocol/duties/types/alerts.ts';
-import { deliveryOf } from '../../../protocol/duties/types/delivery.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
-import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
-import { MESH } from '../../../protocol/troubles/targets.ts';
+import type { Target } from '../../../protocol/base/contract/notify.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../protocol/base/contract/spec.ts';
+import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { FLAPPING_MS } from '../../../protocol/control/duties/alerts/patience.ts';
+import { hostOfDuty } from '../../../protocol/control/duties/host.ts';
+import { alerts } from '../../../protocol/control/duties/types/alerts.ts';
+import { deliveryOf } from '../../../protocol/control/duties/types/delivery.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
+import { MESH } from '../../../protocol/views/troubles/targets.ts';
 import { boot, cutPower, type Host, killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {
   alive,

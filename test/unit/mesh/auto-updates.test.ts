@@ -1,16 +1,16 @@
 /** Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to I4). */
 
 import { describe, expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { BackupService } from '../../../protocol/contract/backup.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { backupServices } from '../../../protocol/queries/backup.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { tagsToRead } from '../../../protocol/queries/tags.ts';
-import { historyOf } from '../../../protocol/services/history.ts';
-import { UPDATE_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { BackupService } from '../../../protocol/base/contract/backup.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { historyOf } from '../../../protocol/model/services/history.ts';
+import { backupServices } from '../../../protocol/views/queries/backup.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
+import { tagsToRead } from '../../../protocol/views/queries/tags.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, heal, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { app, deployOf, digest, Healthcheck, service, shop, stack, TAG } from './following.ts';

@@ -1,13 +1,13 @@
 /** Deploys beside replaced and shared folders, and full disks with data (rules D25, D26, R11). */
 import { describe, expect, it } from 'vitest';
-import { copyOf } from '../../../protocol/commands/copy-state.ts';
-import { carryOut } from '../../../protocol/commands/execute.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { dataOnHost } from '../../../protocol/data/volumes/folders.ts';
-import type { FolderFindings, StaleFolder } from '../../../protocol/engine.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { SHARED_FOLDERS_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { FolderFindings, StaleFolder } from '../../../protocol/base/engine.ts';
+import { SHARED_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { dataOnHost } from '../../../protocol/model/volumes/folders.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULTS } from '../../../protocol/config.ts';
-import type { PortConfig } from '../../../protocol/contract/spec.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { PortConfig } from '../../../protocol/base/contract/spec.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

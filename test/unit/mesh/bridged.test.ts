@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { observersIn } from '../../../protocol/membership/observers.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
+import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { heal, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../sim/network/paths.ts';

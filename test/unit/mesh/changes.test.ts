@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { ServiceChange, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { CommandResult } from '../../../protocol/effect.ts';
-import type { Command } from '../../../protocol/input.ts';
+import type { ServiceChange, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { CommandResult } from '../../../protocol/base/effect.ts';
+import type { Command } from '../../../protocol/base/input.ts';
 import {
   command,
   deploy,

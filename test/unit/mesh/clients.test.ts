@@ -1,8 +1,8 @@
 /** DNS recognises containers that ask while no answer names them: starting ones, and those about to end. */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import { explain } from '../../../protocol/naming/explain.ts';
-import { applyDelta, createZone } from '../../../protocol/naming/zone.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { explain } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createZone } from '../../../protocol/network/dns/zone.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { commandOk, deploy, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';

@@ -1,15 +1,15 @@
 /** Clones and drills in virtual time. test/long/data/clones.test.ts has real data and real firewalls. */
 
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { CloneChoice } from '../../../protocol/contract/clones.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { drillStackOf, listDrills } from '../../../protocol/data/clone/drills.ts';
-import { breachOf } from '../../../protocol/data/clone/isolation.ts';
-import { type ClonePlan, planClone } from '../../../protocol/data/clone/plan.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { type Route, readRoutes } from '../../../protocol/shared/route.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { CloneChoice } from '../../../protocol/base/contract/clones.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { drillStackOf, listDrills } from '../../../protocol/views/clone/drills.ts';
+import { breachOf } from '../../../protocol/views/clone/isolation.ts';
+import { type ClonePlan, planClone } from '../../../protocol/views/clone/plan.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { alive, command, commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';

@@ -1,15 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import { step } from '../../../protocol/agent.ts';
-import type { HostId } from '../../../protocol/identity.ts';
-import { observersIn } from '../../../protocol/membership/observers.ts';
-import { refreshView } from '../../../protocol/membership/refresh.ts';
-import { createRings, observersOf } from '../../../protocol/membership/rings.ts';
-import { judge } from '../../../protocol/membership/verdict.ts';
-import { hostBody, hostState, knownHosts, noteChanged, peerOf } from '../../../protocol/membership/view.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { refreshView } from '../../../protocol/membership/verdict/refresh.ts';
+import { createRings, observersOf } from '../../../protocol/membership/verdict/rings.ts';
+import { judge } from '../../../protocol/membership/verdict/verdict.ts';
+import {
+  hostBody,
+  hostState,
+  knownHosts,
+  noteChanged,
+  peerOf,
+} from '../../../protocol/membership/verdict/view.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../sim/machine/host.ts';
 import {
   alive,

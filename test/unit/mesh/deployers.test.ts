@@ -1,10 +1,10 @@
 /** A deployer reaches neither a host nor another stack (rules A7, A8). */
 
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { leftNames } from '../../../protocol/naming/left-names.ts';
-import { lockText } from '../../../protocol/shared/access.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { lockText } from '../../../protocol/base/formats/access.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { leftNames } from '../../../protocol/network/dns/left-names.ts';
 import { heal, runFor, split } from '../../../sim/mesh/mesh.ts';
 import { hostOf } from './scenario.ts';
 import { bind, CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from './users.ts';

@@ -1,14 +1,14 @@
 /** Hosts dial missing members that announce themselves by multicast (rule V8). */
 import { beforeEach, expect, it } from 'vitest';
-import type { Effect } from '../../../protocol/effect.ts';
+import type { Effect } from '../../../protocol/base/effect.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import {
   ANNOUNCE_MS,
   discoveryText,
   hearAnnouncement,
   seekMissing,
-} from '../../../protocol/membership/discovery.ts';
-import type { State } from '../../../protocol/state.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+} from '../../../protocol/membership/verdict/discovery.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';

@@ -1,10 +1,10 @@
 // Disks that fill up: they lower bids, are shown to users, and a nearly full host takes no new tasks.
 import { expect, it } from 'vitest';
 import { diskSpaces } from '../../../agent/base/system/disks.ts';
-import { defaultConfig } from '../../../protocol/config.ts';
-import { type DiskSpace, diskLoad } from '../../../protocol/load.ts';
-import { freshness, listHosts } from '../../../protocol/queries/hosts.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
+import { defaultConfig } from '../../../protocol/base/config.ts';
+import { type DiskSpace, diskLoad } from '../../../protocol/base/load.ts';
+import { freshness, listHosts } from '../../../protocol/views/queries/hosts.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

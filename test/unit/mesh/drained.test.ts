@@ -1,7 +1,7 @@
 /** A host is about to stop containers because of an outdated view. They run on, and none is started beside them. */
 import { expect, it } from 'vitest';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
 import { rename } from '../../../sim/engine/engine.ts';
 import { keepSnapshot, restoreSnapshot, wipe } from '../../../sim/machine/disk.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';

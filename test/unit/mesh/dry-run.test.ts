@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { DeployPlan } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostName } from '../../../protocol/membership/view.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, readyMesh } from './scenario.ts';

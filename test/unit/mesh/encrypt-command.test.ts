@@ -1,12 +1,12 @@
 /** The setting for encryption is refused where it would not hold, and nothing says "encrypted" before every pair is. */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { encryptionInfo } from '../../../protocol/queries/encryption.ts';
-import { freshness, listHosts } from '../../../protocol/queries/hosts.ts';
-import { mixedText } from '../../../protocol/shared/encryption.ts';
-import { ENCRYPTED_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { ENCRYPTED_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { mixedText } from '../../../protocol/base/words/encryption.ts';
+import { encryptionInfo } from '../../../protocol/views/queries/encryption.ts';
+import { freshness, listHosts } from '../../../protocol/views/queries/hosts.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import { pairEncryption, wireGuardOf } from '../../../protocol/network/encryption.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { pairEncryption, wireGuardOf } from '../../../protocol/network/overlay/encryption.ts';
 import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,

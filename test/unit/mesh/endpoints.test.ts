@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { hostBody, hostState, peerOf } from '../../../protocol/membership/view.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import { hostBody, hostState, peerOf } from '../../../protocol/membership/verdict/view.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import { killAgent, stallMain } from '../../../sim/machine/host.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

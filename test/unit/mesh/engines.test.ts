@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { containerName } from '../../../protocol/placement/auction.ts';
-import { slotOf } from '../../../protocol/slot.ts';
+import { containerName } from '../../../protocol/auction/placement/auction.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
 import { watch } from '../../../sim/checks/index.ts';
 import { answered } from '../../../sim/checks/truth.ts';
 import {

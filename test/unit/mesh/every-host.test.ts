@@ -1,10 +1,10 @@
 /** Ports that are open on every host: who has one, which tasks take its connections, and who cannot run such tasks. */
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { PortConfig, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { entriesHere } from '../../../protocol/network/entries.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { PortConfig, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
+import { entriesHere } from '../../../protocol/network/overlay/entries.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import {
   command,

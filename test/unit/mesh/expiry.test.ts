@@ -1,9 +1,9 @@
 /** `deploy --expires` removes a forgotten stack with the volumes that it has created, and nothing else (rule A9). */
 
 import { expect, it } from 'vitest';
-import type { Command } from '../../../protocol/input.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { renew } from '../../../sim/faults/upgrade.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { runFor } from '../../../sim/mesh/mesh.ts';

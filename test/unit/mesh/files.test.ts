@@ -1,14 +1,14 @@
 /** Configs and secrets in whole meshes: versions, keys, limits, and their end. */
 import { describe, expect, it } from 'vitest';
 import { createAgent, step } from '../../../protocol/agent.ts';
-import { defaultConfig } from '../../../protocol/config.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { type Content, readContent } from '../../../protocol/objects/files/content.ts';
-import { versions } from '../../../protocol/objects/files/versions.ts';
-import { hasKey, removedReaders } from '../../../protocol/objects/keys.ts';
-import { MAX_BYTES, MAX_STACK_BYTES } from '../../../protocol/shared/files.ts';
+import { defaultConfig } from '../../../protocol/base/config.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { MAX_BYTES, MAX_STACK_BYTES } from '../../../protocol/base/formats/files.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { type Content, readContent } from '../../../protocol/model/objects/files/content.ts';
+import { versions } from '../../../protocol/model/objects/files/versions.ts';
+import { hasKey, removedReaders } from '../../../protocol/model/objects/keys.ts';
 import { createCrypto } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

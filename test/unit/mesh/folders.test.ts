@@ -1,9 +1,9 @@
 /** Tasks with folders of hosts: one that is written to stays with its first host, all others bind a task to no host (rule D6). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { volumesToFind } from '../../../protocol/data/volumes/search.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,11 +1,11 @@
 /** A stack that follows its tag, and a registry, for scenarios in virtual time. */
 import { expect } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { listAutoUpdates } from '../../../protocol/queries/auto-updates.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { DEPENDS_ON_LABEL, UPDATE_LABEL } from '../../../protocol/shared/labels.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL, UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { listAutoUpdates } from '../../../protocol/views/queries/auto-updates.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
 import { type ImageModel, running } from '../../../sim/engine/engine.ts';
 import { end } from '../../../sim/engine/life.ts';
 import type { Host } from '../../../sim/machine/host.ts';

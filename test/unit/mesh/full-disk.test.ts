@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { observersIn } from '../../../protocol/membership/observers.ts';
-import { hostState, listedAddress } from '../../../protocol/membership/view.ts';
-import { ownTroubles } from '../../../protocol/queries/hosts.ts';
+import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { hostState, listedAddress } from '../../../protocol/membership/verdict/view.ts';
+import { ownTroubles } from '../../../protocol/views/queries/hosts.ts';
 import { stopEngine } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../sim/machine/host.ts';
 import {

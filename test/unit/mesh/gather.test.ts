@@ -1,6 +1,6 @@
 /** A host that starts many tasks of a service writes their claims together (rule C45). */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { die, running, takeAway } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {

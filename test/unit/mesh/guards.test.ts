@@ -1,10 +1,10 @@
 /** Every way to change a service passes the same guards (rule C52). */
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
 import { command, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, releaseMesh, service } from './releases.ts';
 import { hostOf } from './scenario.ts';
@@ -75,7 +75,7 @@ describe.each([
   it('gets a warning when a file hands it over while the update may roll back', () => {
     const { deploy } = operators();
     deploy('shop', [having(service('web:1'))]);
-    const web = { ...service('web:2'), UpdateConfig: { FailureAction: 'rollback' } };
+    const web = { ...service('web:2'), UpdateConfig: { FailureAction: 'rollback' as const } };
     const { notes } = deploy('shop', [web, having(service('proxy:1'))]);
     expect(notes?.filter((note) => note.includes('rolls back'))).toEqual([expect.stringMatching(taken)]);
   });
@@ -90,7 +90,7 @@ describe.each([
 
   it('is taken until an update can no longer roll back by itself', () => {
     const { mesh, deploy } = operators();
-    const UpdateConfig = { FailureAction: 'rollback' };
+    const UpdateConfig = { FailureAction: 'rollback' as const };
     deploy('shop', [having(service('web:1'))]);
     deploy('shop', [{ ...service('web:slow-5'), UpdateConfig }], 1_000);
     expect(deploy('front', [having(service('proxy:1'))], 1_000).refusal).toMatch(taken);

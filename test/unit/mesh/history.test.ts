@@ -1,13 +1,13 @@
 /** Versions of a service, made by updates, rollbacks and deploys. */
 import { describe, expect, it } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { detailedHistory } from '../../../protocol/queries/versions.ts';
-import { findService, isFailure } from '../../../protocol/services/find.ts';
-import { historyOf } from '../../../protocol/services/history.ts';
-import { PULL_POLICY_LABEL } from '../../../protocol/shared/labels.ts';
-import { IMAGE_LABEL } from '../../../protocol/shared/spec.ts';
+import type { DeployResult } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { PULL_POLICY_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { IMAGE_LABEL } from '../../../protocol/base/formats/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { findService, isFailure } from '../../../protocol/model/services/find.ts';
+import { historyOf } from '../../../protocol/model/services/history.ts';
+import { detailedHistory } from '../../../protocol/views/queries/versions.ts';
 import {
   command,
   commandOk,

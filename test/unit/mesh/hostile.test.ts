@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
 import { type Host, killAgent } from '../../../sim/machine/host.ts';
 import {

@@ -7,7 +7,7 @@ import type { ImageStore } from '../../../agent/drivers/engine/docker/image-stor
 import { noteArrivals } from '../../../agent/features/images/arrivals.ts';
 import { openCleanup } from '../../../agent/features/images/cleanup.ts';
 import { openLedger } from '../../../agent/features/images/ledger.ts';
-import type { StoredImage } from '../../../protocol/images/removal.ts';
+import type { StoredImage } from '../../../protocol/reconcile/images/removal.ts';
 import {
   commandOk,
   deploy,

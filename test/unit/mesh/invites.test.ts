@@ -1,17 +1,17 @@
 /** Members judge invites by their own rows and clock (rules T10, T11). The simulator's links ask nobody, so these tests ask the core. */
 import { expect, it } from 'vitest';
-import { signAdmission } from '../../../protocol/invites/admission.ts';
-import { refuseStranger } from '../../../protocol/invites/judge.ts';
-import { listInvites, overuseTexts, surplusText } from '../../../protocol/invites/list.ts';
-import { noteOf, usesIn } from '../../../protocol/invites/uses.ts';
-import { list } from '../../../protocol/objects/store.ts';
-import { madeInvites, removedInvite } from '../../../protocol/objects/types/invite.ts';
+import { signAdmission } from '../../../protocol/control/invites/admission.ts';
+import { refuseStranger } from '../../../protocol/control/invites/judge.ts';
+import { listInvites, overuseTexts, surplusText } from '../../../protocol/control/invites/list.ts';
+import { noteOf, usesIn } from '../../../protocol/control/invites/uses.ts';
+import { list } from '../../../protocol/model/objects/store.ts';
+import { madeInvites, removedInvite } from '../../../protocol/model/objects/types/invite.ts';
 import {
   type Certificate,
   decodeChain,
   encodeChain,
   signCertificate,
-} from '../../../protocol/trust/certificate.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
 import { createCrypto, hostIdOf } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

@@ -1,8 +1,8 @@
 /** A deploy says that ports on every host answer no IPv6 clients, and a port at [::] is closed to other hosts. */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { PortConfig } from '../../../protocol/contract/spec.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { PortConfig } from '../../../protocol/base/contract/spec.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

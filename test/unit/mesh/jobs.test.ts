@@ -1,9 +1,9 @@
 /** One-off jobs that have finished stay finished, whatever becomes of the host that ran them (rule D11). */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { wipe } from '../../../sim/machine/disk.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { knownHosts } from '../../../protocol/membership/view.ts';
+import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

@@ -1,12 +1,12 @@
 /** A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19, D24, C46). */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostnamesOf } from '../../../protocol/data/volumes/hostnames.ts';
-import { allUnnamed } from '../../../protocol/data/volumes/unnamed.ts';
-import { hostInfo } from '../../../protocol/queries/hosts.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { stayingLines } from '../../../protocol/shared/moves.ts';
-import { quorumNotes } from '../../../protocol/whatif/quorum.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { stayingLines } from '../../../protocol/base/words/moves.ts';
+import { quorumNotes } from '../../../protocol/control/whatif/quorum.ts';
+import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
+import { allUnnamed } from '../../../protocol/model/volumes/unnamed.ts';
+import { hostInfo } from '../../../protocol/views/queries/hosts.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { inventory } from '../../../sim/engine/driver.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';

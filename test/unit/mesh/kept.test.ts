@@ -1,10 +1,10 @@
 /** The last ended containers of each slot stay on their host, so that their output can be read. */
 import { describe, expect, it } from 'vitest';
 import { ownEnded } from '../../../agent/between/calls/ended.ts';
-import type { ObservedContainer } from '../../../protocol/engine.ts';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import { awayWithTasks, endedContainers } from '../../../protocol/queries/ended.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import type { ObservedContainer } from '../../../protocol/base/engine.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import { awayWithTasks, endedContainers } from '../../../protocol/views/queries/ended.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { die, restart, running } from '../../../sim/engine/engine.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

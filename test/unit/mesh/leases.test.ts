@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { addressIn, blockWith, parseRange } from '../../../protocol/addresses/range.ts';
-import { DEFAULTS } from '../../../protocol/config.ts';
-import type { Event } from '../../../protocol/input.ts';
-import { spareResolver } from '../../../protocol/network/spare-resolver.ts';
-import { blockOf, leasesOf } from '../../../protocol/services/leases.ts';
+import { addressIn, blockWith, parseRange } from '../../../protocol/base/addresses/range.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { Event } from '../../../protocol/base/input.ts';
+import { blockOf, leasesOf } from '../../../protocol/model/leases.ts';
+import { spareResolver } from '../../../protocol/network/overlay/spare-resolver.ts';
 import { die, running, takeAway } from '../../../sim/engine/engine.ts';
 import { hostIdOf } from '../../../sim/machine/crypto.ts';
 import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';

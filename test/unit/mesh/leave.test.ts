@@ -1,6 +1,6 @@
 /** `shoal leave`: the last live host needs `force`, since the mesh ends with it. */
 import { expect, it } from 'vitest';
-import { listHosts } from '../../../protocol/queries/hosts.ts';
+import { listHosts } from '../../../protocol/views/queries/hosts.ts';
 import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   command,

@@ -3,19 +3,24 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneOffSpec } from '../../../agent/features/run/spec.ts';
 import { type Admitting, askAccounts, usersCall } from '../../../agent/features/users/hosts.ts';
 import { OWN } from '../../../cli/process/own-version.ts';
-import { copyOf } from '../../../protocol/commands/copy-state.ts';
-import { carryOut } from '../../../protocol/commands/execute.ts';
-import { hostOfDuty } from '../../../protocol/duties/host.ts';
-import { alerts } from '../../../protocol/duties/types/alerts.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { LEVEL, meshLevel, refuseUntilUpgraded, tooOldNotes } from '../../../protocol/membership/level.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import { listHosts } from '../../../protocol/queries/hosts.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
-import { oldestPartnerOf, PREVIOUS_RELEASE, RELEASE } from '../../../protocol/shared/releases.ts';
-import type { State } from '../../../protocol/state.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
-import { MESH } from '../../../protocol/troubles/targets.ts';
+import { oldestPartnerOf, PREVIOUS_RELEASE, RELEASE } from '../../../protocol/base/formats/releases.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { hostOfDuty } from '../../../protocol/control/duties/host.ts';
+import { alerts } from '../../../protocol/control/duties/types/alerts.ts';
+import {
+  LEVEL,
+  meshLevel,
+  refuseUntilUpgraded,
+  tooOldNotes,
+} from '../../../protocol/membership/verdict/level.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { listHosts } from '../../../protocol/views/queries/hosts.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
+import { MESH } from '../../../protocol/views/troubles/targets.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { renew } from '../../../sim/faults/upgrade.ts';
 import { cutPower, killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';

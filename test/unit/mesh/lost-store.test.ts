@@ -1,7 +1,7 @@
 /** A host that has lost its store gets all rows back from other hosts, its own included. */
 import { expect, it } from 'vitest';
-import { hostBody, hostState } from '../../../protocol/membership/view.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import { hostBody, hostState } from '../../../protocol/membership/verdict/view.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { wipe } from '../../../sim/machine/disk.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { confirmStored } from '../../../protocol/gossip/confirm.ts';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import { republishOwn } from '../../../protocol/membership/self.ts';
-import { entriesOfOrigin } from '../../../protocol/records/table.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import { republishOwn } from '../../../protocol/membership/verdict/self.ts';
+import { entriesOfOrigin } from '../../../protocol/rows/records/table.ts';
 import { createMesh, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../sim/network/paths.ts';
 import { hostOf, readyMesh } from './scenario.ts';

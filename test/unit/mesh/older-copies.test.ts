@@ -1,12 +1,12 @@
 /** No command or advice leads to an older or empty copy without saying so (rule D20). */
 import { expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { withMissingAdvice } from '../../../protocol/data/volumes/advice.ts';
-import type { VolumeFindings } from '../../../protocol/data/volumes/search.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { BACKUP_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { withMissingAdvice } from '../../../protocol/model/volumes/advice.ts';
+import type { VolumeFindings } from '../../../protocol/model/volumes/search.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../sim/workload/search.ts';

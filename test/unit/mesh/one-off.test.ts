@@ -1,9 +1,9 @@
 /** A command of `shoal run` starts only once, even if its host fails. */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { backupServices } from '../../../protocol/queries/backup.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { backupServices } from '../../../protocol/views/queries/backup.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { die } from '../../../sim/engine/hands.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';

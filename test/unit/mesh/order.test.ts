@@ -1,10 +1,10 @@
 /** Services start in the order of `depends_on`, over all hosts (rule C25). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { refreshStanding } from '../../../protocol/placement/standings.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
+import { refreshStanding } from '../../../protocol/auction/placement/standings.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { running as containers, die } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

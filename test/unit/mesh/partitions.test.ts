@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { hostBody, hostState } from '../../../protocol/membership/view.ts';
-import { writeRow } from '../../../protocol/records/write.ts';
+import { hostBody, hostState } from '../../../protocol/membership/verdict/view.ts';
+import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { watch } from '../../../sim/checks/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { killAgent } from '../../../sim/machine/host.ts';

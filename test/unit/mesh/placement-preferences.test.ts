@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/api.ts';
-import type { Placement, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { latest } from '../../../protocol/records/table.ts';
-import { GROUPS } from '../../../protocol/services/read.ts';
+import type { DeployResult } from '../../../protocol/base/contract/api.ts';
+import type { Placement, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { GROUPS } from '../../../protocol/model/services/read.ts';
+import { latest } from '../../../protocol/rows/records/table.ts';
 import {
   type Answer,
   deploy,

@@ -1,8 +1,8 @@
 // The platforms of an image limit the hosts that bid (rule N23). h3 is an arm64 host, the others are amd64 hosts.
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import {
   command,

@@ -1,7 +1,7 @@
 /** A port that is open at 127.0.0.1 only takes up its number on the host, but other hosts neither ask it nor name it. */
 import { expect, it } from 'vitest';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

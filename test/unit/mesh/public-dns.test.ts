@@ -1,14 +1,14 @@
 /** The records of a zone follow the hosts, in virtual time (rules E12 to E16). */
 import { expect, it } from 'vitest';
-import { changingSettings } from '../../../protocol/domains/documents.ts';
-import { dueNames } from '../../../protocol/domains/orders.ts';
-import { proxyPlan } from '../../../protocol/domains/proxy.ts';
-import { answerFrom, type DnsRecord } from '../../../protocol/domains/zones/records.ts';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import { exposureLines } from '../../../protocol/queries/exposed.ts';
-import { listZones } from '../../../protocol/queries/zones.ts';
-import { DOMAINS_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { DOMAINS_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { changingSettings } from '../../../protocol/network/domains/documents.ts';
+import { dueNames } from '../../../protocol/network/domains/orders.ts';
+import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
+import { answerFrom, type DnsRecord } from '../../../protocol/network/domains/zones/records.ts';
+import { exposureLines } from '../../../protocol/views/queries/exposed.ts';
+import { listZones } from '../../../protocol/views/queries/zones.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { boot, cutPower, killAgent } from '../../../sim/machine/host.ts';
 import {
   alive,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { isEngineGone } from '../../../protocol/membership/endpoints.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
+import { isEngineGone } from '../../../protocol/membership/verdict/endpoints.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { stopEngine } from '../../../sim/engine/engine.ts';
 import { cutPower, killAgent } from '../../../sim/machine/host.ts';
 import {

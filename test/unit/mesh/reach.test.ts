@@ -1,10 +1,10 @@
 /** Each option and label has the reach that the manual names, by each command of a deployer (rule A7). */
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../../agent/features/run/spec.ts';
-import { OPTIONS } from '../../../protocol/services/options/index.ts';
-import * as LABELS from '../../../protocol/shared/labels.ts';
-import { namesIn } from '../../../protocol/shared/spec.ts';
-import { reachOfLabel } from '../../../protocol/users/reach.ts';
+import * as LABELS from '../../../protocol/base/formats/labels.ts';
+import { namesIn } from '../../../protocol/base/formats/spec.ts';
+import { reachOfLabel } from '../../../protocol/control/users/reach.ts';
+import { OPTIONS } from '../../../protocol/model/services/options/index.ts';
 import { MADE, specWith } from '../services/option-values.ts';
 import { deploying, spec, usersMesh } from './users.ts';
 

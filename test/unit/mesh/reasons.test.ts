@@ -1,15 +1,15 @@
 // Reasons of claims are data, and users see them as sentences. Hosts of 0.1.0 only know the sentences.
 import { describe, expect, it } from 'vitest';
-import type { TaskInfo } from '../../../protocol/contract/api.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
-import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
-import { KINDS } from '../../../protocol/records/index.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
-import { shorten } from '../../../protocol/shared/shorten.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { ShapeError } from '../../../protocol/wire/shape.ts';
+import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
+import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
+import { ShapeError } from '../../../protocol/base/wire/shape.ts';
+import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import { KINDS } from '../../../protocol/rows/records/index.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import {
   commandOk,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
-import { REBALANCE_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../protocol/base/contract/spec.ts';
+import { REBALANCE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { wipe } from '../../../sim/machine/disk.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';

@@ -1,9 +1,9 @@
 /** A restore from a scheduled backup fills only volumes without data, on hosts where their tasks can run (rule G7). */
 import { expect, it } from 'vitest';
-import { type DataFindings, planRefill } from '../../../protocol/commands/refill.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { bestStandby } from '../../../protocol/data/volumes/standbys.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { type DataFindings, planRefill } from '../../../protocol/control/commands/volumes/refill.ts';
+import { bestStandby } from '../../../protocol/model/volumes/standbys.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {
   command,

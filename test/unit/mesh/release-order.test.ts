@@ -1,11 +1,11 @@
 /** A new release starts only after the new releases that it depends on, and the former one serves meanwhile (rule C27). */
 import { expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { usesOf } from '../../../protocol/files/uses.ts';
-import { newestOf } from '../../../protocol/objects/files/versions.ts';
-import { fileInfo } from '../../../protocol/queries/files.ts';
-import { volumeInfo } from '../../../protocol/queries/volumes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { newestOf } from '../../../protocol/model/objects/files/versions.ts';
+import { fileInfo } from '../../../protocol/views/queries/files.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,11 +1,11 @@
 /** A command ends well only if its release runs: the rules of its wait, against a simulated mesh. */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { endNotes } from '../../../protocol/shared/end-notes.ts';
-import { wantedOf } from '../../../protocol/shared/standing.ts';
-import { createWait, type WaitLimits } from '../../../protocol/shared/waiting.ts';
+import { endNotes } from '../../../cli/words/end-notes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { createWait, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';

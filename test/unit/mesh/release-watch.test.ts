@@ -1,13 +1,13 @@
 /** An update watches its new tasks, and ends no old task while a new one fails (rule C28). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { viewsOf } from '../../../protocol/placement/watch.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
+import { viewsOf } from '../../../protocol/auction/placement/watch.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import {
   isTooEarlyToVerify,
   type UpdateStatus,
   updateStatus,
-} from '../../../protocol/swarm/update-status.ts';
+} from '../../../protocol/views/swarm/update-status.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, idsOf } from './scenario.ts';

@@ -1,10 +1,10 @@
 /** A stack for scenarios of releases: a migration before an app before a proxy. The names of images say how they behave. */
 
-import { DEFAULTS } from '../../../protocol/config.ts';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/shared/labels.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
 import { type ImageModel, running } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { alive, commandOk, type Mesh, type MeshOptions, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,8 +1,8 @@
 /** Volumes on file servers: one host at a time writes them, unless the service says that several may (rule D7). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

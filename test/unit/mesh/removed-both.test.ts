@@ -1,8 +1,8 @@
 /** Removals that were made in ignorance of each other stop no container, and none is taken back (rules T7, T9). */
 import { expect, it } from 'vitest';
 import { disputes, removedTargets } from '../../../protocol/gossip/removed.ts';
-import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
-import { agentFaults } from '../../../protocol/queries/hosts.ts';
+import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { agentFaults } from '../../../protocol/views/queries/hosts.ts';
 import { boot, cutPower, type Host, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hostState } from '../../../protocol/membership/view.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {
   addHost,

@@ -1,13 +1,16 @@
 /** Before a Compose project stops, its replacement is checked: every task must start on the data of its container (rule D17). */
 import { expect, it } from 'vitest';
-import { planReplacement, type ReplacePlan } from '../../../protocol/commands/replace-compose.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  planReplacement,
+  type ReplacePlan,
+} from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
   namesOf,
   runningInOrder,
-} from '../../../protocol/data/volumes/compose-project.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/shared/labels.ts';
+} from '../../../protocol/model/volumes/compose-project.ts';
 import { serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 

@@ -1,10 +1,10 @@
 /** A release that fails requests fails its update, and nothing else does (rules C29, E11). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { publishedClaim } from '../../../protocol/placement/slots.ts';
-import { createRandom, nextBelow } from '../../../protocol/random.ts';
-import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from './releases.ts';
 import { hostOf } from './scenario.ts';

@@ -1,9 +1,9 @@
 /** Files, devices and other requirements: a task goes to a host that has what it needs, and `why` names what the others lack. */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Requirement } from '../../../protocol/engine.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Requirement } from '../../../protocol/base/engine.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';

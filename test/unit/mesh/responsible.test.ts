@@ -1,9 +1,12 @@
 /** Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those of that release. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { ordererOf } from '../../../protocol/domains/orders.ts';
+import { recordHeirOf } from '../../../protocol/auction/placement/finished.ts';
+import { keepsCopy } from '../../../protocol/auction/placement/image-copies.ts';
+import { hash32 } from '../../../protocol/base/random.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { collectorOf } from '../../../protocol/gossip/collect.ts';
-import { responsibleFor } from '../../../protocol/membership/responsible.ts';
+import { responsibleFor } from '../../../protocol/membership/verdict/responsible.ts';
 import {
   hostBody,
   hostState,
@@ -13,13 +16,10 @@ import {
   noteChanged,
   peerOf,
   viewOf,
-} from '../../../protocol/membership/view.ts';
-import { maintainerOf } from '../../../protocol/objects/readers.ts';
-import { recordHeirOf } from '../../../protocol/placement/finished.ts';
-import { keepsCopy } from '../../../protocol/placement/image-copies.ts';
-import { hash32 } from '../../../protocol/random.ts';
-import { stewardOf } from '../../../protocol/reconcile/rollout.ts';
-import type { State } from '../../../protocol/state.ts';
+} from '../../../protocol/membership/verdict/view.ts';
+import { maintainerOf } from '../../../protocol/model/objects/readers.ts';
+import { ordererOf } from '../../../protocol/network/domains/orders.ts';
+import { stewardOf } from '../../../protocol/reconcile/containers/rollout.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 

@@ -1,7 +1,7 @@
 /** `shoal restart`: one task gets a new container on its host, and nothing else changes. */
 import { expect, it } from 'vitest';
-import { restartTask, STILL_STARTING } from '../../../protocol/commands/restart.ts';
-import { slotOf } from '../../../protocol/slot.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
+import { restartTask, STILL_STARTING } from '../../../protocol/control/commands/services/restart.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,10 +1,10 @@
 // Containers that end: restart policies and crash loops.
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { RestartPolicy, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
-import { startAllowanceMs } from '../../../protocol/reconcile/plan.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { RestartPolicy, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { startAllowanceMs } from '../../../protocol/reconcile/containers/plan.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { type ImageModel, running } from '../../../sim/engine/engine.ts';
 import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
 import type { ImageModel } from '../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

@@ -1,12 +1,12 @@
 /** A removed host can still send messages, and may have kept an invite. None of that changes the state (rules T2, T8). */
 
 import { expect, it } from 'vitest';
+import { encode } from '../../../protocol/base/wire/codec.ts';
 import { disputes } from '../../../protocol/gossip/removed.ts';
-import { versions } from '../../../protocol/objects/files/versions.ts';
-import { openKey } from '../../../protocol/objects/keys.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { versions } from '../../../protocol/model/objects/files/versions.ts';
+import { openKey } from '../../../protocol/model/objects/keys.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

@@ -1,15 +1,15 @@
 /** A removed host's key is revoked: its earlier work stays, and nothing else of it counts (rules T8, T9). */
 
 import { describe, expect, it } from 'vitest';
+import { encode } from '../../../protocol/base/wire/codec.ts';
 import { applyRows } from '../../../protocol/gossip/apply.ts';
-import { isRevoked, restsOnRevoked } from '../../../protocol/membership/revoked.ts';
-import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
-import { agentFaults } from '../../../protocol/queries/hosts.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { entriesOfOrigin } from '../../../protocol/records/table.ts';
-import { decodeChain } from '../../../protocol/trust/certificate.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { isRevoked, restsOnRevoked } from '../../../protocol/membership/verdict/revoked.ts';
+import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
+import { entriesOfOrigin } from '../../../protocol/rows/records/table.ts';
+import { decodeChain } from '../../../protocol/rows/trust/certificate.ts';
+import { agentFaults } from '../../../protocol/views/queries/hosts.ts';
 import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { ObservedContainer } from '../../../protocol/engine.ts';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
+import type { ObservedContainer } from '../../../protocol/base/engine.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
 import { restart, running } from '../../../sim/engine/engine.ts';
 import { keepSnapshot, restoreSnapshot } from '../../../sim/machine/disk.ts';
 import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { HostId } from '../../../protocol/identity.ts';
-import { createRings, mayBeObservedBy, observersOf } from '../../../protocol/membership/rings.ts';
-import { nominate } from '../../../protocol/placement/nominate.ts';
-import { createRandom, hash32, nextBelow } from '../../../protocol/random.ts';
-import { slotOf } from '../../../protocol/slot.ts';
+import { nominate } from '../../../protocol/auction/placement/nominate.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { createRandom, hash32, nextBelow } from '../../../protocol/base/random.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
+import { createRings, mayBeObservedBy, observersOf } from '../../../protocol/membership/verdict/rings.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import type { Fleet } from '../../bench/scale/fleet.ts';
 import { createLight } from '../../bench/scale/light.ts';

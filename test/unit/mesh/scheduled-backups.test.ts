@@ -1,15 +1,15 @@
 /** The duty of backups in virtual time. test/long/data/scheduled-backups.test.ts has restic itself. */
 import { describe, expect, it } from 'vitest';
-import type { BackupSettings } from '../../../protocol/contract/backups.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { partsOf } from '../../../protocol/data/backups/contents.ts';
-import { backupInfo } from '../../../protocol/data/backups/info.ts';
-import { backupPlans, repositoryOf } from '../../../protocol/data/backups/plans.ts';
-import type { BackupAction } from '../../../protocol/duties/types/backup.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { unneededVersions } from '../../../protocol/objects/files/needed.ts';
-import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { BackupSettings } from '../../../protocol/base/contract/backups.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { BackupAction } from '../../../protocol/control/duties/types/backup.ts';
+import { unneededVersions } from '../../../protocol/model/objects/files/needed.ts';
+import { partsOf } from '../../../protocol/views/backups/contents.ts';
+import { backupInfo } from '../../../protocol/views/backups/info.ts';
+import { backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {

@@ -1,10 +1,10 @@
 /** Scheduled jobs in virtual time (rules J1 to J8). Times are seconds since the simulator's start. */
 import { describe, expect, test } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { withRunNote } from '../../../protocol/queries/job-room.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, TIMEZONE_LABEL } from '../../../protocol/shared/labels.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, TIMEZONE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { withRunNote } from '../../../protocol/views/queries/job-room.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
 import { boot, cutPower, freeze, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   command,

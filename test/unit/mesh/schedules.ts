@@ -1,8 +1,8 @@
 /** Functions for the scenarios of scheduled jobs. */
 
-import type { JobInfo } from '../../../protocol/contract/jobs.ts';
-import { listJobs } from '../../../protocol/queries/jobs.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
+import { listJobs } from '../../../protocol/views/queries/jobs.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';

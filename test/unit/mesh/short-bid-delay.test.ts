@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { answeredBy, noteStored } from '../../../protocol/gossip/bid-delay.ts';
 import { confirmStored } from '../../../protocol/gossip/confirm.ts';
-import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
+import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
 import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, starts } from './scenario.ts';
 

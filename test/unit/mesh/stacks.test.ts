@@ -1,11 +1,11 @@
 /** Stacks are stopped, started and rolled back as a whole, and keep their ended containers (rules C19, C50, C51). */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { StackRollback } from '../../../protocol/contract/stacks.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { statusOf } from '../../../protocol/overview/status.ts';
-import { stackConfig, stackHistory } from '../../../protocol/queries/stacks.ts';
-import { CHECK_LABEL, SCHEDULE_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { StackRollback } from '../../../protocol/base/contract/stacks.ts';
+import { CHECK_LABEL, SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { stackConfig, stackHistory } from '../../../protocol/views/queries/stacks.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {
   alive,

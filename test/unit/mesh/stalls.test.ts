@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { noteStall } from '../../../protocol/membership/news.ts';
-import { isHeard } from '../../../protocol/membership/verdict.ts';
-import { peerOf } from '../../../protocol/membership/view.ts';
+import { noteStall } from '../../../protocol/membership/verdict/news.ts';
+import { isHeard } from '../../../protocol/membership/verdict/verdict.ts';
+import { peerOf } from '../../../protocol/membership/verdict/view.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 

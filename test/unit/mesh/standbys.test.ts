@@ -1,20 +1,20 @@
 /** Standby copies and takeovers in virtual time (rules F1 to F7). No story may lose a write. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { GivenStandby } from '../../../protocol/contract/standby.ts';
-import { standbyOf } from '../../../protocol/data/standby/info.ts';
-import { homeOf } from '../../../protocol/data/volumes/home.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
+import { standbyOf } from '../../../protocol/auction/standby/info.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import { STANDBY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import {
   isSetAside,
   readStandbyLabels,
   standbyFault,
   standbyLabels,
-} from '../../../protocol/shared/standby.ts';
+} from '../../../protocol/base/formats/standby.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { noWriteLost } from '../../../sim/checks/anytime-no-write-lost.ts';
 import { type Watcher, watchWith } from '../../../sim/checks/watch.ts';
 import { running, takeAway } from '../../../sim/engine/engine.ts';

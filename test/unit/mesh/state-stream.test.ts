@@ -1,13 +1,13 @@
 /** The stream of the state: its changes add up to a fresh snapshot, and its feed spares the agent. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createStateFeed } from '../../../agent/serve/api/state-feed.ts';
-import type { MeshState, StateLine } from '../../../protocol/contract/state.ts';
-import { changeBetween } from '../../../protocol/overview/change.ts';
-import { NO_OVERVIEW, nextOverview } from '../../../protocol/overview/overview.ts';
-import { freshness } from '../../../protocol/queries/hosts.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
-import { applyChange } from '../../../protocol/shared/state.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { MeshState, StateLine } from '../../../protocol/base/contract/state.ts';
+import { applyChange } from '../../../protocol/base/formats/state.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { changeBetween } from '../../../protocol/views/overview/change.ts';
+import { NO_OVERVIEW, nextOverview } from '../../../protocol/views/overview/overview.ts';
+import { freshness } from '../../../protocol/views/queries/hosts.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { play } from '../../../sim/run/run.ts';
 import { after } from '../../../sim/world/world.ts';

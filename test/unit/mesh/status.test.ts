@@ -1,12 +1,12 @@
 /** Green means well: slow deaths, risks, changed labels, default ports, and tasks that do not listen (rules C32, C47, U9). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { changingSettings } from '../../../protocol/domains/documents.ts';
-import { domainsOf } from '../../../protocol/domains/routes.ts';
-import { backendOf } from '../../../protocol/network/backends.ts';
-import { statusOf } from '../../../protocol/overview/status.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { changingSettings } from '../../../protocol/network/domains/documents.ts';
+import { domainsOf } from '../../../protocol/network/domains/routes.ts';
+import { backendOf } from '../../../protocol/network/overlay/backends.ts';
+import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, runningOn } from './scenario.ts';

@@ -1,12 +1,12 @@
 // All containers of a service run the same release of a tag, which each deploy looks up (rules N4, N5).
 
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { serviceDetail } from '../../../protocol/queries/services.ts';
-import type { TagFinding } from '../../../protocol/queries/tags.ts';
-import { tagsToRead } from '../../../protocol/queries/tags.ts';
-import type { Service } from '../../../protocol/services/read.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
+import { serviceDetail } from '../../../protocol/views/queries/services.ts';
+import type { TagFinding } from '../../../protocol/views/queries/tags.ts';
+import { tagsToRead } from '../../../protocol/views/queries/tags.ts';
 import {
   command,
   commandOk,

@@ -1,6 +1,6 @@
 /** How the news of started tasks travels (rule R10). */
 import { describe, expect, it } from 'vitest';
-import { RUN } from '../../../protocol/records/claim.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
 import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec } from '../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../sim/network/paths.ts';
 import { claimsOf, hostOf, readyMesh } from './scenario.ts';

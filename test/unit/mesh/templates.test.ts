@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ContainerTemplate, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { volumesToFind } from '../../../protocol/data/volumes/search.ts';
+import type { ContainerTemplate, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
-import type { Entry } from '../../../protocol/records/kind.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { entriesOf, entryOf, idsOf } from '../../../protocol/records/table.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
+import { entriesOf, entryOf, idsOf } from '../../../protocol/rows/records/table.ts';
 import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { deploy, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

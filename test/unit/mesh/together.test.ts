@@ -1,8 +1,8 @@
 /** Tasks that live together on one host (rule C40). */
 import { expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

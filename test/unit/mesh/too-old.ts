@@ -1,7 +1,8 @@
 /** Stands in for agents that are too old for the mesh (rule K6). */
-import { removalOf } from '../../../protocol/records/node.ts';
-import { writeAt } from '../../../protocol/records/write.ts';
-import { beginCommand } from '../../../protocol/services/write.ts';
+
+import { beginCommand } from '../../../protocol/model/services/write.ts';
+import { removalOf } from '../../../protocol/rows/records/node.ts';
+import { writeAt } from '../../../protocol/rows/records/write.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { addHost, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 

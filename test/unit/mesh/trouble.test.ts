@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { RUN } from '../../../protocol/records/claim.ts';
-import { type Row, rowKey } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { hang, recover } from '../../../sim/engine/outage.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';

@@ -1,11 +1,11 @@
 /** Each way in which a mesh breaks is a trouble with its cause, and the trouble ends with it. */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
-import type { Trouble, TroubleKind } from '../../../protocol/contract/troubles.ts';
-import { loadOf } from '../../../protocol/membership/view.ts';
-import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../protocol/base/contract/spec.ts';
+import type { Trouble, TroubleKind } from '../../../protocol/base/contract/troubles.ts';
+import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { loadOf } from '../../../protocol/membership/verdict/view.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { startEngine, stopEngine } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent } from '../../../sim/machine/host.ts';
 import {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { nonceAt, nonceOf } from '../../../protocol/membership/twin.ts';
-import { listedAddress } from '../../../protocol/membership/view.ts';
-import { freshness } from '../../../protocol/queries/hosts.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
-import { ownerBody } from '../../../protocol/records/table.ts';
-import { hlcTick } from '../../../protocol/time.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+import { hlcTick } from '../../../protocol/base/time.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { nonceAt, nonceOf } from '../../../protocol/membership/verdict/twin.ts';
+import { listedAddress } from '../../../protocol/membership/verdict/view.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
+import { ownerBody } from '../../../protocol/rows/records/table.ts';
+import { freshness } from '../../../protocol/views/queries/hosts.ts';
 import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
 import { wipe } from '../../../sim/machine/disk.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';

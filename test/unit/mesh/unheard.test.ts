@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unheardText } from '../../../protocol/membership/unheard.ts';
+import { unheardText } from '../../../protocol/membership/verdict/unheard.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 

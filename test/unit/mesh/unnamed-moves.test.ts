@@ -1,7 +1,7 @@
 /** A move of a named volume says which volumes without a name stay behind (rule D20). */
 import { expect, it } from 'vitest';
 import { leftByMove } from '../../../agent/serve/api/endpoints/move-volume.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

@@ -1,9 +1,9 @@
 /** A slot keeps its volumes without a name, and stays on their host for as long as it can (rules D18, D19). */
 import { describe, expect, it } from 'vitest';
-import { planMove } from '../../../protocol/commands/move.ts';
-import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
-import { allUnnamed } from '../../../protocol/data/volumes/unnamed.ts';
-import { REBALANCE_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../protocol/base/contract/spec.ts';
+import { REBALANCE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { planMove } from '../../../protocol/control/commands/volumes/move.ts';
+import { allUnnamed } from '../../../protocol/model/volumes/unnamed.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { addHost, commandOk, deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';

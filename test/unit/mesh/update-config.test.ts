@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULTS } from '../../../protocol/config.ts';
-import type { DeployResult, ServiceInfo } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { publishSelf } from '../../../protocol/membership/self.ts';
-import { allowedSlots } from '../../../protocol/placement/rollout-rows.ts';
-import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { stewardOf } from '../../../protocol/reconcile/rollout.ts';
-import { historyOf } from '../../../protocol/services/history.ts';
-import type { Service } from '../../../protocol/services/read.ts';
-import { splitClaimId } from '../../../protocol/slot.ts';
+import { allowedSlots } from '../../../protocol/auction/placement/rollout-rows.ts';
+import { DEFAULTS } from '../../../protocol/base/config.ts';
+import type { DeployResult, ServiceInfo } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { splitClaimId } from '../../../protocol/base/slot.ts';
+import { publishSelf } from '../../../protocol/membership/verdict/self.ts';
+import { historyOf } from '../../../protocol/model/services/history.ts';
+import type { Service } from '../../../protocol/model/services/read.ts';
+import { stewardOf } from '../../../protocol/reconcile/containers/rollout.ts';
+import { serviceInfo } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { type ImageModel, running } from '../../../sim/engine/engine.ts';
 import { killAgent } from '../../../sim/machine/host.ts';
 import {

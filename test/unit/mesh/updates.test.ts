@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostBody, hostState, peerOf } from '../../../protocol/membership/view.ts';
-import { reasonToRelease } from '../../../protocol/placement/release.ts';
-import { allowedSlots } from '../../../protocol/placement/rollout-rows.ts';
-import { viewSlot } from '../../../protocol/placement/slots.ts';
-import { entriesOf } from '../../../protocol/records/table.ts';
+import { reasonToRelease } from '../../../protocol/auction/placement/release.ts';
+import { allowedSlots } from '../../../protocol/auction/placement/rollout-rows.ts';
+import { viewSlot } from '../../../protocol/auction/placement/slots.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { hostBody, hostState, peerOf } from '../../../protocol/membership/verdict/view.ts';
+import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import type { ImageModel } from '../../../sim/engine/engine.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { wipe } from '../../../sim/machine/disk.ts';

@@ -1,9 +1,9 @@
 /** Users are added and removed on all hosts, also across a partition and after an old snapshot of a store (rule A6). */
 import { expect, it } from 'vitest';
-import type { NewUser } from '../../../protocol/contract/users.ts';
-import { domainsOf } from '../../../protocol/domains/routes.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { admittedUsers } from '../../../protocol/users/admitted.ts';
+import type { NewUser } from '../../../protocol/base/contract/users.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
+import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { keepSnapshot, restoreSnapshot } from '../../../sim/machine/disk.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, heal, runFor, split } from '../../../sim/mesh/mesh.ts';

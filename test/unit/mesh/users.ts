@@ -1,11 +1,12 @@
 /** A mesh with an admin's stacks `shop` and `bank`, and a deployer of `shop` and `pr-*`. */
-import { copyOf } from '../../../protocol/commands/copy-state.ts';
-import { carryOut } from '../../../protocol/commands/execute.ts';
-import type { User } from '../../../protocol/contract/rights.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { volumesToFind } from '../../../protocol/data/volumes/search.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
+
+import type { User } from '../../../protocol/base/contract/rights.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
 import { command, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { releaseMesh } from './releases.ts';
 import { hostOf } from './scenario.ts';

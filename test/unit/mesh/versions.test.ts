@@ -1,8 +1,8 @@
 /** Hosts of neighbouring versions work together. Older ones keep and forward rows that they cannot read. */
 
 import { expect, it } from 'vitest';
-import { hostBody } from '../../../protocol/membership/view.ts';
-import { KINDS } from '../../../protocol/records/index.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { KINDS } from '../../../protocol/rows/records/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,9 +1,9 @@
 /** Operators' decisions about copies of a volume: which one counts, and which one is lost (rule D5). */
 import { expect, it } from 'vitest';
-import { bestHostFor, planMove } from '../../../protocol/commands/move.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { bestHostFor, planMove } from '../../../protocol/control/commands/volumes/move.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

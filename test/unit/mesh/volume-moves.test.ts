@@ -1,9 +1,9 @@
 /** Data moves only to a host that may run its task, and a stop for a copy is no end of the task (rule D21). */
 import { expect, it } from 'vitest';
-import { bestHostFor, planMove } from '../../../protocol/commands/move.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { homeOf } from '../../../protocol/data/volumes/home.ts';
-import { listVolumes } from '../../../protocol/queries/volumes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { bestHostFor, planMove } from '../../../protocol/control/commands/volumes/move.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { listVolumes } from '../../../protocol/views/queries/volumes.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, readyMesh } from './scenario.ts';

@@ -1,8 +1,8 @@
 /** Volumes that exist before shoal knows them, as those of `docker compose`: a task must find their data (rule D3). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { volumesToFind } from '../../../protocol/data/volumes/search.ts';
-import type { Command } from '../../../protocol/input.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -1,8 +1,8 @@
 /** Whether replicas share a volume is settled when it is made: later services change nothing about existing data (rule D9). */
 import { expect, it } from 'vitest';
-import type { DeployResult } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL } from '../../../protocol/shared/labels.ts';
+import type { DeployResult } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   type Answer,

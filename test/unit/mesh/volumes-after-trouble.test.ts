@@ -1,7 +1,7 @@
 /** A task finds its data after a partition, a move, a leave, or a failed update (rules D23, D8). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { halt, running } from '../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

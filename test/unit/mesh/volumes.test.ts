@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { listServices } from '../../../protocol/queries/services.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { splitClaimId } from '../../../protocol/slot.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { splitClaimId } from '../../../protocol/base/slot.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { watch } from '../../../sim/checks/index.ts';
 import { die, restart, running } from '../../../sim/engine/engine.ts';
 import { wipe } from '../../../sim/machine/disk.ts';

@@ -1,10 +1,10 @@
 /** A task does not start beside another container that writes its volume, unless they share it by design (rule D16). */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { whyBlocked, writerOf } from '../../../protocol/data/volumes/writers.ts';
-import type { SoleWriter } from '../../../protocol/engine.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { OTHER_WRITERS_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { SoleWriter } from '../../../protocol/base/engine.ts';
+import { OTHER_WRITERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { whyBlocked, writerOf } from '../../../protocol/model/volumes/writers.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';

@@ -1,6 +1,6 @@
 /** A further name of a service, such as its `container_name`, leads to all of its tasks. */
 import { expect, test } from 'vitest';
-import { applyDelta } from '../../../protocol/naming/zone.ts';
+import { applyDelta } from '../../../protocol/network/dns/zone.ts';
 import { brief, DOMAIN, HERE, mesh, SHOP, services } from './mesh.ts';
 
 const zone = mesh();

@@ -1,6 +1,6 @@
 /** `explain`, for users and the simulator, gives the same answers as `answer`, which makes DNS packets. */
 import { expect, test } from 'vitest';
-import { explain } from '../../../protocol/naming/explain.ts';
+import { explain } from '../../../protocol/network/dns/explain.ts';
 import { ask, BLOG, DOMAIN, HERE, mesh, SHOP, STRANGER } from './mesh.ts';
 
 test('`explain` and `answer` agree for every name, type and client', () => {

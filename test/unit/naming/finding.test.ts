@@ -2,7 +2,7 @@
 import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readFinding, tell } from '../../../protocol/naming/finding.ts';
+import { readFinding, tell } from '../../../protocol/network/dns/finding.ts';
 import { mesh, question, send } from './mesh.ts';
 
 const RUNS = Number(process.env.FUZZ_RUNS ?? 20_000);

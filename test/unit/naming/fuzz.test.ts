@@ -5,9 +5,9 @@
 import { decode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { answer } from '../../../protocol/naming/answer.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/naming/zone.ts';
-import type { ZoneDelta, ZoneService } from '../../../protocol/naming/zone-view.ts';
+import { answer } from '../../../protocol/network/dns/answer.ts';
+import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import type { ZoneDelta, ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 import { DOMAIN, HERE, hosts, mesh, NEIGHBOUR, question, SHOP, STRANGER, service, task } from './mesh.ts';
 
 const RUNS = Number(process.env.FUZZ_RUNS ?? 20_000);

@@ -1,8 +1,8 @@
 /** A small mesh and a way to ask it, for the naming tests. Host `alpha` (id h1) answers. */
 import { type Decoded, decode, encode } from 'dns-packet';
-import { answer, type Transport } from '../../../protocol/naming/answer.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/naming/zone.ts';
-import type { ZoneHost, ZoneService, ZoneTask } from '../../../protocol/naming/zone-view.ts';
+import { answer, type Transport } from '../../../protocol/network/dns/answer.ts';
+import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import type { ZoneHost, ZoneService, ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
 
 export const DOMAIN = 'shoal.internal';
 /** The clients: the answering host, containers of the stacks `shop` and `blog` on it, another host, a stranger. */

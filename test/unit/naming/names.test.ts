@@ -1,10 +1,10 @@
 /** Names and their answers, one row each. */
 import { describe, expect, test } from 'vitest';
 import { localSubnets } from '../../../agent/drivers/dns/local.ts';
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import { explain } from '../../../protocol/naming/explain.ts';
-import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/naming/zone.ts';
-import type { ZoneTask } from '../../../protocol/naming/zone-view.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import { explain } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
+import type { ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
 import { BLOG, brief, DOMAIN, HERE, hosts, mesh, NEIGHBOUR, SHOP, STRANGER, service, task } from './mesh.ts';
 
 const zone = mesh();

@@ -1,8 +1,8 @@
 /** The parts of a DNS answer besides its records: flags, sizes and result codes; and the packets that get no answer. */
 import { describe, expect, test } from 'vitest';
-import { answer } from '../../../protocol/naming/answer.ts';
-import { applyDelta } from '../../../protocol/naming/zone.ts';
-import { createRandom, nextBelow, nextFraction } from '../../../protocol/random.ts';
+import { createRandom, nextBelow, nextFraction } from '../../../protocol/base/random.ts';
+import { answer } from '../../../protocol/network/dns/answer.ts';
+import { applyDelta } from '../../../protocol/network/dns/zone.ts';
 import {
   ask,
   DOMAIN,

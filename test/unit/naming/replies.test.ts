@@ -1,9 +1,9 @@
 /** The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every client and rotation. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { answer } from '../../../protocol/naming/answer.ts';
-import { forgetClients } from '../../../protocol/naming/client.ts';
-import { applyDelta, setLocalSubnets, type Zone } from '../../../protocol/naming/zone.ts';
+import { answer } from '../../../protocol/network/dns/answer.ts';
+import { forgetClients } from '../../../protocol/network/dns/client.ts';
+import { applyDelta, setLocalSubnets, type Zone } from '../../../protocol/network/dns/zone.ts';
 import {
   BLOG,
   DOMAIN,

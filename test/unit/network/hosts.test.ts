@@ -16,8 +16,8 @@ import { openFlatNetwork } from '../../../agent/drivers/network/open.ts';
 import { watchPaths } from '../../../agent/drivers/network/paths.ts';
 import { readMtu, routedSubnets } from '../../../agent/drivers/network/underlay.ts';
 import { nameOfMachine, readSettings } from '../../../agent/startup/settings.ts';
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import { lease } from '../../../protocol/records/lease.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import { lease } from '../../../protocol/rows/records/lease.ts';
 import { answering } from '../../engine/requests.ts';
 import { peer, planWith } from './plan.ts';
 

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
 import { directLinks, linksOf, routedElsewhere } from '../../../agent/drivers/network/links.ts';
 import { onlyAddsTasks } from '../../../agent/drivers/network/ports.ts';
-import { freeRange, parseRange, rangeText } from '../../../protocol/addresses/range.ts';
-import { parseSubnet } from '../../../protocol/addresses/subnet.ts';
-import type { NetworkPeer } from '../../../protocol/network/plan.ts';
+import { freeRange, parseRange, rangeText } from '../../../protocol/base/addresses/range.ts';
+import { parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
+import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { blockAt, peer, planWith } from './plan.ts';
 
 const LAN = [{ device: 'eth0', subnet: parseSubnet('192.168.0.1/24')! }];

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Style } from '../../../cli/output/output.ts';
 import { encryptionLines } from '../../../cli/output/pairs.ts';
-import type { NetworkInfo } from '../../../protocol/contract/api.ts';
+import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
 
 type Encryption = NetworkInfo['pairs'][number]['encryption'];
 

@@ -1,7 +1,7 @@
 /** Builds plans of the overlay network by hand, as the core gives them to a host. */
 
-import { blockWith } from '../../../protocol/addresses/range.ts';
-import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/plan.ts';
+import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 
 export const blockAt = (address: string): number => blockWith(address)!;
 

@@ -1,9 +1,9 @@
 /** Versions of a secret that changes while a host is away (rule O3). */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { readContent } from '../../../protocol/objects/files/content.ts';
-import { versions } from '../../../protocol/objects/files/versions.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { readContent } from '../../../protocol/model/objects/files/content.ts';
+import { versions } from '../../../protocol/model/objects/files/versions.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   command,

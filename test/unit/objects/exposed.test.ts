@@ -1,13 +1,13 @@
 /** Secrets, logins and certificates that a removed host could read (rule S2). */
 import { beforeEach, expect, it } from 'vitest';
 import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
-import type { FileKind } from '../../../protocol/contract/files.ts';
-import { ONLY, type Order, storing } from '../../../protocol/domains/documents.ts';
-import { dueNames, mayReplaceAccount } from '../../../protocol/domains/orders.ts';
-import { hostState } from '../../../protocol/membership/view.ts';
-import { exposureLines } from '../../../protocol/queries/exposed.ts';
-import { listFiles } from '../../../protocol/queries/files.ts';
-import { AUTHORITIES } from '../../../protocol/shared/domains.ts';
+import type { FileKind } from '../../../protocol/base/contract/files.ts';
+import { AUTHORITIES } from '../../../protocol/base/formats/domains.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
+import { ONLY, type Order, storing } from '../../../protocol/network/domains/documents.ts';
+import { dueNames, mayReplaceAccount } from '../../../protocol/network/domains/orders.ts';
+import { exposureLines } from '../../../protocol/views/queries/exposed.ts';
+import { listFiles } from '../../../protocol/views/queries/files.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   addHost,

@@ -1,13 +1,13 @@
 /** Types that this file declares, as a feature would, in whole meshes (rules O1, O2). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { storing } from '../../../protocol/domains/documents.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { hostState, labelsOf } from '../../../protocol/membership/view.ts';
-import { TYPES } from '../../../protocol/objects/index.ts';
-import { list, namesakesOf, read } from '../../../protocol/objects/store.ts';
-import { type ObjectType, PLAIN_NAMES } from '../../../protocol/objects/type.ts';
-import { idsOf as storedIds } from '../../../protocol/records/table.ts';
-import { object, text } from '../../../protocol/wire/shape.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { object, text } from '../../../protocol/base/wire/shape.ts';
+import { hostState, labelsOf } from '../../../protocol/membership/verdict/view.ts';
+import { TYPES } from '../../../protocol/model/objects/index.ts';
+import { list, namesakesOf, read } from '../../../protocol/model/objects/store.ts';
+import { type ObjectType, PLAIN_NAMES } from '../../../protocol/model/objects/type.ts';
+import { storing } from '../../../protocol/network/domains/documents.ts';
+import { idsOf as storedIds } from '../../../protocol/rows/records/table.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   addHost,

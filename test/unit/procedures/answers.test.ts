@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import { listDrills } from '../../../protocol/data/clone/drills.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { listDrills } from '../../../protocol/views/clone/drills.ts';
 import { startAgent } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { ask, carryOut, type Order } from './ask.ts';

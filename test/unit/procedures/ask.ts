@@ -1,7 +1,7 @@
 /** A client of an agent's routes, without HTTP. */
 import { firstLineOf } from '../../../agent/base/system/error-text.ts';
 import { HANDLERS, OPERATED } from '../../../agent/serve/api/endpoints/index.ts';
-import type { OperationLine } from '../../../protocol/contract/operations.ts';
+import type { OperationLine } from '../../../protocol/base/contract/operations.ts';
 import { enter } from './fakes/life.ts';
 import { type Bed, type Machine, play } from './mesh.ts';
 

@@ -9,7 +9,7 @@ import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../../agent/loop/loop.ts';
 import { serveCall } from '../../../agent/serve/api/calls.ts';
 import { actFor } from '../../../agent/serve/duties.ts';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host, killAgent, type Shell } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';

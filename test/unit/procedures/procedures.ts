@@ -1,11 +1,11 @@
 /** The procedures on data. Each says how it begins, and tells from the files whether the data is old or new. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import { standbyOf } from '../../../protocol/data/standby/info.ts';
-import { liveHosts } from '../../../protocol/membership/view.ts';
-import { BACKUP_LABEL } from '../../../protocol/shared/labels.ts';
-import { isSetAside, standbyLabels } from '../../../protocol/shared/standby.ts';
+import { standbyOf } from '../../../protocol/auction/standby/info.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { isSetAside, standbyLabels } from '../../../protocol/base/formats/standby.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';

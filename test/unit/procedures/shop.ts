@@ -1,7 +1,7 @@
 /** The application: one task that appends each order to two files in each of its two volumes. */
 import { appendFileSync, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { type Container, folderOf, runningOn } from './fakes/engine.ts';
 import { type Files, readFiles } from './fakes/files.ts';
 import { outside } from './fakes/life.ts';

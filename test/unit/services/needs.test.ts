@@ -1,14 +1,14 @@
 /** A service is stored with a constraint for each of its needs, and runs only on hosts that meet them (rule D10). */
 
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { publishHost } from '../../../protocol/membership/self.ts';
-import { serviceDetail } from '../../../protocol/queries/services.ts';
-import { whyService } from '../../../protocol/queries/why.ts';
-import { latest } from '../../../protocol/records/table.ts';
-import { historyOf } from '../../../protocol/services/history.ts';
-import { withNeeds, withoutNeeds } from '../../../protocol/services/needs.ts';
-import { GROUPS } from '../../../protocol/services/read.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { publishHost } from '../../../protocol/membership/verdict/self.ts';
+import { historyOf } from '../../../protocol/model/services/history.ts';
+import { withNeeds, withoutNeeds } from '../../../protocol/model/services/needs.ts';
+import { GROUPS } from '../../../protocol/model/services/read.ts';
+import { latest } from '../../../protocol/rows/records/table.ts';
+import { serviceDetail } from '../../../protocol/views/queries/services.ts';
+import { whyService } from '../../../protocol/views/queries/why.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
 

@@ -3,9 +3,9 @@
  * usable.
  */
 import { describe, expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
 import {
   command,
   commandOk,

@@ -1,7 +1,7 @@
 /** `shoal run`: the command runs like the service, but is not taken for it. */
 import { expect, it } from 'vitest';
 import { oneOffSpec } from '../../../agent/features/run/spec.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
 import { MADE, specWith } from './option-values.ts';
 
 it('has all options of its service but those by which it would be found, checked or unreadable', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { CREATE_LABEL } from '../../../protocol/shared/labels.ts';
-import { namesIn } from '../../../protocol/shared/spec.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { namesIn } from '../../../protocol/base/formats/spec.ts';
 
 /** For each container option an example value, and the part of Docker's create call that it leads to. */
 export const MADE: Record<string, [value: unknown, made: object]> = {

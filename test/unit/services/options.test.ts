@@ -2,12 +2,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { changesOf } from '../../../protocol/services/changes.ts';
-import { checkSpec } from '../../../protocol/services/check.ts';
-import { containerOptions, OPTIONS } from '../../../protocol/services/options/index.ts';
-import { isAbsent } from '../../../protocol/services/unapplied.ts';
-import { CREATE_LABEL } from '../../../protocol/shared/labels.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { changesOf } from '../../../protocol/model/services/changes.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
+import { containerOptions, OPTIONS } from '../../../protocol/model/services/options/index.ts';
+import { isAbsent } from '../../../protocol/model/services/unapplied.ts';
 import { MADE, specWith } from './option-values.ts';
 
 const created = (spec: ServiceSpec) =>

@@ -1,8 +1,8 @@
 /** The ticks of schedules around changes of the clock (rule J4). */
 import { expect, test } from 'vitest';
 import { calendar } from '../../../agent/base/system/calendar.ts';
-import { ticksAround } from '../../../protocol/schedules/ticks.ts';
-import { isoText } from '../../../protocol/time.ts';
+import { isoText } from '../../../protocol/base/time.ts';
+import { ticksAround } from '../../../protocol/model/schedules/ticks.ts';
 
 const STEP_MS = 7 * 60_000;
 

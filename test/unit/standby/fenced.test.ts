@@ -1,10 +1,10 @@
 /** `failover: fenced` never has two writers, and freezes nothing without need (rule F8). */
 import { describe, expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import { choiceWarning } from '../../../protocol/data/standby/fence.ts';
-import { setOf } from '../../../protocol/data/standby/sets.ts';
-import { createRandom, nextBelow } from '../../../protocol/random.ts';
-import { FENCED_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
+import { choiceWarning } from '../../../protocol/auction/standby/fence.ts';
+import { setOf } from '../../../protocol/auction/standby/sets.ts';
+import { FENCED_LABEL, STANDBY_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {

@@ -7,7 +7,7 @@ import { PauseTooLong, whileFrozen } from '../../../agent/data/mirror/pause.ts';
 import { restAfter } from '../../../agent/data/standby/send.ts';
 import { lastPauseOf } from '../../../agent/data/volumes/last-pause.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
-import { readStandbyLabels } from '../../../protocol/shared/standby.ts';
+import { readStandbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { database, story, troublesAt } from './story.ts';
 

@@ -1,10 +1,10 @@
 /** A mesh in virtual time whose database has standbys. */
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { GivenStandby } from '../../../protocol/contract/standby.ts';
-import type { Trouble } from '../../../protocol/contract/troubles.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { isSetAside } from '../../../protocol/shared/standby.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import type { Trouble } from '../../../protocol/base/contract/troubles.ts';
+import { isSetAside } from '../../../protocol/base/formats/standby.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { writingPlans } from '../../../sim/engine/writers.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';

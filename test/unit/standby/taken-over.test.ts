@@ -1,13 +1,13 @@
 /** Every takeover is told with the writes that it gave up, and a person accepts that or goes back (rules F9, F10). */
 
 import { describe, expect, it } from 'vitest';
-import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { momentNotes } from '../../../protocol/data/standby/together.ts';
-import { noteAside } from '../../../protocol/data/volumes/aside.ts';
-import { ownCopy } from '../../../protocol/data/volumes/home.ts';
-import { volumeInfo } from '../../../protocol/queries/volumes.ts';
-import { copyText } from '../../../protocol/shared/volume-info.ts';
+import { momentNotes } from '../../../protocol/auction/standby/together.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { copyText } from '../../../protocol/base/words/volume-info.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { noteAside } from '../../../protocol/model/volumes/aside.ts';
+import { ownCopy } from '../../../protocol/model/volumes/home.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { hasAll, writesIn } from '../../../sim/engine/writes.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';

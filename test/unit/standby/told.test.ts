@@ -1,12 +1,12 @@
 /** Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a trouble. */
 import { expect, it } from 'vitest';
-import type { GivenStandby } from '../../../protocol/contract/standby.ts';
-import { takeoverAdvice } from '../../../protocol/data/volumes/standbys.ts';
-import { volumeInfo } from '../../../protocol/queries/volumes.ts';
-import { standbyLines } from '../../../protocol/shared/volume-info.ts';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
-import { whatIf } from '../../../protocol/whatif/answer.ts';
-import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
+import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import { standbyLines } from '../../../protocol/base/words/volume-info.ts';
+import { whatIf } from '../../../protocol/control/whatif/answer.ts';
+import type { StandbyTimes } from '../../../protocol/control/whatif/standbys.ts';
+import { takeoverAdvice } from '../../../protocol/model/volumes/standbys.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';

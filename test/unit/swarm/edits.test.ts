@@ -1,33 +1,33 @@
 /** Docker's clients read an object, change it, and send all of it back with the version that they have read. */
 
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { refuseStranger } from '../../../protocol/invites/judge.ts';
-import { labelsOf } from '../../../protocol/membership/view.ts';
-import { readContent } from '../../../protocol/objects/files/content.ts';
-import { newestOf } from '../../../protocol/objects/files/versions.ts';
-import { isOverwritten } from '../../../protocol/records/overwritten.ts';
-import { describeHost } from '../../../protocol/services/constraints/describe.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { refuseStranger } from '../../../protocol/control/invites/judge.ts';
+import { labelsOf } from '../../../protocol/membership/verdict/view.ts';
+import { readContent } from '../../../protocol/model/objects/files/content.ts';
+import { newestOf } from '../../../protocol/model/objects/files/versions.ts';
+import { describeHost } from '../../../protocol/model/services/constraints/describe.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { isOverwritten } from '../../../protocol/rows/records/overwritten.ts';
+import { type Certificate, decodeChain, type Role } from '../../../protocol/rows/trust/certificate.ts';
 import {
   type ClusterSpec,
   clusterLabels,
   idleSettings,
   swarmCluster,
-} from '../../../protocol/swarm/cluster.ts';
-import { swarmFiles } from '../../../protocol/swarm/files.ts';
-import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
-import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
-import { isFileOverwritten, isNetworkOutdone } from '../../../protocol/swarm/lost-edits.ts';
-import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
-import { type NodeSpec, swarmNodes } from '../../../protocol/swarm/nodes.ts';
-import { inviteSerial, rotationOf } from '../../../protocol/swarm/rotation.ts';
-import { swarmService } from '../../../protocol/swarm/services.ts';
-import { withDefaults } from '../../../protocol/swarm/shown-spec.ts';
-import { formerTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
-import { type Certificate, decodeChain, type Role } from '../../../protocol/trust/certificate.ts';
+} from '../../../protocol/views/swarm/cluster.ts';
+import { swarmFiles } from '../../../protocol/views/swarm/files.ts';
+import { editedSpec, givenSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
+import { isFileOverwritten, isNetworkOutdone } from '../../../protocol/views/swarm/lost-edits.ts';
+import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
+import { type NodeSpec, swarmNodes } from '../../../protocol/views/swarm/nodes.ts';
+import { inviteSerial, rotationOf } from '../../../protocol/views/swarm/rotation.ts';
+import { swarmService } from '../../../protocol/views/swarm/services.ts';
+import { withDefaults } from '../../../protocol/views/swarm/shown-spec.ts';
+import { formerTask, swarmTasks } from '../../../protocol/views/swarm/tasks.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   command,

@@ -1,8 +1,8 @@
 /** Bodies are read as Docker reads them, and compared by their meaning. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { givenSpec } from '../../../protocol/swarm/given-spec.ts';
-import { fromGoJson, meaningOf } from '../../../protocol/swarm/go-json.ts';
+import { givenSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { fromGoJson, meaningOf } from '../../../protocol/views/swarm/go-json.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 

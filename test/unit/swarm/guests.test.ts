@@ -1,10 +1,10 @@
 /** Plain containers on attachable networks, and services with a read-only socket (rules A3, A4). */
 import { expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { GuestChange } from '../../../protocol/commands/guests.ts';
-import { namesAround } from '../../../protocol/naming/guests.ts';
-import { guestAt } from '../../../protocol/network/guests.ts';
-import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { GuestChange } from '../../../protocol/control/commands/services/guests.ts';
+import { namesAround } from '../../../protocol/network/dns/guests.ts';
+import { guestAt } from '../../../protocol/network/overlay/guests.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, mistakes } from '../compose/load-text.ts';

@@ -1,17 +1,17 @@
 /** One file, deployed in turns by `docker stack deploy` and `shoal deploy`, replaces no container (rule A2). */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parseRange } from '../../../protocol/addresses/range.ts';
-import type { DeployResult } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Command } from '../../../protocol/input.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
-import { OPTIONS } from '../../../protocol/services/options/index.ts';
-import { SERVICE_KEYS, withApiKeys } from '../../../protocol/swarm/api-keys.ts';
-import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
-import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
-import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
-import { swarmService } from '../../../protocol/swarm/services.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import type { DeployResult } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { OPTIONS } from '../../../protocol/model/services/options/index.ts';
+import { SERVICE_KEYS, withApiKeys } from '../../../protocol/views/swarm/api-keys.ts';
+import { editedSpec, givenSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
+import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
+import { swarmService } from '../../../protocol/views/swarm/services.ts';
 import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load } from '../compose/load-text.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';

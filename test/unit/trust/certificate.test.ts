@@ -8,8 +8,8 @@ import {
   encodeChain,
   MAX_CHAIN,
   verifyChain,
-} from '../../../protocol/trust/certificate.ts';
-import { keyId } from '../../../protocol/trust/crypto.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 import { crypto, HOUR_MS, issue, makeRoot, type Party, WALL } from './chains.ts';
 
 const root = makeRoot();

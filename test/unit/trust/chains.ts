@@ -10,8 +10,8 @@ import {
   type Certificate,
   type CertificateBody,
   signCertificate,
-} from '../../../protocol/trust/certificate.ts';
-import { keyId } from '../../../protocol/trust/crypto.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 
 export const HOUR_MS = 3_600_000;
 /** an arbitrary moment: 2026-03-01 */

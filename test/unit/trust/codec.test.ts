@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 
 const plain = fc.letrec((tie) => ({
   value: fc.oneof(

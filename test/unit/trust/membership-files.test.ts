@@ -5,8 +5,8 @@ import { afterEach, expect, test } from 'vitest';
 import { hasIdentity, identityPath, loadIdentity, saveIdentity } from '../../../agent/base/keys/keys.ts';
 import { initMesh, joinMesh, makeInvite } from '../../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto } from '../../../agent/base/keys/node-crypto.ts';
-import { type Role, verifyChain } from '../../../protocol/trust/certificate.ts';
-import { parseInvite } from '../../../protocol/trust/invite.ts';
+import { type Role, verifyChain } from '../../../protocol/rows/trust/certificate.ts';
+import { parseInvite } from '../../../protocol/rows/trust/invite.ts';
 import { crypto, HOUR_MS, WALL } from './chains.ts';
 
 const folders: string[] = [];

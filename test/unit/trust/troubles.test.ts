@@ -1,6 +1,6 @@
 /** The troubles of removals that do not hold everywhere. */
 import { expect, it } from 'vitest';
-import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { commandOk, heal, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { dial } from '../../../sim/network/connections.ts';

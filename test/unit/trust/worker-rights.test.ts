@@ -1,8 +1,8 @@
 /** A worker changes no service and no host: its own agent refuses the command, and other hosts refuse the rows. */
 import { expect, it } from 'vitest';
-import type { Command } from '../../../protocol/input.ts';
-import { rowKey } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { rowKey } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
 import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';

@@ -1,13 +1,13 @@
 /** Asks `whatif` in a simulated mesh, then loses or drains the hosts, and describes both results in the same words. */
 
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { WhatIf } from '../../../protocol/contract/whatif.ts';
-import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { createRandom, nextBelow } from '../../../protocol/random.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
-import { DEPENDS_ON_LABEL, JOINS_LABEL } from '../../../protocol/shared/labels.ts';
-import { questionsOf, whatIf } from '../../../protocol/whatif/answer.ts';
-import type { ImageCopies } from '../../../protocol/whatif/images.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import { DEPENDS_ON_LABEL, JOINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { questionsOf, whatIf } from '../../../protocol/control/whatif/answer.ts';
+import type { ImageCopies } from '../../../protocol/control/whatif/images.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   alive,

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { askWhatIf, type Supposing } from '../../../agent/data/standby/whatif.ts';
 import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
-import type { State } from '../../../protocol/state.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../mesh/releases.ts';
 

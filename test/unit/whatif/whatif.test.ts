@@ -1,7 +1,7 @@
 /** `whatif` in virtual time. Where the simulator can carry a change out, the answer is compared with what then happens. */
 import { expect, it } from 'vitest';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { WhatIf } from '../../../protocol/contract/whatif.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
 import {
   BUILT_ID_LABEL,
   DEPENDS_ON_LABEL,
@@ -10,8 +10,8 @@ import {
   JOINS_LABEL,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
-} from '../../../protocol/shared/labels.ts';
-import { imagesToFind } from '../../../protocol/whatif/images.ts';
+} from '../../../protocol/base/formats/labels.ts';
+import { imagesToFind } from '../../../protocol/control/whatif/images.ts';
 import { commandOk, deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 import {

@@ -1,19 +1,19 @@
 /** One example of everything that agents send or store, made from fixed keys: each run gives the same bytes. */
 import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/base/keys/node-crypto.ts';
-import { idPrefix, sealPacket } from '../../../protocol/heartbeat/packet.ts';
-import type { Message } from '../../../protocol/message.ts';
-import type { Bodies, Kind } from '../../../protocol/records/index.ts';
-import type { Row } from '../../../protocol/records/row.ts';
-import { signRow } from '../../../protocol/records/sign.ts';
+import type { Message } from '../../../protocol/base/message.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
+import { idPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import type { Bodies, Kind } from '../../../protocol/rows/records/index.ts';
+import type { Row } from '../../../protocol/rows/records/row.ts';
+import { signRow } from '../../../protocol/rows/records/sign.ts';
 import {
   type Certificate,
   type CertificateBody,
   encodeChain,
   signCertificate,
-} from '../../../protocol/trust/certificate.ts';
-import { keyId } from '../../../protocol/trust/crypto.ts';
-import { formatInvite } from '../../../protocol/trust/invite.ts';
-import { encode } from '../../../protocol/wire/codec.ts';
+} from '../../../protocol/rows/trust/certificate.ts';
+import { keyId } from '../../../protocol/rows/trust/crypto.ts';
+import { formatInvite } from '../../../protocol/rows/trust/invite.ts';
 
 /** 2026-03-01 */
 export const WALL = 1_772_323_200_000;

@@ -10,7 +10,7 @@ import {
   type OneKind,
   oneKind,
   text,
-} from '../../../../protocol/wire/shape.ts';
+} from '../../../../protocol/base/wire/shape.ts';
 import { STRIPE } from './sums.ts';
 import { entryShape, pathText } from './tree.ts';
 

@@ -10,7 +10,7 @@ import {
   readlinkSync,
   statfsSync,
 } from 'node:fs';
-import { isEmptyFolder } from '../../../../protocol/shared/empty-folder.ts';
+import { isEmptyFolder } from '../../../../protocol/base/formats/empty-folder.ts';
 import { readAll } from './frames.ts';
 import { cleanPages, nextData, startReading } from './linux.ts';
 import { Reflinks } from './reflinks.ts';

@@ -2,7 +2,7 @@
  * The index of a copy: its entries, and the sums of their blocks. Both hosts keep it by applying the same changes.
  * A path is '' for the top folder and else like '/a/b', with one character for each byte.
  */
-import { integer, list, object, oneOf, pair, text } from '../../../../protocol/wire/shape.ts';
+import { integer, list, object, oneOf, pair, text } from '../../../../protocol/base/wire/shape.ts';
 import { type Block, blocksIn, changedBlocks, STRIPE, SUM_CHARS } from './sums.ts';
 
 export const pathText = text(4_095);

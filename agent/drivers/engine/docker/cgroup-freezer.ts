@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { accessSync, constants, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { readKernelFile } from '../counters.ts';
 import { groupsOf } from './cgroup.ts';
 

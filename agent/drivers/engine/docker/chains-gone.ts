@@ -1,7 +1,7 @@
 /** Says who is affected when a reload of the firewall has deleted Docker's iptables chains. */
 
-import { NO_CHAIN } from '../../../../protocol/shared/docker-chains.ts';
-import { fewOf } from '../../../../protocol/shared/few-of.ts';
+import { fewOf } from '../../../../protocol/base/text/few-of.ts';
+import { NO_CHAIN } from '../../../../protocol/base/words/docker-chains.ts';
 import { CallFailed, type Connection, field } from './connection.ts';
 
 /** Timeout for each question to Docker. Kept short, so that the next start attempt is not delayed. */

@@ -5,7 +5,7 @@ import { isIPv6 } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import Docker from 'dockerode';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { readCertificates } from './tls.ts';
 
 /** A call of one of dockerode's methods. */

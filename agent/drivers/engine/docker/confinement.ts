@@ -1,8 +1,8 @@
 /** Adapts mounts to engines that confine their containers or themselves: SELinux, `userns-remap` and snap. */
 import { chownSync } from 'node:fs';
-import type { Confinement, ContainerPlan } from '../../../../protocol/engine.ts';
-import type { Mount } from '../../../../protocol/services/options/mounts.ts';
-import { isFolder } from '../../../../protocol/shared/folder.ts';
+import type { Confinement, ContainerPlan } from '../../../../protocol/base/engine.ts';
+import { isFolder } from '../../../../protocol/base/formats/folder.ts';
+import type { Mount } from '../../../../protocol/model/services/options/mounts.ts';
 import { isMissing } from '../folders.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
 

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
-import type { FileInfo } from '../../../../protocol/contract/api.ts';
+import type { FileInfo } from '../../../../protocol/base/contract/api.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';

@@ -1,4 +1,4 @@
-import type { ContainerPlan } from '../../../../protocol/engine.ts';
+import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import type { Labels } from '../owner.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { HOST_LABEL } from '../../../../protocol/shared/labels.ts';
+import { HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Owner } from '../owner.ts';
 import type { Connection } from './connection.ts';
 

@@ -1,7 +1,7 @@
 /** Labels a container with the files and folders that it gets, and finds those that were replaced since (rule D25). */
-import type { FolderFindings, FolderPlan, StaleFolder } from '../../../../protocol/engine.ts';
-import { FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/shared/labels.ts';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import type { FolderFindings, FolderPlan, StaleFolder } from '../../../../protocol/base/engine.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
+import { FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { answers } from '../../../base/system/mounts.ts';
 import { lookAt } from '../folder-book.ts';
 import { claimOf, isOurs, type Labels } from '../owner.ts';

@@ -1,8 +1,8 @@
 /** Freezes a volume while its files are copied, by pausing or stopping its containers (rule D21). */
 
 import { fileURLToPath } from 'node:url';
-import type { ObservedContainer, VolumePlan } from '../../../../protocol/engine.ts';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import type { ObservedContainer, VolumePlan } from '../../../../protocol/base/engine.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { delay, until } from '../../../base/waiting.ts';
 import {
   type BriefFreeze,

@@ -1,14 +1,14 @@
 /**
  * Docker's resolver answers with the hostname of every container on the network, even of other stacks, and no
  * setting turns that off. So each new container gets links for the names that the mesh knows
- * (`protocol/naming/left-names.ts`); Docker's resolver forwards linked names to the mesh's DNS. Links cannot be
+ * (`protocol/network/dns/left-names.ts`); Docker's resolver forwards linked names to the mesh's DNS. Links cannot be
  * added later. So before a container with a new hostname starts, the running containers get firewall rules that
  * redirect queries for that name to the mesh's DNS.
  */
 
-import type { ContainerPlan } from '../../../../protocol/engine.ts';
-import { encodeName, lowerCase } from '../../../../protocol/naming/name.ts';
-import { MESH_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
+import { MESH_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { encodeName, lowerCase } from '../../../../protocol/network/dns/name.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { run } from '../../../base/system/tools.ts';
 import { settledWithin } from '../../../base/waiting.ts';

@@ -1,7 +1,7 @@
 /** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
-import { chainKeys, MAX_CHAINS, readContents } from '../../../../protocol/shared/image-archive.ts';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
+import { chainKeys, MAX_CHAINS, readContents } from '../../../../protocol/base/formats/image-archive.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';

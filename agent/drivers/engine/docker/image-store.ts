@@ -1,7 +1,7 @@
 /** Lists, names and removes the images of a Docker engine. */
 
-import type { StoredImage } from '../../../../protocol/images/removal.ts';
-import { isImageId } from '../../../../protocol/shared/image-name.ts';
+import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
+import type { StoredImage } from '../../../../protocol/reconcile/images/removal.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, nullIfMissing } from './connection.ts';
 import { isImageReference, repositoryAndTag } from './image.ts';

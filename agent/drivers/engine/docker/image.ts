@@ -1,6 +1,6 @@
-import type { PullPolicy } from '../../../../protocol/engine.ts';
-import { isImageId } from '../../../../protocol/shared/image-name.ts';
-import { isFor } from '../../../../protocol/shared/platform.ts';
+import type { PullPolicy } from '../../../../protocol/base/engine.ts';
+import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
+import { isFor } from '../../../../protocol/base/formats/platform.ts';
 import { CallFailed, type Connection, nullIfMissing, text } from './connection.ts';
 
 /** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { EngineInfo } from '../../../../protocol/engine.ts';
+import type { EngineInfo } from '../../../../protocol/base/engine.ts';
 import type { Traits } from '../requirements.ts';
 import type { EngineCall } from './client.ts';
 import { confinementIn } from './confinement.ts';

@@ -1,4 +1,4 @@
-import type { ObservedContainer } from '../../../../protocol/engine.ts';
+import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { LAST_LINES, lastLineOf } from '../last-words.ts';
 import type { Connection } from './connection.ts';
 import { logsOf } from './logs.ts';

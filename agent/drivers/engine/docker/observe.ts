@@ -1,6 +1,6 @@
-import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
-import type { ObservedContainer, ObservedPort } from '../../../../protocol/engine.ts';
-import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
+import type { ObservedContainer, ObservedPort } from '../../../../protocol/base/engine.ts';
+import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';

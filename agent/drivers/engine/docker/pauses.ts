@@ -1,4 +1,4 @@
-import type { ObservedContainer } from '../../../../protocol/engine.ts';
+import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 
 type Health = ObservedContainer['health'];
 

@@ -1,4 +1,4 @@
-import type { ContainerPlan, PortPlan } from '../../../../protocol/engine.ts';
+import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import { holderText } from '../../../base/system/port-holder.ts';
 import { CallFailed, type Connection } from './connection.ts';
 

@@ -1,4 +1,4 @@
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { oneLine, oneLineOf } from '../../../base/system/error-text.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';

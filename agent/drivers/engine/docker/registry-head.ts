@@ -5,7 +5,7 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
-import { familiarImage, registryIn } from '../../../../protocol/shared/image-name.ts';
+import { familiarImage, registryIn } from '../../../../protocol/base/formats/image-name.ts';
 import type { Address } from '../../../base/system/addresses-of.ts';
 import { CallFailed, text } from './connection.ts';
 import { repositoryAndTag } from './image.ts';

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { registryIn } from '../../../../protocol/shared/image-name.ts';
+import { registryIn } from '../../../../protocol/base/formats/image-name.ts';
 import { oneLineOf, textOf } from '../../../base/system/error-text.ts';
 import { field, text } from './connection.ts';
 

@@ -1,6 +1,6 @@
 /** Finds out how the engine reaches a registry, so that the agent's own requests keep to the engine's settings. */
 import { BlockList, isIP } from 'node:net';
-import { familiarImage, registryIn } from '../../../../protocol/shared/image-name.ts';
+import { familiarImage, registryIn } from '../../../../protocol/base/formats/image-name.ts';
 import { type Address, addressesOf } from '../../../base/system/addresses-of.ts';
 import { type Connection, field, text } from './connection.ts';
 

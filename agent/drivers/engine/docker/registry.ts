@@ -1,6 +1,6 @@
 /** Lets the engine ask registries about images, as for `docker service create`. */
 
-import { familiarImage } from '../../../../protocol/shared/image-name.ts';
+import { familiarImage } from '../../../../protocol/base/formats/image-name.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
 import { isDenied, type Search } from './registry-login.ts';

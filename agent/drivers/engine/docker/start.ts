@@ -1,5 +1,5 @@
-import type { Confinement, ContainerPlan, ObservedContainer } from '../../../../protocol/engine.ts';
-import { NODE_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { Confinement, ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
+import { NODE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { FolderBook } from '../folder-book.ts';
 import {

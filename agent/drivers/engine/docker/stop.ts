@@ -1,4 +1,4 @@
-import type { ObservedContainer } from '../../../../protocol/engine.ts';
+import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import type { StopOp } from '../operations.ts';
 import type { Timing } from '../timing.ts';
 import { killGroup } from './cgroup-freezer.ts';

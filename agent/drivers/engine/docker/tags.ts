@@ -2,8 +2,9 @@
  * Resolves tags to digests (rule N4). The agent's own HEAD request shows whether a tag has moved. The engine is asked
  * about a new digest, for its platforms, and whenever the HEAD request gives no digest.
  */
-import type { TagQuery } from '../../../../protocol/queries/tags.ts';
-import { digestOf, repositoryOf } from '../../../../protocol/shared/image-name.ts';
+
+import { digestOf, repositoryOf } from '../../../../protocol/base/formats/image-name.ts';
+import type { TagQuery } from '../../../../protocol/views/queries/tags.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { TagAnswer } from '../contract.ts';

@@ -1,5 +1,5 @@
-import type { ContainerPlan } from '../../../../protocol/engine.ts';
-import type { Mount } from '../../../../protocol/services/options/mounts.ts';
+import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
+import type { Mount } from '../../../../protocol/model/services/options/mounts.ts';
 import { CallFailed, type Connection, field } from './connection.ts';
 
 type HostConfig = Record<string, unknown>;

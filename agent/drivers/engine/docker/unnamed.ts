@@ -7,10 +7,10 @@ import type {
   ContainerPlan,
   UnnamedPlan,
   UnnamedVolume,
-} from '../../../../protocol/engine.ts';
-import { isAnonymous, type Mount } from '../../../../protocol/services/options/mounts.ts';
-import { BORROWS_LABEL, CLAIM_LABEL, UNNAMED_LABEL } from '../../../../protocol/shared/labels.ts';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+} from '../../../../protocol/base/engine.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
+import { BORROWS_LABEL, CLAIM_LABEL, UNNAMED_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { isAnonymous, type Mount } from '../../../../protocol/model/services/options/mounts.ts';
 import { StartBlocked } from '../contract.ts';
 import { emptiness } from '../folders.ts';
 import type { Labels, Owner } from '../owner.ts';

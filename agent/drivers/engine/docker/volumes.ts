@@ -1,12 +1,12 @@
 /** Volumes of a Docker engine. */
 
 import { existsSync } from 'node:fs';
-import type { VolumePlan } from '../../../../protocol/engine.ts';
-import { isVolumeName } from '../../../../protocol/records/volume.ts';
-import { deviceOf } from '../../../../protocol/services/options/mounts.ts';
-import { cleanPath, isFolder } from '../../../../protocol/shared/folder.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../../../protocol/shared/labels.ts';
-import { isSetAside } from '../../../../protocol/shared/standby.ts';
+import type { VolumePlan } from '../../../../protocol/base/engine.ts';
+import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { isSetAside } from '../../../../protocol/base/formats/standby.ts';
+import { deviceOf } from '../../../../protocol/model/services/options/mounts.ts';
+import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { answers } from '../../../base/system/mounts.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';

@@ -1,5 +1,5 @@
-import type { EngineInfo } from '../../../../protocol/engine.ts';
-import { untilRoundMs } from '../../../../protocol/time.ts';
+import type { EngineInfo } from '../../../../protocol/base/engine.ts';
+import { untilRoundMs } from '../../../../protocol/base/time.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { backOff, delay } from '../../../base/waiting.ts';
 import type { Owner } from '../owner.ts';

@@ -1,10 +1,10 @@
 /** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
 
-import { whyBlocked, writerOf } from '../../../../protocol/data/volumes/writers.ts';
-import { writtenBy } from '../../../../protocol/data/volumes/written.ts';
-import type { ContainerPlan, Writer } from '../../../../protocol/engine.ts';
-import { isImageId } from '../../../../protocol/shared/image-name.ts';
-import { CLAIM_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { ContainerPlan, Writer } from '../../../../protocol/base/engine.ts';
+import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
+import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { whyBlocked, writerOf } from '../../../../protocol/model/volumes/writers.ts';
+import { writtenBy } from '../../../../protocol/model/volumes/written.ts';
 import { StartBlocked } from '../contract.ts';
 import type { Labels } from '../owner.ts';
 import type { Connection } from './connection.ts';

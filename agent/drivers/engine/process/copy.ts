@@ -1,6 +1,6 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
-import type { FileInfo } from '../../../../protocol/contract/api.ts';
+import type { FileInfo } from '../../../../protocol/base/contract/api.ts';
 import { type CopyOptions, foundFile } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
 import { processExec } from './exec.ts';

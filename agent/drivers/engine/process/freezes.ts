@@ -1,6 +1,6 @@
 /** Freezes a volume while its files are copied, by pausing or stopping the processes that use it (rule D21). */
 import { spawn } from 'node:child_process';
-import type { ContainerPlan, ObservedContainer } from '../../../../protocol/engine.ts';
+import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import {
   DEFAULT_GRACE_MS,
   type FreezeMeans,

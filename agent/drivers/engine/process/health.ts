@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
+import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { unspared } from '../../../base/system/oom.ts';
 import { delay, MAX_TIMER_MS, settledWithin } from '../../../base/waiting.ts';

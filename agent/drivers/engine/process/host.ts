@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ContainerPlan, ObservedContainer } from '../../../../protocol/engine.ts';
-import { HOST_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
+import { HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { StopOp } from '../operations.ts';
 import {

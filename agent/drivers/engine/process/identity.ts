@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { arch, availableParallelism, platform, totalmem } from 'node:os';
 import { join } from 'node:path';
-import type { EngineInfo } from '../../../../protocol/engine.ts';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import type { EngineInfo } from '../../../../protocol/base/engine.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 
 const VERSION = '1';
 

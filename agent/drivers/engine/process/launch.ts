@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import type { ContainerPlan, PortPlan } from '../../../../protocol/engine.ts';
+import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import type { Labels } from '../owner.ts';
 import { probeCommand } from './health.ts';
 import { commandOf, environmentOf, identityOf, spawnContainer } from './spawn.ts';

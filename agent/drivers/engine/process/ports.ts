@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
-import type { PortPlan } from '../../../../protocol/engine.ts';
+import type { PortPlan } from '../../../../protocol/base/engine.ts';
 import { holderText } from '../../../base/system/port-holder.ts';
 
 type Protocol = PortPlan['protocol'];

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, resolve } from 'node:path';
-import type { ContainerPlan, PortPlan } from '../../../../protocol/engine.ts';
+import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import { UNSPARE } from '../../../base/system/oom.ts';
 import { filesOf, type Stored } from './state.ts';
 

@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
-import type { ObservedContainer, PortPlan } from '../../../../protocol/engine.ts';
-import { tryOr } from '../../../../protocol/shared/try-or.ts';
+import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
+import type { ObservedContainer, PortPlan } from '../../../../protocol/base/engine.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { writeStateFile } from '../../../base/state-file.ts';
 import type { Labels } from '../owner.ts';
 

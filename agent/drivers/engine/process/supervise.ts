@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import type { ObservedContainer } from '../../../../protocol/engine.ts';
+import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { LAST_LINES, lastLineOf } from '../last-words.ts';
 import { claimOf, factsOf } from '../owner.ts';
 import type { Timing } from '../timing.ts';

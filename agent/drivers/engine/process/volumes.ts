@@ -1,9 +1,9 @@
 /** Volumes of the built-in engine are folders. Its processes see the files of the host, so nothing is mounted. */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ContainerPlan } from '../../../../protocol/engine.ts';
-import { isAnonymous, type Mount } from '../../../../protocol/services/options/mounts.ts';
-import { isFolder } from '../../../../protocol/shared/folder.ts';
+import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
+import { isFolder } from '../../../../protocol/base/formats/folder.ts';
+import { isAnonymous, type Mount } from '../../../../protocol/model/services/options/mounts.ts';
 import type { StoredVolume } from '../contract.ts';
 import { emptiness, ensureFolder, isMissing } from '../folders.ts';
 import { missingPath } from '../missing-volume.ts';

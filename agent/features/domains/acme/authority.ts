@@ -2,8 +2,8 @@
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import acme from 'acme-client';
-import type { DomainSettings } from '../../../../protocol/contract/domains.ts';
-import type { Order } from '../../../../protocol/domains/documents.ts';
+import type { DomainSettings } from '../../../../protocol/base/contract/domains.ts';
+import type { Order } from '../../../../protocol/network/domains/documents.ts';
 import { problemIn, Refusal } from './problem.ts';
 
 const ANSWER_MS = 30_000;

@@ -1,6 +1,12 @@
 /** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { CommandResult, Kept } from '../../../../protocol/base/effect.ts';
+import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/base/formats/domains.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { isExposed } from '../../../../protocol/model/objects/exposed.ts';
+import { MAX_FAULT } from '../../../../protocol/model/objects/types/order.ts';
 import {
   changingSettings,
   ONLY,
@@ -8,7 +14,7 @@ import {
   readDocument,
   settingsOf,
   storing,
-} from '../../../../protocol/domains/documents.ts';
+} from '../../../../protocol/network/domains/documents.ts';
 import {
   dueAt,
   dueNames,
@@ -17,16 +23,10 @@ import {
   ordererOf,
   orderOf,
   spentDocuments,
-} from '../../../../protocol/domains/orders.ts';
-import { wildcardOver } from '../../../../protocol/domains/zones/records.ts';
-import { openZoneOf } from '../../../../protocol/domains/zones/zone.ts';
-import type { CommandResult, Kept } from '../../../../protocol/effect.ts';
-import type { Command } from '../../../../protocol/input.ts';
-import { isExposed } from '../../../../protocol/objects/exposed.ts';
-import { MAX_FAULT } from '../../../../protocol/objects/types/order.ts';
-import { faultText } from '../../../../protocol/queries/domains.ts';
-import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/shared/domains.ts';
-import type { State } from '../../../../protocol/state.ts';
+} from '../../../../protocol/network/domains/orders.ts';
+import { wildcardOver } from '../../../../protocol/network/domains/zones/records.ts';
+import { openZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
+import { faultText } from '../../../../protocol/views/queries/domains.ts';
 import { oneLine, oneLineOf, textOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';

@@ -1,13 +1,13 @@
 /** Makes the order for `shoal domains retry`. */
 
-import type { Failure } from '../../../../protocol/contract/errors.ts';
-import { certificateOf, type Order, settingsOf } from '../../../../protocol/domains/documents.ts';
-import { isOrdered, orderedName } from '../../../../protocol/domains/orders.ts';
-import { domainsOf } from '../../../../protocol/domains/routes.ts';
-import { faultText, minuteText } from '../../../../protocol/queries/domains.ts';
-import { AUTHORITIES } from '../../../../protocol/shared/domains.ts';
-import { failure } from '../../../../protocol/shared/errors.ts';
-import type { State } from '../../../../protocol/state.ts';
+import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import { failure } from '../../../../protocol/base/failures/errors.ts';
+import { AUTHORITIES } from '../../../../protocol/base/formats/domains.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { certificateOf, type Order, settingsOf } from '../../../../protocol/network/domains/documents.ts';
+import { isOrdered, orderedName } from '../../../../protocol/network/domains/orders.ts';
+import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
+import { faultText, minuteText } from '../../../../protocol/views/queries/domains.ts';
 import { nextOrder } from './orderer.ts';
 
 /** Returns an order that is due at once, or the reason why the domain gets none. */

@@ -1,6 +1,7 @@
 /** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
-import type { ProxyRule } from '../../../../protocol/domains/proxy.ts';
-import { type Lock, SEGMENT } from '../../../../protocol/shared/access.ts';
+
+import { type Lock, SEGMENT } from '../../../../protocol/base/formats/access.ts';
+import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
 import { answer, type Context, proxyTo, SECOND } from './upstream.ts';
 
 const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule of this name.\n')] };

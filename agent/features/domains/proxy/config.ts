@@ -1,7 +1,7 @@
 /** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores no key on disk. */
 
-import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/domains/proxy.ts';
-import { isWildcard } from '../../../../protocol/shared/route.ts';
+import { isWildcard } from '../../../../protocol/base/formats/route.ts';
+import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
 import { lockRoutes } from './access.ts';
 import { answer, type Context, type Setting, upstreamRoutes } from './upstream.ts';
 

@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { INGRESS_LABEL, PROXY_LABEL } from '../../../../protocol/shared/labels.ts';
+import { INGRESS_LABEL, PROXY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { explainSnap } from '../../../drivers/engine/docker/confinement.ts';
 import { type Connection, nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
 import { createOwn } from '../../../drivers/engine/docker/log-limit.ts';

@@ -2,9 +2,9 @@
 
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/domains/proxy.ts';
-import type { State } from '../../../../protocol/state.ts';
-import { sameValue } from '../../../../protocol/wire/same.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { sameValue } from '../../../../protocol/base/wire/same.ts';
+import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';

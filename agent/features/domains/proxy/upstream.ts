@@ -1,8 +1,9 @@
 /** The handlers of Caddy that pass a request on to tasks, or answer it. */
-import type { ProxyPlan, Tasks } from '../../../../protocol/domains/proxy.ts';
-import { BACKEND_PORTS } from '../../../../protocol/network/backends.ts';
-import { hash32 } from '../../../../protocol/random.ts';
-import type { ProxyOption } from '../../../../protocol/shared/access.ts';
+
+import type { ProxyOption } from '../../../../protocol/base/formats/access.ts';
+import { hash32 } from '../../../../protocol/base/random.ts';
+import type { ProxyPlan, Tasks } from '../../../../protocol/network/domains/proxy.ts';
+import { BACKEND_PORTS } from '../../../../protocol/network/overlay/backends.ts';
 import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
 import type { Dialect } from './dialect.ts';
 

@@ -1,6 +1,6 @@
 /** The action of the duty `public-dns`: makes the changes, tries the addresses, and reads the zone. */
-import type { Outcome } from '../../../../protocol/duties/duty.ts';
-import type { ZoneAction, ZoneResult } from '../../../../protocol/duties/types/public-dns.ts';
+import type { Outcome } from '../../../../protocol/control/duties/duty.ts';
+import type { ZoneAction, ZoneResult } from '../../../../protocol/control/duties/types/public-dns.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { type Asking, answersOf } from '../../../between/calls/ask-hosts.ts';

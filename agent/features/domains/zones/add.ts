@@ -1,7 +1,7 @@
 /** Checks what `shoal domains zone add` was given, and tries the key. Throws one line. */
 import { randomUUID } from 'node:crypto';
-import type { NewZone } from '../../../../protocol/contract/zones.ts';
-import type { ZoneSettings } from '../../../../protocol/objects/types/dns-zone.ts';
+import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import type { ZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import { NotShown, publishText, removeText } from './proof.ts';
 import { PROVIDERS } from './provider.ts';
 

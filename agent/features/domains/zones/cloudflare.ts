@@ -1,8 +1,8 @@
 /** Cloudflare's API: one call lists the zone, and one batch changes a name. */
-import type { NewZone } from '../../../../protocol/contract/zones.ts';
-import { answerFrom, type DnsRecord } from '../../../../protocol/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
-import { plainAddress } from '../../../../protocol/shared/public-address.ts';
+import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import { plainAddress } from '../../../../protocol/base/formats/public-address.ts';
+import { answerFrom, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { readToken } from './key.ts';
 import type { Provider, ZoneAccess } from './provider.ts';

@@ -1,9 +1,9 @@
 /** Writes a TXT record that proves control of a zone, to the CA (rule E15) or to `shoal domains zone add`. */
 import { Resolver } from 'node:dns/promises';
-import { baseOf, type DnsRecord } from '../../../../protocol/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
-import { isPublic } from '../../../../protocol/shared/public-address.ts';
-import { isWildcard } from '../../../../protocol/shared/route.ts';
+import { isPublic } from '../../../../protocol/base/formats/public-address.ts';
+import { isWildcard } from '../../../../protocol/base/formats/route.ts';
+import { baseOf, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { until } from '../../../base/waiting.ts';
 import { find, openProvider, type Provider } from './provider.ts';
 

@@ -1,5 +1,6 @@
 /** A provider reads and changes the records of one zone. To add one, write its file here, and a line in `PROVIDERS`. */
-import type { NewZone } from '../../../../protocol/contract/zones.ts';
+import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import type { ZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import {
   type Change,
   type DnsRecord,
@@ -7,9 +8,8 @@ import {
   foundIn,
   type Query,
   queriesFor,
-} from '../../../../protocol/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
-import type { ZoneSettings } from '../../../../protocol/objects/types/dns-zone.ts';
+} from '../../../../protocol/network/domains/zones/records.ts';
+import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
 
 /** Errors have one line, and never the key. */
 export interface Provider {

@@ -1,7 +1,8 @@
 /** The call `reach`: which public addresses of the mesh's hosts give the mesh's id to a host (rule E13). */
-import { fitnessByAddress } from '../../../../protocol/domains/zones/hosts.ts';
-import { MAX_ADDRESSES } from '../../../../protocol/domains/zones/zone.ts';
-import { list, object, text } from '../../../../protocol/wire/shape.ts';
+
+import { list, object, text } from '../../../../protocol/base/wire/shape.ts';
+import { fitnessByAddress } from '../../../../protocol/network/domains/zones/hosts.ts';
+import { MAX_ADDRESSES } from '../../../../protocol/network/domains/zones/zone.ts';
 import { question } from '../../../between/calls/question.ts';
 import type { Core } from '../../../loop/core.ts';
 import { MESH_PATH } from '../proxy/config.ts';

@@ -2,11 +2,11 @@
 import { randomInt } from 'node:crypto';
 import { connect } from 'node:net';
 import { answer, type Decoded, type DecodedRecord, decode, encode, name as nameCodec } from 'dns-packet';
-import type { NewZone } from '../../../../protocol/contract/zones.ts';
-import type { Change, DnsRecord } from '../../../../protocol/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/domains/zones/zone.ts';
-import { plainAddress } from '../../../../protocol/shared/public-address.ts';
-import { isPortText } from '../../../../protocol/shared/route.ts';
+import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
+import { plainAddress } from '../../../../protocol/base/formats/public-address.ts';
+import { isPortText } from '../../../../protocol/base/formats/route.ts';
+import type { Change, DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { readTsigKey } from './key.ts';
 import type { Provider, ZoneAccess } from './provider.ts';
 import { sign } from './tsig.ts';

@@ -1,15 +1,20 @@
 /** Replaces the records of a name that is not this mesh's, for `shoal domains zone take` (rule E12). */
-import type { Taken } from '../../../../protocol/contract/zones.ts';
-import { fitnessByAddress } from '../../../../protocol/domains/zones/hosts.ts';
-import { isProxiedFor } from '../../../../protocol/domains/zones/plan.ts';
+import type { Taken } from '../../../../protocol/base/contract/zones.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { fitnessByAddress } from '../../../../protocol/network/domains/zones/hosts.ts';
+import { isProxiedFor } from '../../../../protocol/network/domains/zones/plan.ts';
 import {
   addressRecord,
   type DnsRecord,
   markOf,
   wildcardOver,
-} from '../../../../protocol/domains/zones/records.ts';
-import { memoryOfZone, namesIn, openZoneOf, zoneOf } from '../../../../protocol/domains/zones/zone.ts';
-import type { State } from '../../../../protocol/state.ts';
+} from '../../../../protocol/network/domains/zones/records.ts';
+import {
+  memoryOfZone,
+  namesIn,
+  openZoneOf,
+  zoneOf,
+} from '../../../../protocol/network/domains/zones/zone.ts';
 import type { Core } from '../../../loop/core.ts';
 import { find, openProvider } from './provider.ts';
 

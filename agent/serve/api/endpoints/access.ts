@@ -1,15 +1,15 @@
 /** Endpoints for access rules and the published console. */
 import { z } from 'zod';
+import { cleanName, isWildcard, nameFault } from '../../../../protocol/base/formats/route.ts';
+import { CONSOLE, publishedConsole } from '../../../../protocol/model/objects/types/access.ts';
 import {
   listAccess,
   publishingConsole,
   removingRule,
   settingRule,
-} from '../../../../protocol/domains/access/rules.ts';
-import { unsafeAskText } from '../../../../protocol/domains/old-proxy.ts';
-import { consoleOf } from '../../../../protocol/domains/routes.ts';
-import { CONSOLE, publishedConsole } from '../../../../protocol/objects/types/access.ts';
-import { cleanName, isWildcard, nameFault } from '../../../../protocol/shared/route.ts';
+} from '../../../../protocol/network/domains/access/rules.ts';
+import { unsafeAskText } from '../../../../protocol/network/domains/old-proxy.ts';
+import { consoleOf } from '../../../../protocol/network/domains/routes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { allowFault } from '../../../features/domains/ranges.ts';
 import { readBody } from '../../../features/inputs/body.ts';

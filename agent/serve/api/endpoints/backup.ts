@@ -1,21 +1,21 @@
 /** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks, objects and the homes of volumes. */
 
 import { z } from 'zod';
-import type { Backup, BackupFile } from '../../../../protocol/contract/api.ts';
-import type { BackupObject } from '../../../../protocol/contract/backup.ts';
-import { FILE_KINDS } from '../../../../protocol/contract/files.ts';
+import type { Backup, BackupFile } from '../../../../protocol/base/contract/api.ts';
+import type { BackupObject } from '../../../../protocol/base/contract/backup.ts';
+import { FILE_KINDS } from '../../../../protocol/base/contract/files.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import { encodeRow } from '../../../../protocol/gossip/validate.ts';
-import { FILE_TYPES, TYPES } from '../../../../protocol/objects/index.ts';
-import { list } from '../../../../protocol/objects/store.ts';
+import { FILE_TYPES, TYPES } from '../../../../protocol/model/objects/index.ts';
+import { list } from '../../../../protocol/model/objects/store.ts';
 import {
   backupHosts,
   backupNetworks,
   backupServices,
   backupVolumes,
-} from '../../../../protocol/queries/backup.ts';
-import { listFiles } from '../../../../protocol/queries/files.ts';
-import type { State } from '../../../../protocol/state.ts';
-import { decode, encode } from '../../../../protocol/wire/codec.ts';
+} from '../../../../protocol/views/queries/backup.ts';
+import { listFiles } from '../../../../protocol/views/queries/files.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
 import { VERSION } from '../../../base/system/version.ts';

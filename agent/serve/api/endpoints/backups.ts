@@ -2,15 +2,15 @@
 
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import type { BackupInfo } from '../../../../protocol/contract/backups.ts';
-import { contentsOf } from '../../../../protocol/data/backups/contents.ts';
-import { backupInfo } from '../../../../protocol/data/backups/info.ts';
-import { type BackupPlan, backupPlans } from '../../../../protocol/data/backups/plans.ts';
-import { backupStanding } from '../../../../protocol/data/backups/standing.ts';
-import { read as readObject } from '../../../../protocol/objects/store.ts';
-import { backupRequest } from '../../../../protocol/objects/types/backup-request.ts';
-import { hint } from '../../../../protocol/shared/nearest.ts';
-import type { State } from '../../../../protocol/state.ts';
+import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { hint } from '../../../../protocol/base/text/nearest.ts';
+import { read as readObject } from '../../../../protocol/model/objects/store.ts';
+import { backupRequest } from '../../../../protocol/model/objects/types/backup-request.ts';
+import { contentsOf } from '../../../../protocol/views/backups/contents.ts';
+import { backupInfo } from '../../../../protocol/views/backups/info.ts';
+import { type BackupPlan, backupPlans } from '../../../../protocol/views/backups/plans.ts';
+import { backupStanding } from '../../../../protocol/views/backups/standing.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { Planned } from '../../../between/operations/registry.ts';

@@ -1,9 +1,14 @@
 /** Endpoints for clones and drills. */
 import { z } from 'zod';
-import { type Clone, DATA_SOURCES, type Drill, SAVED_SOURCES } from '../../../../protocol/contract/clones.ts';
-import { listDrills } from '../../../../protocol/data/clone/drills.ts';
-import { isDrillStack } from '../../../../protocol/shared/clones.ts';
-import { stackFault } from '../../../../protocol/shared/stack-name.ts';
+import {
+  type Clone,
+  DATA_SOURCES,
+  type Drill,
+  SAVED_SOURCES,
+} from '../../../../protocol/base/contract/clones.ts';
+import { stackFault } from '../../../../protocol/base/formats/stack-name.ts';
+import { isDrillStack } from '../../../../protocol/base/words/clones.ts';
+import { listDrills } from '../../../../protocol/views/clone/drills.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import type { Cloning } from '../../../data/clone/steps.ts';

@@ -1,15 +1,15 @@
 /** Endpoints for domains, their certificates and settings. No answer contains a key. */
 
 import { z } from 'zod';
-import { changingSettings, settingsOf, storing } from '../../../../protocol/domains/documents.ts';
-import { orderedName } from '../../../../protocol/domains/orders.ts';
-import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
-import { refuseUntilUpgraded } from '../../../../protocol/membership/level.ts';
-import { MAX_KEPT_HEADERS, MAX_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
-import { certificateInfo } from '../../../../protocol/queries/domains.ts';
-import { PROXY_OPTIONS } from '../../../../protocol/shared/access.ts';
-import { imageFault } from '../../../../protocol/shared/image-name.ts';
-import { cleanName, nameFault, type Route, readRoutes } from '../../../../protocol/shared/route.ts';
+import { PROXY_OPTIONS } from '../../../../protocol/base/formats/access.ts';
+import { imageFault } from '../../../../protocol/base/formats/image-name.ts';
+import { cleanName, nameFault, type Route, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { refuseUntilUpgraded } from '../../../../protocol/membership/verdict/level.ts';
+import { MAX_KEPT_HEADERS, MAX_TRUSTED } from '../../../../protocol/model/objects/types/domain-settings.ts';
+import { changingSettings, settingsOf, storing } from '../../../../protocol/network/domains/documents.ts';
+import { orderedName } from '../../../../protocol/network/domains/orders.ts';
+import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
+import { certificateInfo } from '../../../../protocol/views/queries/domains.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { askedOrder } from '../../../features/domains/acme/retry.ts';

@@ -1,13 +1,12 @@
 /** The operation that drains a host. A task with data can leave the host only together with that data. */
 
 import { z } from 'zod';
-import type { HostInfo } from '../../../../protocol/contract/api.ts';
-import type { Copied, Drain, Drained, Left } from '../../../../protocol/contract/moves.ts';
-import type { HostId } from '../../../../protocol/identity.ts';
-import { hostInfo } from '../../../../protocol/queries/hosts.ts';
-import { listVolumes } from '../../../../protocol/queries/volumes.ts';
-import { findHost, isFailure } from '../../../../protocol/services/find.ts';
-import { failure } from '../../../../protocol/shared/errors.ts';
+import type { HostInfo } from '../../../../protocol/base/contract/api.ts';
+import type { Copied, Drain, Drained, Left } from '../../../../protocol/base/contract/moves.ts';
+import { failure } from '../../../../protocol/base/failures/errors.ts';
+import type { HostId } from '../../../../protocol/base/identity.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../../../protocol/base/wait/waiting.ts';
 import {
   containersOn,
   isEmpty,
@@ -15,9 +14,10 @@ import {
   leftText,
   stayingLines,
   usedOn,
-} from '../../../../protocol/shared/moves.ts';
-import { DEFAULT_TIMEOUT_MS } from '../../../../protocol/shared/waiting.ts';
-import type { State } from '../../../../protocol/state.ts';
+} from '../../../../protocol/base/words/moves.ts';
+import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
+import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
+import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { Report } from '../../../between/operations/operation.ts';

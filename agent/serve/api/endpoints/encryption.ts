@@ -1,13 +1,13 @@
 /** Endpoints that list the networks, and turn encryption between hosts on or off. */
 import { z } from 'zod';
-import type { ListedNetwork } from '../../../../protocol/contract/encryption.ts';
-import { hasTooOldHost } from '../../../../protocol/membership/level.ts';
-import { changeoverOf } from '../../../../protocol/network/changeover.ts';
-import { networksNeedingEncryption } from '../../../../protocol/network/needs-encryption.ts';
-import { OVERLAY, encryption as setting } from '../../../../protocol/objects/types/encryption.ts';
-import { encryptionInfo } from '../../../../protocol/queries/encryption.ts';
-import type { State } from '../../../../protocol/state.ts';
-import { meshNetworksOf, swarmNetworks } from '../../../../protocol/swarm/networks.ts';
+import type { ListedNetwork } from '../../../../protocol/base/contract/encryption.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { hasTooOldHost } from '../../../../protocol/membership/verdict/level.ts';
+import { OVERLAY, encryption as setting } from '../../../../protocol/model/objects/types/encryption.ts';
+import { changeoverOf } from '../../../../protocol/network/overlay/changeover.ts';
+import { networksNeedingEncryption } from '../../../../protocol/network/overlay/needs-encryption.ts';
+import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
+import { meshNetworksOf, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';

@@ -1,9 +1,9 @@
 /** Has all hosts test the published ports and domains of services. A fault that several hosts find is reported once. */
 
-import { hostName, liveHosts } from '../../../../protocol/membership/view.ts';
-import { countAddresses } from '../../../../protocol/queries/addresses.ts';
-import { entryTargets } from '../../../../protocol/queries/entry.ts';
-import { faultLines } from '../../../../protocol/shared/domains.ts';
+import { faultLines } from '../../../../protocol/base/formats/domains.ts';
+import { hostName, liveHosts } from '../../../../protocol/membership/verdict/view.ts';
+import { countAddresses } from '../../../../protocol/views/queries/addresses.ts';
+import { entryTargets } from '../../../../protocol/views/queries/entry.ts';
 import { type Asking, askHosts } from '../../../between/calls/ask-hosts.ts';
 import { remoteEntry } from '../../../features/domains/calls.ts';
 import type { Domains } from '../../../features/domains/open.ts';

@@ -1,9 +1,9 @@
 /** Streams the events of the mesh as lines of JSON. */
 import type { ServerResponse } from 'node:http';
-import type { Failure } from '../../../../protocol/contract/errors.ts';
-import type { MeshEvent } from '../../../../protocol/events.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
-import { findHost, findService, findStack, isFailure } from '../../../../protocol/services/find.ts';
+import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import type { MeshEvent } from '../../../../protocol/membership/verdict/happened.ts';
+import { hostName } from '../../../../protocol/membership/verdict/view.ts';
+import { findHost, findService, findStack, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { gatherEvents, type Recording } from '../../../features/gather/events.ts';

@@ -1,12 +1,12 @@
 /** Endpoints for configs, secrets and logins. No answer contains the content of a secret or a login. */
 
 import { z } from 'zod';
-import { FILE_KINDS, type FileKind, type StoredFile } from '../../../../protocol/contract/files.ts';
-import { newestOf } from '../../../../protocol/objects/files/versions.ts';
-import { exposureLines } from '../../../../protocol/queries/exposed.ts';
-import { listFiles } from '../../../../protocol/queries/files.ts';
-import { notFound } from '../../../../protocol/services/find.ts';
-import { swarmFiles } from '../../../../protocol/swarm/files.ts';
+import { FILE_KINDS, type FileKind, type StoredFile } from '../../../../protocol/base/contract/files.ts';
+import { newestOf } from '../../../../protocol/model/objects/files/versions.ts';
+import { notFound } from '../../../../protocol/model/services/find.ts';
+import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
+import { listFiles } from '../../../../protocol/views/queries/files.ts';
+import { swarmFiles } from '../../../../protocol/views/swarm/files.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';

@@ -1,5 +1,5 @@
 /** Answers with the past usage of hosts and services. */
-import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
+import { findHost, findService, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { gatherHistory, type Remembering } from '../../../features/gather/history.ts';
 import { MAX_POINTS, rangeOf } from '../../../features/history/range.ts';

@@ -1,9 +1,9 @@
 /** Endpoints for hosts: state, availability, labels, removal. */
 import { z } from 'zod';
-import { demotionTexts } from '../../../../protocol/membership/demoted.ts';
-import { tooOldNotes } from '../../../../protocol/membership/level.ts';
-import { hostInfo, listHosts } from '../../../../protocol/queries/hosts.ts';
-import { findHost } from '../../../../protocol/services/find.ts';
+import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
+import { tooOldNotes } from '../../../../protocol/membership/verdict/level.ts';
+import { findHost } from '../../../../protocol/model/services/find.ts';
+import { hostInfo, listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';

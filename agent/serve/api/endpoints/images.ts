@@ -1,14 +1,14 @@
 /** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
 
 import { z } from 'zod';
-import type { ImageFit, ImageList } from '../../../../protocol/contract/images.ts';
-import { processorFault } from '../../../../protocol/guards/processors.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
-import { listAutoUpdates } from '../../../../protocol/queries/auto-updates.ts';
-import { hostsFor } from '../../../../protocol/queries/platforms.ts';
-import { checkSpec } from '../../../../protocol/services/check.ts';
-import { serviceNamed } from '../../../../protocol/services/find.ts';
-import { platformOf } from '../../../../protocol/shared/platform.ts';
+import type { ImageFit, ImageList } from '../../../../protocol/base/contract/images.ts';
+import { platformOf } from '../../../../protocol/base/formats/platform.ts';
+import { processorFault } from '../../../../protocol/control/guards/processors.ts';
+import { hostName } from '../../../../protocol/membership/verdict/view.ts';
+import { checkSpec } from '../../../../protocol/model/services/check.ts';
+import { serviceNamed } from '../../../../protocol/model/services/find.ts';
+import { listAutoUpdates } from '../../../../protocol/views/queries/auto-updates.ts';
+import { hostsFor } from '../../../../protocol/views/queries/platforms.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';

@@ -1,6 +1,6 @@
-/** Collects all endpoint groups. The compiler names each route of protocol/contract/routes.ts that has no handler here. */
+/** Collects all endpoint groups. The compiler names each route of protocol/base/contract/routes.ts that has no handler here. */
 
-import type { RouteWith } from '../../../../protocol/contract/routes.ts';
+import type { RouteWith } from '../../../../protocol/base/contract/routes.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import type { Cloning } from '../../../data/clone/steps.ts';
 import { beginRestore } from '../../../data/mesh-backup/restore.ts';

@@ -1,10 +1,10 @@
 /** Endpoints that make, list and remove invites. */
 import { z } from 'zod';
-import { listInvites } from '../../../../protocol/invites/list.ts';
-import { noteOf } from '../../../../protocol/invites/uses.ts';
-import type { InviteNote } from '../../../../protocol/objects/types/invite.ts';
-import { MAX_USES } from '../../../../protocol/trust/certificate.ts';
-import { parseInvite } from '../../../../protocol/trust/invite.ts';
+import { listInvites } from '../../../../protocol/control/invites/list.ts';
+import { noteOf } from '../../../../protocol/control/invites/uses.ts';
+import type { InviteNote } from '../../../../protocol/model/objects/types/invite.ts';
+import { MAX_USES } from '../../../../protocol/rows/trust/certificate.ts';
+import { parseInvite } from '../../../../protocol/rows/trust/invite.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
 import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';

@@ -1,8 +1,8 @@
 /** Endpoints that list scheduled jobs and run one. */
-import type { JobInfo } from '../../../../protocol/contract/jobs.ts';
-import { jobInfo, listJobs } from '../../../../protocol/queries/jobs.ts';
-import { findService } from '../../../../protocol/services/find.ts';
-import type { State } from '../../../../protocol/state.ts';
+import type { JobInfo } from '../../../../protocol/base/contract/jobs.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { findService } from '../../../../protocol/model/services/find.ts';
+import { jobInfo, listJobs } from '../../../../protocol/views/queries/jobs.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';

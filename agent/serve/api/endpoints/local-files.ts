@@ -2,10 +2,10 @@
 
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
-import { type Compared, checkLocalFiles } from '../../../../protocol/commands/local-files.ts';
-import type { LocalFile } from '../../../../protocol/contract/local-files.ts';
-import { inodeOf } from '../../../../protocol/shared/local-files.ts';
-import { limited } from '../../../../protocol/shared/rights.ts';
+import type { LocalFile } from '../../../../protocol/base/contract/local-files.ts';
+import { inodeOf } from '../../../../protocol/base/formats/local-files.ts';
+import { limited } from '../../../../protocol/base/formats/rights.ts';
+import { type Compared, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';

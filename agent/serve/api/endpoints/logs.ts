@@ -1,12 +1,12 @@
 /** Streams the logs of services, stacks and hosts as lines of JSON. */
 
 import type { ServerResponse } from 'node:http';
-import type { Failure } from '../../../../protocol/contract/errors.ts';
-import type { User } from '../../../../protocol/contract/rights.ts';
-import { findHost, isFailure } from '../../../../protocol/services/find.ts';
-import { hasStack, limited } from '../../../../protocol/shared/rights.ts';
-import type { State } from '../../../../protocol/state.ts';
-import { refuseStack } from '../../../../protocol/users/host-access.ts';
+import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import type { User } from '../../../../protocol/base/contract/rights.ts';
+import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { refuseStack } from '../../../../protocol/control/users/host-access.ts';
+import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { readSeveral } from '../../../features/gather/follow-several.ts';
 import type { Logging } from '../../../features/gather/log-reader.ts';
 import { type Chosen, findTargets } from '../../../features/gather/targets.ts';

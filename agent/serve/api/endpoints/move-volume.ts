@@ -1,18 +1,18 @@
 /** The endpoints that move a volume: an operation, and an upgraded connection whose end gives the move up. */
 
 import { z } from 'zod';
-import type { VolumeInfo } from '../../../../protocol/contract/api.ts';
-import type { Copied } from '../../../../protocol/contract/moves.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
-import { isVolumeName } from '../../../../protocol/records/volume.ts';
+import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
+import type { Copied } from '../../../../protocol/base/contract/moves.ts';
 import {
   copiedText,
   isNoSpace,
   keptText,
   leftBehind,
   MIN_BYTES_PER_SECOND,
-} from '../../../../protocol/shared/moves.ts';
+} from '../../../../protocol/base/words/moves.ts';
+import { hostName } from '../../../../protocol/membership/verdict/view.ts';
+import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
+import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError, Unsure } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { until } from '../../../base/waiting.ts';

@@ -1,5 +1,5 @@
 /** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
-import { explain } from '../../../../protocol/naming/explain.ts';
+import { explain } from '../../../../protocol/network/dns/explain.ts';
 import type { Dns } from '../../../drivers/dns/server.ts';
 import { type Handlers, memberOf } from '../../requests/handler.ts';
 

@@ -6,18 +6,22 @@ import {
   MAX_PAUSE_MS,
   TARGET_KINDS,
   type Target,
-} from '../../../../protocol/contract/notify.ts';
-import { listTargets, notesOnTarget, targetWarnings } from '../../../../protocol/duties/list-targets.ts';
-import { exposedTargets } from '../../../../protocol/objects/exposed.ts';
-import { pausedUntil, pauseEndOf } from '../../../../protocol/objects/pauses.ts';
-import { list } from '../../../../protocol/objects/store.ts';
-import { PLAIN_NAMES } from '../../../../protocol/objects/type.ts';
-import { alertPause } from '../../../../protocol/objects/types/alert-pause.ts';
-import { target } from '../../../../protocol/objects/types/target.ts';
-import { notFound } from '../../../../protocol/services/find.ts';
-import { FILE_NAME } from '../../../../protocol/shared/files.ts';
-import { listTroubles } from '../../../../protocol/troubles/index.ts';
-import { sameValue } from '../../../../protocol/wire/same.ts';
+} from '../../../../protocol/base/contract/notify.ts';
+import { FILE_NAME } from '../../../../protocol/base/formats/files.ts';
+import { sameValue } from '../../../../protocol/base/wire/same.ts';
+import {
+  listTargets,
+  notesOnTarget,
+  targetWarnings,
+} from '../../../../protocol/control/duties/list-targets.ts';
+import { exposedTargets } from '../../../../protocol/model/objects/exposed.ts';
+import { pausedUntil, pauseEndOf } from '../../../../protocol/model/objects/pauses.ts';
+import { list } from '../../../../protocol/model/objects/store.ts';
+import { PLAIN_NAMES } from '../../../../protocol/model/objects/type.ts';
+import { alertPause } from '../../../../protocol/model/objects/types/alert-pause.ts';
+import { target } from '../../../../protocol/model/objects/types/target.ts';
+import { notFound } from '../../../../protocol/model/services/find.ts';
+import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { notesOn, readTarget } from '../../../drivers/notify/target.ts';
 import { readBody } from '../../../features/inputs/body.ts';

@@ -1,20 +1,20 @@
 /** Endpoints for services: deploy, list, inspect, scale, update, roll back, remove. */
 
 import { z } from 'zod';
-import { planDeploy } from '../../../../protocol/commands/dry-run.ts';
-import type { DeployResult, ServiceInfo } from '../../../../protocol/contract/api.ts';
-import { PULL_CHOICES } from '../../../../protocol/contract/spec.ts';
-import type { VolumeFindings } from '../../../../protocol/data/volumes/search.ts';
-import type { Command } from '../../../../protocol/input.ts';
-import { isOneOff } from '../../../../protocol/placement/one-off.ts';
-import { withRunNote } from '../../../../protocol/queries/job-room.ts';
-import type { PlatformFindings } from '../../../../protocol/queries/platforms.ts';
-import { listServices, serviceDetail } from '../../../../protocol/queries/services.ts';
-import type { TagFindings } from '../../../../protocol/queries/tags.ts';
-import { detailedHistory } from '../../../../protocol/queries/versions.ts';
-import { findStack } from '../../../../protocol/services/find.ts';
-import { historyOf } from '../../../../protocol/services/history.ts';
-import type { State } from '../../../../protocol/state.ts';
+import { isOneOff } from '../../../../protocol/auction/placement/one-off.ts';
+import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contract/api.ts';
+import { PULL_CHOICES } from '../../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { findStack } from '../../../../protocol/model/services/find.ts';
+import { historyOf } from '../../../../protocol/model/services/history.ts';
+import type { VolumeFindings } from '../../../../protocol/model/volumes/search.ts';
+import { withRunNote } from '../../../../protocol/views/queries/job-room.ts';
+import type { PlatformFindings } from '../../../../protocol/views/queries/platforms.ts';
+import { listServices, serviceDetail } from '../../../../protocol/views/queries/services.ts';
+import type { TagFindings } from '../../../../protocol/views/queries/tags.ts';
+import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
 import { besideCompose, type Finding } from '../../../data/replace-compose/find.ts';
 import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';

@@ -1,11 +1,11 @@
 /** Endpoints for stacks: stop, start, deploys, rollback, the compose file, and removal. */
 import { z } from 'zod';
-import { planRollback } from '../../../../protocol/commands/stack-rollback.ts';
-import { isStopping, stopAllowanceMs } from '../../../../protocol/placement/stopping.ts';
-import { membersOf, stackConfig, stackHistory } from '../../../../protocol/queries/stacks.ts';
-import { findStack } from '../../../../protocol/services/find.ts';
-import { isAtStop } from '../../../../protocol/services/read.ts';
-import type { State } from '../../../../protocol/state.ts';
+import { isStopping, stopAllowanceMs } from '../../../../protocol/auction/placement/stopping.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { planRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
+import { findStack } from '../../../../protocol/model/services/find.ts';
+import { isAtStop } from '../../../../protocol/model/services/read.ts';
+import { membersOf, stackConfig, stackHistory } from '../../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';

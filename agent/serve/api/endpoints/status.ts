@@ -1,7 +1,7 @@
 /** Endpoints for the verdict on the mesh or a stack, and for its risks. */
 import { z } from 'zod';
-import { statusOf } from '../../../../protocol/overview/status.ts';
-import { findStack } from '../../../../protocol/services/find.ts';
+import { findStack } from '../../../../protocol/model/services/find.ts';
+import { statusOf } from '../../../../protocol/views/overview/status.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';

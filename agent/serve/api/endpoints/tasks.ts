@@ -1,12 +1,9 @@
 /** Endpoints for tasks, for `inspect` of any object by name, and for why a task runs where it does. */
 
-import type { Routes, TaskInfo } from '../../../../protocol/contract/api.ts';
-import { hostName, knownHosts } from '../../../../protocol/membership/view.ts';
-import { hostInfo } from '../../../../protocol/queries/hosts.ts';
-import { serviceDetail } from '../../../../protocol/queries/services.ts';
-import { stackDetail } from '../../../../protocol/queries/stacks.ts';
-import { tasksOf } from '../../../../protocol/queries/tasks.ts';
-import { whyService } from '../../../../protocol/queries/why.ts';
+import type { Routes, TaskInfo } from '../../../../protocol/base/contract/api.ts';
+import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { hostName, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
 import {
   findHost,
   findService,
@@ -14,9 +11,12 @@ import {
   findStack,
   isFailure,
   notFound,
-} from '../../../../protocol/services/find.ts';
-import { hasStack, limited } from '../../../../protocol/shared/rights.ts';
-import type { State } from '../../../../protocol/state.ts';
+} from '../../../../protocol/model/services/find.ts';
+import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
+import { serviceDetail } from '../../../../protocol/views/queries/services.ts';
+import { stackDetail } from '../../../../protocol/views/queries/stacks.ts';
+import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { whyService } from '../../../../protocol/views/queries/why.ts';
 import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
 import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';

@@ -1,14 +1,14 @@
 /** Collects the current CPU and memory usage of hosts and tasks, and the requests for domains, from all hosts that answer. */
 
-import type { UsageInfo } from '../../../../protocol/contract/api.ts';
-import { domainsOf } from '../../../../protocol/domains/routes.ts';
-import type { HostId } from '../../../../protocol/identity.ts';
-import { claimsOfHost } from '../../../../protocol/membership/endpoints.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
-import { taskName } from '../../../../protocol/placement/task-name.ts';
-import { hostInfo } from '../../../../protocol/queries/hosts.ts';
-import { slotService } from '../../../../protocol/slot.ts';
-import type { State } from '../../../../protocol/state.ts';
+import { taskName } from '../../../../protocol/auction/placement/task-name.ts';
+import type { UsageInfo } from '../../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../../protocol/base/identity.ts';
+import { slotService } from '../../../../protocol/base/slot.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
+import { hostName } from '../../../../protocol/membership/verdict/view.ts';
+import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
+import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { type Asked, type Asking, presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { usageCall } from '../../../between/calls/usage.ts';
 import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';

@@ -1,9 +1,9 @@
 /** Endpoints that list, add and remove users. */
 import { z } from 'zod';
-import { RIGHTS } from '../../../../protocol/contract/rights.ts';
-import { MAX_GRANTS } from '../../../../protocol/objects/types/user.ts';
-import { knownUsers } from '../../../../protocol/objects/users.ts';
-import { isoText } from '../../../../protocol/time.ts';
+import { RIGHTS } from '../../../../protocol/base/contract/rights.ts';
+import { isoText } from '../../../../protocol/base/time.ts';
+import { MAX_GRANTS } from '../../../../protocol/model/objects/types/user.ts';
+import { knownUsers } from '../../../../protocol/model/objects/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { lifetime } from '../../../features/inputs/deploy-body.ts';
 import { fingerprintOf } from '../../../features/users/account.ts';

@@ -1,20 +1,20 @@
 /** Saves the files of a volume as a tar, and writes them back. */
 
 import { z } from 'zod';
-import { refuseUnnamed } from '../../../../protocol/commands/volumes.ts';
-import type { RestoredTask } from '../../../../protocol/contract/sessions.ts';
-import { filledHome, holdersOf } from '../../../../protocol/data/volumes/home.ts';
-import { isOnEachHost } from '../../../../protocol/data/volumes/known.ts';
-import { lostOn } from '../../../../protocol/data/volumes/lost.ts';
-import { unnamedUseOf } from '../../../../protocol/data/volumes/of-slot.ts';
-import type { HostId } from '../../../../protocol/identity.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
-import { hostForLost } from '../../../../protocol/placement/lost-data.ts';
-import { publishedClaim } from '../../../../protocol/placement/slots.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
-import { isVolumeName } from '../../../../protocol/records/volume.ts';
-import { findHost, notFound } from '../../../../protocol/services/find.ts';
-import type { State } from '../../../../protocol/state.ts';
+import { hostForLost } from '../../../../protocol/auction/placement/lost-data.ts';
+import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts';
+import type { RestoredTask } from '../../../../protocol/base/contract/sessions.ts';
+import type { HostId } from '../../../../protocol/base/identity.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { refuseUnnamed } from '../../../../protocol/control/commands/volumes/volumes.ts';
+import { hostName } from '../../../../protocol/membership/verdict/view.ts';
+import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { filledHome, holdersOf } from '../../../../protocol/model/volumes/home.ts';
+import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
+import { lostOn } from '../../../../protocol/model/volumes/lost.ts';
+import { unnamedUseOf } from '../../../../protocol/model/volumes/of-slot.ts';
+import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
+import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { remoteClientSession } from '../../../between/bulk/client.ts';

@@ -1,19 +1,19 @@
 /** Endpoints for volumes: list, inspect, delete, choose a copy, give one up. */
 
 import { z } from 'zod';
-import type { VolumeInfo } from '../../../../protocol/contract/api.ts';
-import { choiceWarning } from '../../../../protocol/data/standby/fence.ts';
-import { hasStandby } from '../../../../protocol/data/standby/take-over.ts';
-import { forgetAdvice, isOut } from '../../../../protocol/data/volumes/advice.ts';
-import { holdersOf, homeOf } from '../../../../protocol/data/volumes/home.ts';
-import { bestStandby } from '../../../../protocol/data/volumes/standbys.ts';
-import { isTakingOver } from '../../../../protocol/data/volumes/takeover.ts';
-import type { HostId } from '../../../../protocol/identity.ts';
-import type { Command } from '../../../../protocol/input.ts';
-import { hostName } from '../../../../protocol/membership/view.ts';
-import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
-import { findHost, notFound } from '../../../../protocol/services/find.ts';
-import { cleanPath, isFolder } from '../../../../protocol/shared/folder.ts';
+import { choiceWarning } from '../../../../protocol/auction/standby/fence.ts';
+import { hasStandby } from '../../../../protocol/auction/standby/take-over.ts';
+import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
+import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
+import type { HostId } from '../../../../protocol/base/identity.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import { hostName } from '../../../../protocol/membership/verdict/view.ts';
+import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
+import { holdersOf, homeOf } from '../../../../protocol/model/volumes/home.ts';
+import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
+import { isTakingOver } from '../../../../protocol/model/volumes/takeover.ts';
+import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../../between/calls/reach.ts';

@@ -1,6 +1,6 @@
 /** The endpoint that tells what the loss or the drain of hosts would do. */
 import { z } from 'zod';
-import { questionsOf } from '../../../../protocol/whatif/answer.ts';
+import { questionsOf } from '../../../../protocol/control/whatif/answer.ts';
 import { askWhatIf, type Supposing } from '../../../data/standby/whatif.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';

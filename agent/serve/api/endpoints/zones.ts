@@ -1,11 +1,11 @@
 /** Endpoints for DNS zones. No answer contains a key. */
 import { z } from 'zod';
-import { zoneOf } from '../../../../protocol/domains/zones/zone.ts';
-import { exposedObjects } from '../../../../protocol/objects/exposed.ts';
-import { read as readObject } from '../../../../protocol/objects/store.ts';
-import { dnsZone, zoneCheck } from '../../../../protocol/objects/types/dns-zone.ts';
-import { listZones } from '../../../../protocol/queries/zones.ts';
-import { cleanName, isWildcard, nameFault } from '../../../../protocol/shared/route.ts';
+import { cleanName, isWildcard, nameFault } from '../../../../protocol/base/formats/route.ts';
+import { exposedObjects } from '../../../../protocol/model/objects/exposed.ts';
+import { read as readObject } from '../../../../protocol/model/objects/store.ts';
+import { dnsZone, zoneCheck } from '../../../../protocol/model/objects/types/dns-zone.ts';
+import { zoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
+import { listZones } from '../../../../protocol/views/queries/zones.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { readBody } from '../../../features/inputs/body.ts';

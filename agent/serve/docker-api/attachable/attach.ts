@@ -1,15 +1,15 @@
 /** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). */
 
 import { isIP } from 'node:net';
-import { addressIn, blockWith } from '../../../../protocol/addresses/range.ts';
-import type { GuestChange } from '../../../../protocol/commands/guests.ts';
-import { leftNames } from '../../../../protocol/naming/left-names.ts';
-import { guestAt } from '../../../../protocol/network/guests.ts';
-import { spareResolver } from '../../../../protocol/network/spare-resolver.ts';
-import { leasedBlocks } from '../../../../protocol/services/leases.ts';
-import { isLoopback } from '../../../../protocol/services/options/dns.ts';
-import { SERVICE_LABEL } from '../../../../protocol/shared/labels.ts';
-import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/swarm/networks.ts';
+import { addressIn, blockWith } from '../../../../protocol/base/addresses/range.ts';
+import { SERVICE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { GuestChange } from '../../../../protocol/control/commands/services/guests.ts';
+import { leasedBlocks } from '../../../../protocol/model/leases.ts';
+import { isLoopback } from '../../../../protocol/model/services/options/dns.ts';
+import { leftNames } from '../../../../protocol/network/dns/left-names.ts';
+import { guestAt } from '../../../../protocol/network/overlay/guests.ts';
+import { spareResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
+import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { NOBODY } from '../../../drivers/engine/docker/create.ts';
 import { parseExactly, passToEngine, tellEngine } from '../engine.ts';

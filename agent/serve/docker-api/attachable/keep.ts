@@ -1,5 +1,5 @@
 /** Follows what happens to guests outside this API: their engine restarts and removes them, and services come to their networks. */
-import { ownGuests } from '../../../../protocol/network/guests.ts';
+import { ownGuests } from '../../../../protocol/network/overlay/guests.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';

@@ -1,6 +1,6 @@
 /** The routes that concern both containers and overlay networks. */
 
-import { SERVICE_ID_LABEL } from '../../../../protocol/shared/labels.ts';
+import { SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { passToEngine } from '../engine.ts';
 import { containersOf } from '../fleet/list.ts';
 import { endpointsOf } from '../fleet/networks.ts';

@@ -3,11 +3,11 @@
  * mesh's names, if they were connected after their creation, when their resolvers were fixed.
  */
 
-import { addressIn, blockWith, rangeText } from '../../../../protocol/addresses/range.ts';
-import { namesAround } from '../../../../protocol/naming/guests.ts';
-import { ownGuests } from '../../../../protocol/network/guests.ts';
-import { leasesOf } from '../../../../protocol/services/leases.ts';
-import type { State } from '../../../../protocol/state.ts';
+import { addressIn, blockWith, rangeText } from '../../../../protocol/base/addresses/range.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { leasesOf } from '../../../../protocol/model/leases.ts';
+import { namesAround } from '../../../../protocol/network/dns/guests.ts';
+import { ownGuests } from '../../../../protocol/network/overlay/guests.ts';
 import { run } from '../../../base/system/tools.ts';
 import { LOAD, redirectRules } from '../../../drivers/engine/docker/host-names.ts';
 import { emptied } from '../../../drivers/network/nft-text.ts';

@@ -1,8 +1,8 @@
 /** Lists the engines of all hosts, and connects a request to each. */
-import type { HostState } from '../../../../protocol/contract/api.ts';
-import type { HostId } from '../../../../protocol/identity.ts';
-import { hostState } from '../../../../protocol/membership/view.ts';
-import { findHost } from '../../../../protocol/services/find.ts';
+import type { HostState } from '../../../../protocol/base/contract/api.ts';
+import type { HostId } from '../../../../protocol/base/identity.ts';
+import { hostState } from '../../../../protocol/membership/verdict/view.ts';
+import { findHost } from '../../../../protocol/model/services/find.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { noAnswer } from '../../../base/waiting.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';

@@ -1,5 +1,5 @@
 /** `docker events`: the events of all engines and of the mesh in one stream. */
-import type { SwarmEvent } from '../../../../protocol/swarm/events.ts';
+import type { SwarmEvent } from '../../../../protocol/views/swarm/events.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { Paced } from '../../requests/lines.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';

@@ -1,12 +1,12 @@
 /** Shows a container on its overlay networks. Its engine knows only the host's bridge, which carries them all. */
 
-import { guestAt } from '../../../../protocol/network/guests.ts';
-import { attachmentsOf } from '../../../../protocol/services/attachments.ts';
-import { leasesOf } from '../../../../protocol/services/leases.ts';
-import { SERVICE_ID_LABEL } from '../../../../protocol/shared/labels.ts';
-import type { State } from '../../../../protocol/state.ts';
-import { meshNetworksOf } from '../../../../protocol/swarm/networks.ts';
-import { idFromName } from '../../../../protocol/swarm/objects.ts';
+import { SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { leasesOf } from '../../../../protocol/model/leases.ts';
+import { attachmentsOf } from '../../../../protocol/model/services/attachments.ts';
+import { guestAt } from '../../../../protocol/network/overlay/guests.ts';
+import { meshNetworksOf } from '../../../../protocol/views/swarm/networks.ts';
+import { idFromName } from '../../../../protocol/views/swarm/objects.ts';
 import type { DockerRequest } from '../handler.ts';
 
 export interface Endpoint {

@@ -2,8 +2,9 @@
  * Caches lists and their JSON between requests. A waiting docker command polls five times a second, and dashboards
  * poll for ever.
  */
-import { viewOf } from '../../../../protocol/membership/view.ts';
-import type { State } from '../../../../protocol/state.ts';
+
+import type { State } from '../../../../protocol/base/state.ts';
+import { viewOf } from '../../../../protocol/membership/verdict/view.ts';
 import type { Reply } from '../handler.ts';
 
 /** Some answers change by time alone, as when an update has settled. */

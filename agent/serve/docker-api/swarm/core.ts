@@ -1,9 +1,9 @@
 /** Gives handlers access to the core, and turns the core's failures into Swarm's errors. */
-import type { Failure } from '../../../../protocol/contract/errors.ts';
-import type { Command } from '../../../../protocol/input.ts';
-import { isFailure } from '../../../../protocol/services/find.ts';
-import { httpStatus } from '../../../../protocol/shared/errors.ts';
-import type { State } from '../../../../protocol/state.ts';
+import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import { httpStatus } from '../../../../protocol/base/failures/errors.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import type { State } from '../../../../protocol/base/state.ts';
+import { isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Core } from '../../../loop/core.ts';
 import { command } from '../../requests/handler.ts';

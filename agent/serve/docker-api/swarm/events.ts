@@ -1,5 +1,5 @@
 /** The events of services, nodes, configs, secrets and networks, from all hosts. */
-import { type SwarmEvent, swarmEvent } from '../../../../protocol/swarm/events.ts';
+import { type SwarmEvent, swarmEvent } from '../../../../protocol/views/swarm/events.ts';
 import { gatherEvents } from '../../../features/gather/events.ts';
 import type { DockerRequest } from '../handler.ts';
 

@@ -1,15 +1,15 @@
 /** The routes of `docker config` and `docker secret`. No answer has the content of a secret. */
 
 import { z } from 'zod';
-import { readContent } from '../../../../protocol/objects/files/content.ts';
-import { newestOf } from '../../../../protocol/objects/files/versions.ts';
-import { labelsCheck } from '../../../../protocol/objects/types/shapes.ts';
-import { listFiles } from '../../../../protocol/queries/files.ts';
-import { FILE_KEYS } from '../../../../protocol/swarm/api-keys.ts';
-import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../../protocol/swarm/files.ts';
-import { isFileOverwritten } from '../../../../protocol/swarm/lost-edits.ts';
-import { findObject, idFromName, inUse, nameTaken, STALE } from '../../../../protocol/swarm/objects.ts';
-import { type Check, object, optional, ShapeError, text } from '../../../../protocol/wire/shape.ts';
+import { type Check, object, optional, ShapeError, text } from '../../../../protocol/base/wire/shape.ts';
+import { readContent } from '../../../../protocol/model/objects/files/content.ts';
+import { newestOf } from '../../../../protocol/model/objects/files/versions.ts';
+import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
+import { listFiles } from '../../../../protocol/views/queries/files.ts';
+import { FILE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../../protocol/views/swarm/files.ts';
+import { isFileOverwritten } from '../../../../protocol/views/swarm/lost-edits.ts';
+import { findObject, idFromName, inUse, nameTaken, STALE } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
 import { filtersOf } from '../input.ts';
 import { look, order, orRefuse, refusal } from './core.ts';

@@ -1,7 +1,7 @@
 /** The route of `docker info`: the engine's answer, with the mesh in the `Swarm` field. */
 
-import { freshness } from '../../../../protocol/queries/hosts.ts';
-import { idleSettings } from '../../../../protocol/swarm/cluster.ts';
+import { freshness } from '../../../../protocol/views/queries/hosts.ts';
+import { idleSettings } from '../../../../protocol/views/swarm/cluster.ts';
 import { askEngine } from '../engine.ts';
 import { type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
 import { briefly } from '../system.ts';

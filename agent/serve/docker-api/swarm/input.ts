@@ -1,10 +1,11 @@
 /** Reads the common parts of Swarm requests: bodies, versions, and filters by id, name and label. */
-import { isObject } from '../../../../protocol/services/parts.ts';
-import { unappliedKey } from '../../../../protocol/services/unapplied.ts';
-import { type ApiKeys, withApiKeys } from '../../../../protocol/swarm/api-keys.ts';
-import { fromGoJson } from '../../../../protocol/swarm/go-json.ts';
-import type { Labels } from '../../../../protocol/swarm/objects.ts';
-import { type Check, ShapeError } from '../../../../protocol/wire/shape.ts';
+
+import { type Check, ShapeError } from '../../../../protocol/base/wire/shape.ts';
+import { isObject } from '../../../../protocol/model/services/parts.ts';
+import { unappliedKey } from '../../../../protocol/model/services/unapplied.ts';
+import { type ApiKeys, withApiKeys } from '../../../../protocol/views/swarm/api-keys.ts';
+import { fromGoJson } from '../../../../protocol/views/swarm/go-json.ts';
+import type { Labels } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { type Filters, hasLabels, jsonOf } from '../input.ts';
 

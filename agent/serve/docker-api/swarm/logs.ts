@@ -1,9 +1,9 @@
 /** The routes of `docker service logs`: the output of tasks on all hosts, in order of time. */
-import type { LogLine } from '../../../../protocol/contract/api.ts';
-import type { Service } from '../../../../protocol/services/read.ts';
-import { slotOf } from '../../../../protocol/slot.ts';
-import type { SwarmTask } from '../../../../protocol/swarm/tasks.ts';
-import { taskId } from '../../../../protocol/task-id.ts';
+import type { LogLine } from '../../../../protocol/base/contract/api.ts';
+import { slotOf } from '../../../../protocol/base/slot.ts';
+import { taskId } from '../../../../protocol/base/task-id.ts';
+import type { Service } from '../../../../protocol/model/services/read.ts';
+import type { SwarmTask } from '../../../../protocol/views/swarm/tasks.ts';
 import { followLogs, logOf } from '../../../features/gather/follow-logs.ts';
 import type { LogQuery } from '../../../features/gather/log-reader.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';

@@ -8,10 +8,8 @@ import {
   parseRange,
   RANGE_BITS,
   type Range,
-} from '../../../../protocol/addresses/range.ts';
-import type { Membership } from '../../../../protocol/contract/api.ts';
-import { INIT_KEYS, JOIN_KEYS } from '../../../../protocol/swarm/api-keys.ts';
-import { meshRange } from '../../../../protocol/swarm/cluster.ts';
+} from '../../../../protocol/base/addresses/range.ts';
+import type { Membership } from '../../../../protocol/base/contract/api.ts';
 import {
   type Check,
   flag,
@@ -20,7 +18,9 @@ import {
   optional,
   ShapeError,
   text,
-} from '../../../../protocol/wire/shape.ts';
+} from '../../../../protocol/base/wire/shape.ts';
+import { INIT_KEYS, JOIN_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { meshRange } from '../../../../protocol/views/swarm/cluster.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';

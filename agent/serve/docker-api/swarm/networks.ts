@@ -1,20 +1,6 @@
 /** The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine. */
 
-import { rangeText } from '../../../../protocol/addresses/range.ts';
-import { labelsCheck } from '../../../../protocol/objects/types/shapes.ts';
-import { isFailure } from '../../../../protocol/services/find.ts';
-import { leasesOf } from '../../../../protocol/services/leases.ts';
-import { NETWORK_KEYS } from '../../../../protocol/swarm/api-keys.ts';
-import { meshRange } from '../../../../protocol/swarm/cluster.ts';
-import { isNetworkOutdone } from '../../../../protocol/swarm/lost-edits.ts';
-import {
-  BUILT_IN,
-  findNetwork,
-  meshNetworksOf,
-  type SwarmNetwork,
-  swarmNetworks,
-} from '../../../../protocol/swarm/networks.ts';
-import { idFromName } from '../../../../protocol/swarm/objects.ts';
+import { rangeText } from '../../../../protocol/base/addresses/range.ts';
 import {
   dictionary,
   flag,
@@ -23,7 +9,21 @@ import {
   oneOf,
   optional,
   text,
-} from '../../../../protocol/wire/shape.ts';
+} from '../../../../protocol/base/wire/shape.ts';
+import { leasesOf } from '../../../../protocol/model/leases.ts';
+import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
+import { isFailure } from '../../../../protocol/model/services/find.ts';
+import { NETWORK_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { meshRange } from '../../../../protocol/views/swarm/cluster.ts';
+import { isNetworkOutdone } from '../../../../protocol/views/swarm/lost-edits.ts';
+import {
+  BUILT_IN,
+  findNetwork,
+  meshNetworksOf,
+  type SwarmNetwork,
+  swarmNetworks,
+} from '../../../../protocol/views/swarm/networks.ts';
+import { idFromName } from '../../../../protocol/views/swarm/objects.ts';
 import { TUNNEL_BYTES } from '../../../base/system/link-names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import {

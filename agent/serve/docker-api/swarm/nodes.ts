@@ -1,11 +1,11 @@
 /** The routes of `docker node`. */
 
-import { labelsCheck } from '../../../../protocol/objects/types/shapes.ts';
-import { isOverwritten } from '../../../../protocol/records/overwritten.ts';
-import { NODE_KEYS } from '../../../../protocol/swarm/api-keys.ts';
-import { type SwarmNode, swarmNodes } from '../../../../protocol/swarm/nodes.ts';
-import { findObject, STALE } from '../../../../protocol/swarm/objects.ts';
-import { object, oneOf, optional, text } from '../../../../protocol/wire/shape.ts';
+import { object, oneOf, optional, text } from '../../../../protocol/base/wire/shape.ts';
+import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
+import { isOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
+import { NODE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { type SwarmNode, swarmNodes } from '../../../../protocol/views/swarm/nodes.ts';
+import { findObject, STALE } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';

@@ -1,10 +1,10 @@
 /** Looks up images for clients, and reads the logins that they send along. */
 
 import { z } from 'zod';
-import type { Content } from '../../../../protocol/objects/files/content.ts';
-import type { TagFinding, TagFindings } from '../../../../protocol/queries/tags.ts';
-import { clientQuery } from '../../../../protocol/queries/tags.ts';
-import { familiarImage, imageFault, registryIn } from '../../../../protocol/shared/image-name.ts';
+import { familiarImage, imageFault, registryIn } from '../../../../protocol/base/formats/image-name.ts';
+import type { Content } from '../../../../protocol/model/objects/files/content.ts';
+import type { TagFinding, TagFindings } from '../../../../protocol/views/queries/tags.ts';
+import { clientQuery } from '../../../../protocol/views/queries/tags.ts';
 import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Core } from '../../../loop/core.ts';
 import { passToEngine } from '../engine.ts';

@@ -1,19 +1,19 @@
 /** The routes that create, change and roll back services. */
 
 import { randomBytes } from 'node:crypto';
-import type { Edit } from '../../../../protocol/commands/edit-service.ts';
-import type { DeployResult } from '../../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../../protocol/contract/spec.ts';
-import { refuseLostFiles } from '../../../../protocol/guards/lost-files.ts';
-import type { Command } from '../../../../protocol/input.ts';
-import { lastEdit } from '../../../../protocol/services/last-edit.ts';
-import type { Service } from '../../../../protocol/services/read.ts';
-import { isServiceOverwritten } from '../../../../protocol/services/rows.ts';
-import { digestOf, familiarImage, withoutDigest } from '../../../../protocol/shared/image-name.ts';
-import { unnamedWarning } from '../../../../protocol/shared/unnamed-note.ts';
-import { SERVICE_KEYS } from '../../../../protocol/swarm/api-keys.ts';
-import { editedSpec, givenSpec } from '../../../../protocol/swarm/given-spec.ts';
-import { STALE } from '../../../../protocol/swarm/objects.ts';
+import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import { unnamedWarning } from '../../../../protocol/base/words/unnamed-note.ts';
+import type { Edit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
+import { refuseLostFiles } from '../../../../protocol/control/guards/lost-files.ts';
+import { lastEdit } from '../../../../protocol/model/services/last-edit.ts';
+import type { Service } from '../../../../protocol/model/services/read.ts';
+import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
+import { SERVICE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { editedSpec, givenSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { STALE } from '../../../../protocol/views/swarm/objects.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { findPlatforms } from '../../../features/gather/platforms.ts';
 import { findTags } from '../../../features/gather/tags.ts';

@@ -1,9 +1,9 @@
 /** The routes that read and remove services. */
-import { modeOf } from '../../../../protocol/services/parts.ts';
-import type { Service } from '../../../../protocol/services/read.ts';
-import { findObject } from '../../../../protocol/swarm/objects.ts';
-import { swarmService } from '../../../../protocol/swarm/services.ts';
-import { withDefaults } from '../../../../protocol/swarm/shown-spec.ts';
+import { modeOf } from '../../../../protocol/model/services/parts.ts';
+import type { Service } from '../../../../protocol/model/services/read.ts';
+import { findObject } from '../../../../protocol/views/swarm/objects.ts';
+import { swarmService } from '../../../../protocol/views/swarm/services.ts';
+import { withDefaults } from '../../../../protocol/views/swarm/shown-spec.ts';
 import { type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf } from '../input.ts';
 import { cached, listOf } from './cache.ts';

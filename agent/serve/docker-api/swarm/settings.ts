@@ -1,17 +1,24 @@
 /** The routes that read and change the swarm itself: its settings and its join tokens. */
 
-import { isEnded } from '../../../../protocol/invites/records.ts';
-import { labelsCheck } from '../../../../protocol/objects/types/shapes.ts';
-import { labelGroup } from '../../../../protocol/records/label.ts';
-import { MAX_LABEL_LENGTH } from '../../../../protocol/records/node.ts';
-import { isOverwritten } from '../../../../protocol/records/overwritten.ts';
-import { MAX_NAME } from '../../../../protocol/records/row.ts';
-import { LABEL_PREFIX } from '../../../../protocol/shared/labels.ts';
-import { SWARM_KEYS } from '../../../../protocol/swarm/api-keys.ts';
-import { type ClusterSpec, clusterLabels, swarmCluster } from '../../../../protocol/swarm/cluster.ts';
-import { type Labels, STALE } from '../../../../protocol/swarm/objects.ts';
-import type { Role } from '../../../../protocol/trust/certificate.ts';
-import { type Check, integer, object, optional, ShapeError, text } from '../../../../protocol/wire/shape.ts';
+import { LABEL_PREFIX } from '../../../../protocol/base/formats/labels.ts';
+import {
+  type Check,
+  integer,
+  object,
+  optional,
+  ShapeError,
+  text,
+} from '../../../../protocol/base/wire/shape.ts';
+import { isEnded } from '../../../../protocol/control/invites/records.ts';
+import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
+import { labelGroup } from '../../../../protocol/rows/records/label.ts';
+import { MAX_LABEL_LENGTH } from '../../../../protocol/rows/records/node.ts';
+import { isOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
+import { MAX_NAME } from '../../../../protocol/rows/records/row.ts';
+import type { Role } from '../../../../protocol/rows/trust/certificate.ts';
+import { SWARM_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { type ClusterSpec, clusterLabels, swarmCluster } from '../../../../protocol/views/swarm/cluster.ts';
+import { type Labels, STALE } from '../../../../protocol/views/swarm/objects.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
 import type { Core } from '../../../loop/core.ts';
 import type { Host } from '../../requests/host.ts';

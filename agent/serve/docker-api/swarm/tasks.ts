@@ -1,8 +1,13 @@
 /** The routes that read tasks. */
-import { isFailure } from '../../../../protocol/services/find.ts';
-import { findObject } from '../../../../protocol/swarm/objects.ts';
-import { formerTask, type ListedTask, type SwarmTask, swarmTasks } from '../../../../protocol/swarm/tasks.ts';
-import { isTooEarlyToVerify } from '../../../../protocol/swarm/update-status.ts';
+import { isFailure } from '../../../../protocol/model/services/find.ts';
+import { findObject } from '../../../../protocol/views/swarm/objects.ts';
+import {
+  formerTask,
+  type ListedTask,
+  type SwarmTask,
+  swarmTasks,
+} from '../../../../protocol/views/swarm/tasks.ts';
+import { isTooEarlyToVerify } from '../../../../protocol/views/swarm/update-status.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forReaders, type Reply } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';

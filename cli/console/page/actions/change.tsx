@@ -1,6 +1,6 @@
 /** The parts that the confirmations of all changes of a service share. */
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../protocol/contract/api.ts';
+import type { ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import { mesh } from '../connection/index.ts';
 import { Button, Facts, Failed, Icon, Loading, Notice, useCall } from '../parts/index.ts';
 import './actions.css';

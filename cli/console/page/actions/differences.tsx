@@ -1,7 +1,7 @@
 /** Old and new values of settings, as `shoal deploy --dry-run` lists them. */
-import type { Difference } from '../../../../protocol/contract/api.ts';
-import { pinnedText } from '../../../../protocol/shared/image-name.ts';
-import { HIDDEN } from '../../../../protocol/shared/passwords.ts';
+import type { Difference } from '../../../../protocol/base/contract/api.ts';
+import { pinnedText } from '../../../../protocol/base/formats/image-name.ts';
+import { HIDDEN } from '../../../../protocol/base/formats/passwords.ts';
 import './actions.css';
 
 export function Differences({ differences }: { differences: readonly Difference[] }) {

@@ -1,6 +1,6 @@
 /** Says what a change of a service will do: in which order, with what downtime, and to its data. */
-import type { ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
-import type { ReplacementInfo } from '../../../../protocol/contract/results.ts';
+import type { ServiceInfo, TaskInfo } from '../../../../protocol/base/contract/api.ts';
+import type { ReplacementInfo } from '../../../../protocol/base/contract/results.ts';
 import { count, duration, listed } from '../parts/words.ts';
 
 export interface Effect {

@@ -1,6 +1,6 @@
 /** Changes the image of a service. */
 import { useState } from 'preact/hooks';
-import { imageFault, withoutDigest } from '../../../../protocol/shared/image-name.ts';
+import { imageFault, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';

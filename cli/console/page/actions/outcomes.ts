@@ -1,21 +1,26 @@
 /** Follows each change to its end, by the rules of the command line. Following goes on while another screen is open. */
 
 import { signal } from '@preact/signals';
-import type { DeployResult, Envelope, ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
-import type { Wanted } from '../../../../protocol/contract/results.ts';
-import { endNotes } from '../../../../protocol/shared/end-notes.ts';
-import { doneText, shortfallOf } from '../../../../protocol/shared/end-words.ts';
-import { hasRestarted, notRestartedText } from '../../../../protocol/shared/restarting.ts';
-import { savedLine } from '../../../../protocol/shared/saved-line.ts';
-import type { Standing } from '../../../../protocol/shared/standing.ts';
-import { endedText } from '../../../../protocol/shared/stopped.ts';
-import { rowsOf } from '../../../../protocol/shared/wait-rows.ts';
+import type {
+  DeployResult,
+  Envelope,
+  ServiceInfo,
+  TaskInfo,
+} from '../../../../protocol/base/contract/api.ts';
+import type { Wanted } from '../../../../protocol/base/contract/results.ts';
+import type { Standing } from '../../../../protocol/base/wait/standing.ts';
+import { rowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
 import {
   createWait,
   DEFAULT_TIMEOUT_MS,
   type Look,
   type WaitLimits,
-} from '../../../../protocol/shared/waiting.ts';
+} from '../../../../protocol/base/wait/waiting.ts';
+import { endedText } from '../../../../protocol/base/words/stopped.ts';
+import { endNotes } from '../../../words/end-notes.ts';
+import { doneText, shortfallOf } from '../../../words/end-words.ts';
+import { hasRestarted, notRestartedText } from '../../../words/restarting.ts';
+import { savedLine } from '../../../words/saved-line.ts';
 import { call, mesh } from '../connection/index.ts';
 import { count, messageOf } from '../parts/index.ts';
 

@@ -1,6 +1,6 @@
 /** Stops or starts a stack or a service. */
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../protocol/contract/api.ts';
+import type { ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import { call } from '../connection/index.ts';
 import { Button, Confirm } from '../parts/index.ts';
 import { followAll } from './outcomes.ts';

@@ -1,6 +1,6 @@
 /** Sets or removes one environment variable of a service. */
 import { useState } from 'preact/hooks';
-import { HIDDEN } from '../../../../protocol/shared/passwords.ts';
+import { HIDDEN } from '../../../../protocol/base/formats/passwords.ts';
 import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';

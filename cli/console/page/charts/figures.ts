@@ -1,8 +1,8 @@
 /** The charts: their lines, units and summaries. */
 
-import type { RequestSeries, UsageSeries } from '../../../../protocol/contract/history.ts';
-import { bytes } from '../../../../protocol/shared/bytes.ts';
-import { percent, summaryOf } from '../../../../protocol/shared/history.ts';
+import type { RequestSeries, UsageSeries } from '../../../../protocol/base/contract/history.ts';
+import { bytes } from '../../../../protocol/base/text/bytes.ts';
+import { percent, summaryOf } from '../../../words/history.ts';
 
 export type Series = Partial<UsageSeries & RequestSeries>;
 

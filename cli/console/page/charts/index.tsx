@@ -1,7 +1,7 @@
 /** The past usage of a host or service: a choice of ranges, and its charts. */
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import type { HistoryInfo } from '../../../../protocol/contract/history.ts';
+import type { HistoryInfo } from '../../../../protocol/base/contract/history.ts';
 import { duration, Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
 import { Chart } from './chart.tsx';
 import { FIGURES, REQUEST_FIGURES } from './figures.ts';

@@ -1,6 +1,6 @@
 /** Everything that screens may ask of the mesh. Errors have the agent's one line as `message`, and its `code`. */
-import type { Envelope, ExecRequest, Routes } from '../../../../protocol/contract/api.ts';
-import { ROUTE_TABLE } from '../../../../protocol/contract/routes.ts';
+import type { Envelope, ExecRequest, Routes } from '../../../../protocol/base/contract/api.ts';
+import { ROUTE_TABLE } from '../../../../protocol/base/contract/routes.ts';
 import type { CallRoute, Input, Request, StreamRoute } from '../../messages.ts';
 import { begin } from './socket.ts';
 

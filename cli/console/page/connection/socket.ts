@@ -1,9 +1,9 @@
 /** The WebSocket of this tab. It connects again by itself, but never sends a request twice. */
 import { batch, computed, signal } from '@preact/signals';
-import type { Freshness } from '../../../../protocol/contract/api.ts';
-import type { Failure } from '../../../../protocol/contract/errors.ts';
-import type { MeshState, StateLine } from '../../../../protocol/contract/state.ts';
-import { applyChange } from '../../../../protocol/shared/state.ts';
+import type { Freshness } from '../../../../protocol/base/contract/api.ts';
+import type { Failure } from '../../../../protocol/base/contract/errors.ts';
+import type { MeshState, StateLine } from '../../../../protocol/base/contract/state.ts';
+import { applyChange } from '../../../../protocol/base/formats/state.ts';
 import {
   IN_DOUBT,
   type Link,

@@ -1,5 +1,5 @@
 /** Finds the names of the mesh that fit what was typed. */
-import type { MeshState } from '../../../../protocol/contract/state.ts';
+import type { MeshState } from '../../../../protocol/base/contract/state.ts';
 import { links } from './links.ts';
 
 export interface Match {

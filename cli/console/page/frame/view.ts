@@ -1,7 +1,7 @@
 /** Says whether the view is current, and whether the mesh can be changed from here. */
 
 import { computed } from '@preact/signals';
-import { hasStack, limited } from '../../../../protocol/shared/rights.ts';
+import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
 import { link, mesh } from '../connection/index.ts';
 import { now } from './clock.ts';
 import { address } from './links.ts';

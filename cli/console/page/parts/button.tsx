@@ -1,7 +1,7 @@
 /** Buttons and labelled fields. */
 
 import type { ComponentChildren, ComponentProps } from 'preact';
-import { limited } from '../../../../protocol/shared/rights.ts';
+import { limited } from '../../../../protocol/base/formats/rights.ts';
 import { link } from '../connection/index.ts';
 import { whyNoChange } from '../frame/view.ts';
 import { Icon, type IconName } from './icon.tsx';

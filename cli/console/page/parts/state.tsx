@@ -1,7 +1,7 @@
 /** States as an icon and a word, and notices. */
 import { computed } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import type { HostInfo, ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
+import type { HostInfo, ServiceInfo, TaskInfo } from '../../../../protocol/base/contract/api.ts';
 import { mesh } from '../connection/index.ts';
 import { Icon } from './icon.tsx';
 import { hostTone, serviceTone, TASK_TONES, type Tone } from './tones.ts';

@@ -6,8 +6,8 @@ import type {
   ServiceInfo,
   TaskInfo,
   TaskState,
-} from '../../../../protocol/contract/api.ts';
-import { isFailed } from '../../../../protocol/shared/job-words.ts';
+} from '../../../../protocol/base/contract/api.ts';
+import { isFailed } from '../../../../protocol/base/words/job-words.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
 

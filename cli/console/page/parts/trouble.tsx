@@ -1,6 +1,6 @@
 /** One trouble with its cause, what shoal has done, and the way to the logs or the screen that tell more. */
 import './trouble.css';
-import type { Trouble } from '../../../../protocol/contract/troubles.ts';
+import type { Trouble } from '../../../../protocol/base/contract/troubles.ts';
 import { links } from '../frame/links.ts';
 import { Command, Sentence } from './command.tsx';
 import { Notice } from './state.tsx';

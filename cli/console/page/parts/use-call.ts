@@ -1,6 +1,6 @@
 /** Calls a route for a component. */
 import { useEffect, useState } from 'preact/hooks';
-import type { Routes } from '../../../../protocol/contract/api.ts';
+import type { Routes } from '../../../../protocol/base/contract/api.ts';
 import { type CallRoute, call, type InputOf } from '../connection/index.ts';
 import { isLive } from '../frame/view.ts';
 

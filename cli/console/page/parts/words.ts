@@ -1,5 +1,5 @@
 /** Writes durations, counts, lists and commands for people, and sorts names. */
-import { shellWord } from '../../../../protocol/shared/shell-word.ts';
+import { shellWord } from '../../../../protocol/base/text/shell-word.ts';
 
 export function duration(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));

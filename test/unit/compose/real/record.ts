@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { ServiceSpec } from '../../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { FOLDER, readStructure } from '../structures/read.ts';
 import { VARIABLES } from './variables.ts';
 

@@ -1,5 +1,5 @@
 /** Translates what `docker stack deploy` posts into what shoal writes for the same, where the two differ on purpose. */
-import type { ServiceSpec } from '../../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 
 interface Attachment {
   Target: string;

@@ -2,7 +2,7 @@
 import { Duplex, PassThrough } from 'node:stream';
 import type { EngineCall } from '../../../../agent/drivers/engine/docker/client.ts';
 import type { Connection } from '../../../../agent/drivers/engine/docker/connection.ts';
-import { CLAIM_LABEL } from '../../../../protocol/shared/labels.ts';
+import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { after, type World } from '../../../../sim/world/world.ts';
 import { addContainer, type Container, type Dockerd, endContainer } from './engine.ts';
 import { ask, enter, type Life, outside } from './life.ts';

@@ -15,7 +15,7 @@ import type {
   EngineEvent,
   EngineInfo,
   ObservedContainer,
-} from '../../../../protocol/engine.ts';
+} from '../../../../protocol/base/engine.ts';
 import { ask, type Life } from './life.ts';
 
 export interface Container {

@@ -1,6 +1,6 @@
 /** Shows what is wrong now, and the targets that are told. The console never gets the address of a target. */
 import { useState } from 'preact/hooks';
-import type { ListedTarget, TestedTarget } from '../../../../../protocol/contract/notify.ts';
+import type { ListedTarget, TestedTarget } from '../../../../../protocol/base/contract/notify.ts';
 import { call, mesh } from '../../connection/index.ts';
 import {
   Age,

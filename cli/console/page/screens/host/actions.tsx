@@ -1,7 +1,7 @@
 /** The buttons that drain, pause and activate a host, each with its confirmation. */
 import { useState } from 'preact/hooks';
-import type { HostInfo } from '../../../../../protocol/contract/api.ts';
-import { usedOn } from '../../../../../protocol/shared/moves.ts';
+import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
+import { usedOn } from '../../../../../protocol/base/words/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, listed } from '../../parts/index.ts';
 import { WhatIfResult } from '../map/whatif.tsx';

@@ -1,6 +1,6 @@
 /** Follows a drain that this tab has begun. The agent carries it on if the tab is closed. */
 import { signal } from '@preact/signals';
-import type { OperationInfo } from '../../../../../protocol/contract/operations.ts';
+import type { OperationInfo } from '../../../../../protocol/base/contract/operations.ts';
 import { call, stream } from '../../connection/index.ts';
 import { Button, messageOf, Notice, Sentence, type Tone } from '../../parts/index.ts';
 import { limitBody } from '../volumes/bandwidth.tsx';

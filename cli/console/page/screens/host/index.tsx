@@ -1,9 +1,9 @@
 /** One host: its facts, load, tasks and observers. */
 import { Hosts } from './list.tsx';
 import './host.css';
-import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
-import type { Keyed, MeshState } from '../../../../../protocol/contract/state.ts';
-import { bytes } from '../../../../../protocol/shared/bytes.ts';
+import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { Keyed, MeshState } from '../../../../../protocol/base/contract/state.ts';
+import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {

@@ -1,5 +1,5 @@
 /** The list of all hosts. */
-import type { HostInfo } from '../../../../../protocol/contract/api.ts';
+import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
 import { byName, type Column, count, HostStatus, links, Page, Section, Table } from '../../parts/index.ts';
 import { LastHeard, LoadBars } from './load.tsx';
 

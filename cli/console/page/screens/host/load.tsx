@@ -1,6 +1,6 @@
 /** The load of a host beside what its tasks have reserved, and its last sign of life. */
-import type { HostInfo } from '../../../../../protocol/contract/api.ts';
-import { bytes } from '../../../../../protocol/shared/bytes.ts';
+import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
+import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { freshness, heardAtMs } from '../../connection/index.ts';
 import { Age, Bar, count } from '../../parts/index.ts';
 

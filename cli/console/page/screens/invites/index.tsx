@@ -1,6 +1,6 @@
 /** Lists the invites by id, and removes one. The console never gets the text of an invite. */
 import { useState } from 'preact/hooks';
-import type { InviteInfo } from '../../../../../protocol/contract/invites.ts';
+import type { InviteInfo } from '../../../../../protocol/base/contract/invites.ts';
 import { call } from '../../connection/index.ts';
 import {
   Button,

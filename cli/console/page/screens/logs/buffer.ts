@@ -1,5 +1,5 @@
 /** Keeps the newest lines of merged logs in order of time, each once, also if the logs are read again. */
-import type { LogLine } from '../../../../../protocol/contract/api.ts';
+import type { LogLine } from '../../../../../protocol/base/contract/api.ts';
 import { plainText, shortened } from './plain.ts';
 
 export const MAX_LINES = 10_000;

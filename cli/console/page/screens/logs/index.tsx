@@ -1,7 +1,7 @@
 /** The logs screen. Its address holds the names and the filter. */
 
 import { useMemo } from 'preact/hooks';
-import type { MeshState } from '../../../../../protocol/contract/state.ts';
+import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { mesh } from '../../connection/index.ts';
 import { isOwnStack } from '../../frame/view.ts';
 import {

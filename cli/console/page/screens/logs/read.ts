@@ -1,6 +1,6 @@
 /** Reads merged logs from the mesh into a buffer. */
 import { useEffect, useState } from 'preact/hooks';
-import type { LogLine } from '../../../../../protocol/contract/api.ts';
+import type { LogLine } from '../../../../../protocol/base/contract/api.ts';
 import { stream } from '../../connection/index.ts';
 import { keepOpen, type Reading } from '../streams/keep-open.ts';
 import { periodMs } from '../streams/time.ts';

@@ -2,9 +2,9 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { TaskInfo } from '../../../../../protocol/contract/api.ts';
-import type { MeshState } from '../../../../../protocol/contract/state.ts';
-import type { Trouble } from '../../../../../protocol/contract/troubles.ts';
+import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
+import type { Trouble } from '../../../../../protocol/base/contract/troubles.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {

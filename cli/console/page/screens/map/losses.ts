@@ -2,8 +2,8 @@
  * Follows the loss of a host, from its last sign of life until all of its tasks run again. All times are those of the
  * browser's clock, so the clocks of the hosts do not matter.
  */
-import type { Freshness, HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
-import type { MeshState } from '../../../../../protocol/contract/state.ts';
+import type { Freshness, HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 
 /** After a longer pause between two lines of the stream, the page has not seen when something happened. */
 const MAX_PAUSE_MS = 3000;

@@ -1,6 +1,6 @@
 /** The risks of `shoal status`, below the hosts. */
 import { useState } from 'preact/hooks';
-import type { Risk } from '../../../../../protocol/contract/status.ts';
+import type { Risk } from '../../../../../protocol/base/contract/status.ts';
 import { call } from '../../connection/index.ts';
 import { Button, Command, Confirm, Icon, now, Section, useCall } from '../../parts/index.ts';
 

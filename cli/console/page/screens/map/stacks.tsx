@@ -1,5 +1,5 @@
 /** The stacks and their services, below the hosts. They are also the key to the colours of the tiles. */
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import { byName, count, hueOf, links, Section, ServiceStatus } from '../../parts/index.ts';
 
 export function Stacks({ services }: { services: ServiceInfo[] }) {

@@ -1,8 +1,8 @@
 /** The domains with their routes and certificates. Proxies and public DNS are asked only on request. */
 import { useState } from 'preact/hooks';
-import type { DomainInfo } from '../../../../../protocol/contract/domains.ts';
-import type { KnownDomain } from '../../../../../protocol/contract/state.ts';
-import { faultLines, NO_PORT, shownRoutes } from '../../../../../protocol/shared/domains.ts';
+import type { DomainInfo } from '../../../../../protocol/base/contract/domains.ts';
+import type { KnownDomain } from '../../../../../protocol/base/contract/state.ts';
+import { faultLines, NO_PORT, shownRoutes } from '../../../../../protocol/base/formats/domains.ts';
 import {
   Age,
   Button,

@@ -1,8 +1,8 @@
 /** The automatic updates of some services: when their tags were checked, and what becomes of the newest digests. */
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import type { AutoUpdateInfo } from '../../../../../protocol/contract/auto-update.ts';
-import { timeWord } from '../../../../../protocol/shared/auto-update.ts';
-import { pinnedText } from '../../../../../protocol/shared/image-name.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { AutoUpdateInfo } from '../../../../../protocol/base/contract/auto-update.ts';
+import { timeWord } from '../../../../../protocol/base/formats/auto-update.ts';
+import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
 import { Age, now, Section, Sentence, State, Table, type Tone, useCall } from '../../parts/index.ts';
 
 const REFRESH_MS = 5_000;

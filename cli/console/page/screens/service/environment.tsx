@@ -1,9 +1,9 @@
 /** The variables of a service. Any of them may be a password, so none is shown until the user asks. */
 
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import { HIDDEN } from '../../../../../protocol/shared/passwords.ts';
-import { limited } from '../../../../../protocol/shared/rights.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import { HIDDEN } from '../../../../../protocol/base/formats/passwords.ts';
+import { limited } from '../../../../../protocol/base/formats/rights.ts';
 import { ChangeVariable } from '../../actions/variable.tsx';
 import { link } from '../../connection/index.ts';
 import { Button, Section } from '../../parts/index.ts';

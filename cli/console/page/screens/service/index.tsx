@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import { isGlobal, isJob } from '../../actions/effects.ts';
 import { ChangeImage } from '../../actions/image.tsx';
 import { OutcomeOf } from '../../actions/outcome.tsx';

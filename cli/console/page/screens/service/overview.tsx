@@ -1,9 +1,9 @@
 /** The first tab of a service: its troubles, update, tasks, and what it is connected to. */
 
 import { Fragment } from 'preact';
-import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/contract/api.ts';
-import { pinnedText } from '../../../../../protocol/shared/image-name.ts';
-import { copyText } from '../../../../../protocol/shared/volume-info.ts';
+import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/base/contract/api.ts';
+import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
+import { copyText } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { AutoUpdatesOf } from './auto-updates.tsx';

@@ -1,5 +1,5 @@
 /** The bids and refusals behind the place of each task, as `shoal why` has them. */
-import type { ServiceInfo, WhyInfo } from '../../../../../protocol/contract/api.ts';
+import type { ServiceInfo, WhyInfo } from '../../../../../protocol/base/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Bar,

@@ -1,9 +1,9 @@
 /** The specification of a service. The console's server has hidden the values that look like passwords. */
 
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/contract/spec.ts';
-import { bytes } from '../../../../../protocol/shared/bytes.ts';
-import { HIDDEN } from '../../../../../protocol/shared/passwords.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
+import { HIDDEN } from '../../../../../protocol/base/formats/passwords.ts';
+import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { useVersions } from '../../actions/change.tsx';
 import { isJob, ON_FAILURE, orderText } from '../../actions/effects.ts';
 import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';

@@ -1,10 +1,10 @@
 /** The tasks of one service or of a stack. */
 
 import { useState } from 'preact/hooks';
-import type { ServiceInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
-import { isRestartable } from '../../../../../protocol/shared/restarting.ts';
-import { pastOf } from '../../../../../protocol/shared/restarts.ts';
-import { limited } from '../../../../../protocol/shared/rights.ts';
+import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
+import { limited } from '../../../../../protocol/base/formats/rights.ts';
+import { isRestartable } from '../../../../words/restarting.ts';
+import { pastOf } from '../../../../words/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
 import { link, mesh } from '../../connection/index.ts';
 import { whyNoChange } from '../../frame/view.ts';

@@ -1,5 +1,5 @@
 /** What is wrong with some services now, and the updates that are under way. */
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
 import { Bar, Section, State, TroubleNotice } from '../../parts/index.ts';
 

@@ -1,6 +1,6 @@
 /** The versions of a service, each with what it changed. */
-import type { ServiceInfo, VersionInfo } from '../../../../../protocol/contract/api.ts';
-import { pinnedText } from '../../../../../protocol/shared/image-name.ts';
+import type { ServiceInfo, VersionInfo } from '../../../../../protocol/base/contract/api.ts';
+import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
 import { useVersions } from '../../actions/change.tsx';
 import { Differences } from '../../actions/differences.tsx';
 import { mesh } from '../../connection/index.ts';

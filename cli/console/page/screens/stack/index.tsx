@@ -1,8 +1,8 @@
 /** The list of all stacks and services, and the screen of one stack. */
 
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import { imageText } from '../../../../../protocol/shared/image-name.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import { imageText } from '../../../../../protocol/base/formats/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { StackRollback } from '../../actions/stack-rollback.tsx';
 import { StopButtons } from '../../actions/stop.tsx';

@@ -1,7 +1,7 @@
 /** The deploys of a stack, and its compose file. */
 import { useState } from 'preact/hooks';
-import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import type { StackDeploy } from '../../../../../protocol/contract/stacks.ts';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { StackDeploy } from '../../../../../protocol/base/contract/stacks.ts';
 import {
   Age,
   Button,

@@ -1,5 +1,5 @@
 /** The filters of the timeline, which its address holds. */
-import type { EventInfo } from '../../../../../protocol/contract/api.ts';
+import type { EventInfo } from '../../../../../protocol/base/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
 import { compareNames, links, replaceAddress } from '../../parts/index.ts';
 import { Choice, SearchField } from '../streams/controls.tsx';

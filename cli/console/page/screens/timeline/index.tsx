@@ -1,6 +1,6 @@
 /** The timeline screen: the events of the mesh in lanes by host, and as a list. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { EventGap, EventInfo } from '../../../../../protocol/contract/api.ts';
+import type { EventGap, EventInfo } from '../../../../../protocol/base/contract/api.ts';
 import { freshness, stream } from '../../connection/index.ts';
 import {
   Button,

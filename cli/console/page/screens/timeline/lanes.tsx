@@ -1,6 +1,6 @@
 /** Draws one lane for each host, with marks for its events. The list below has the same events as text. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { EventInfo } from '../../../../../protocol/contract/api.ts';
+import type { EventInfo } from '../../../../../protocol/base/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
 import { compareNames, count, links } from '../../parts/index.ts';
 import { dayOf, timeOfDay } from '../streams/time.ts';

@@ -1,5 +1,5 @@
 /** Keeps the newest events in order of time, each once, also if they are read again from another host. */
-import type { EventGap, EventInfo } from '../../../../../protocol/contract/api.ts';
+import type { EventGap, EventInfo } from '../../../../../protocol/base/contract/api.ts';
 
 export const MAX_EVENTS = 5_000;
 

@@ -1,6 +1,6 @@
 /** Lists the users with their rights, and removes one. */
 import { useState } from 'preact/hooks';
-import type { UserInfo } from '../../../../../protocol/contract/users.ts';
+import type { UserInfo } from '../../../../../protocol/base/contract/users.ts';
 import { call } from '../../connection/index.ts';
 import {
   Button,

@@ -1,9 +1,9 @@
 /** The backups on a schedule: the age of the last one, why a try has failed, and a button that makes one now. */
 
 import { useState } from 'preact/hooks';
-import type { BackupInfo } from '../../../../../protocol/contract/backups.ts';
-import { deletedText } from '../../../../../protocol/shared/backups.ts';
-import { bytes } from '../../../../../protocol/shared/bytes.ts';
+import type { BackupInfo } from '../../../../../protocol/base/contract/backups.ts';
+import { deletedText } from '../../../../../protocol/base/formats/backups.ts';
+import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { stream } from '../../connection/index.ts';
 import {
   Age,

@@ -1,8 +1,8 @@
 /** The drills of stacks: the last result, and a button that runs one now. */
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import type { DrillInfo } from '../../../../../protocol/contract/clones.ts';
-import { figuresText } from '../../../../../protocol/shared/clones.ts';
+import type { DrillInfo } from '../../../../../protocol/base/contract/clones.ts';
+import { figuresText } from '../../../../../protocol/base/words/clones.ts';
 import { stream } from '../../connection/index.ts';
 import {
   Age,

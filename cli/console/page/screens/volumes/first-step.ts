@@ -1,5 +1,5 @@
 /** Waits for the first step of an operation whose outcome a table shows. */
-import type { OperationLine } from '../../../../../protocol/contract/operations.ts';
+import type { OperationLine } from '../../../../../protocol/base/contract/operations.ts';
 
 interface Listener {
   line(line: OperationLine<unknown>): void;

@@ -1,10 +1,14 @@
 /** The volumes: where their copies are, which services use them, and their sizes. */
 
 import { useState } from 'preact/hooks';
-import type { StandbyLine, VolumeCopy, VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
-import { bytes } from '../../../../../protocol/shared/bytes.ts';
-import { isFolder } from '../../../../../protocol/shared/folder.ts';
-import { copyText, pauseWarning } from '../../../../../protocol/shared/volume-info.ts';
+import type {
+  StandbyLine,
+  VolumeCopy,
+  VolumeInfo,
+} from '../../../../../protocol/base/contract/volume-info.ts';
+import { isFolder } from '../../../../../protocol/base/formats/folder.ts';
+import { bytes } from '../../../../../protocol/base/text/bytes.ts';
+import { copyText, pauseWarning } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,

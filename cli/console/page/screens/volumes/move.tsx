@@ -1,6 +1,6 @@
 /** Asks before a volume moves, and shows how far its move is. */
 import { useState } from 'preact/hooks';
-import type { VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
+import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, Field, listed, messageOf, Notice, Sentence } from '../../parts/index.ts';
 import { BandwidthField, limitFlags } from './bandwidth.tsx';

@@ -1,6 +1,6 @@
 /** The standby copies of volumes, with their ages. */
-import type { StandbyLine, VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
-import { standbyLines } from '../../../../../protocol/shared/volume-info.ts';
+import type { StandbyLine, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { standbyLines } from '../../../../../protocol/base/words/volume-info.ts';
 import { duration, now, State, useCall } from '../../parts/index.ts';
 
 const ASK_EVERY_MS = 5_000;

@@ -1,0 +1,69 @@
+/** Says how a wait for services has ended, in the words that the command line and the console share. */
+import type { Standing } from '../../protocol/base/wait/standing.ts';
+import { taskText } from '../../protocol/base/wait/wait-rows.ts';
+
+/** `all 3 tasks run` */
+export function doneText(standings: readonly Standing[]): string {
+  if (standings.length > 0 && standings.every(({ isStopped }) => isStopped)) return 'no task runs';
+  const tasks = allText(sum(standings, 'running'), sum(standings, 'finished'));
+  const jobs = standings.filter(({ isScheduled }) => isScheduled).length;
+  if (jobs === 0) return tasks;
+  const scheduled = jobs === 1 ? '1 job has a schedule' : `${jobs} jobs have a schedule`;
+  return jobs === standings.length ? scheduled : `${tasks}; ${scheduled}`;
+}
+
+interface Shortfall {
+  what: 'not done' | 'not all tasks run';
+  why: string;
+  advice: string | undefined;
+}
+
+/** Explains a wait that has ended before all services were done. `stack`: the one whose deploy can be taken back. */
+export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
+  const late = standings.filter((standing) => !standing.isDone);
+  const lost = late.filter(({ isLost }) => isLost);
+  // Services that were merely on their way say nothing about the cause.
+  const causes = lost.length > 0 ? lost : late;
+  const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';
+  return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes, stack) };
+}
+
+const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
+  [`${name}: ${running} of ${desired} run`, update, progress].filter((part) => part).join(', ');
+
+const allText = (all: number, finished: number): string => {
+  if (finished === 0) return all === 1 ? '1 task runs' : `all ${all} tasks run`;
+  const over = finished === 1 ? '1 task has finished' : `${finished} tasks have finished`;
+  if (finished >= all) return finished === 1 ? over : `all ${over}`;
+  return `${all - finished === 1 ? '1 task runs' : `${all - finished} tasks run`}, ${finished} finished`;
+};
+
+const sum = (standings: readonly Standing[], part: 'running' | 'finished'): number =>
+  standings.reduce((total, standing) => total + standing[part], 0);
+
+/** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
+const causeLine = (standing: Standing): string => {
+  const told = standing.troubled.find((task) => taskText(task) && !task.isFormer);
+  const isSaid = standing.update === 'paused' && standing.progress !== null;
+  if (!told || isSaid) return standingLine(standing);
+  const { isPulling, detail } = told.activity ?? {};
+  const why = `${isPulling ? `${told.host} pulls ` : ''}${taskText(told)}${detail ? `, ${detail}` : ''}`;
+  return `${standingLine(standing)} (${told.name}: ${why})`;
+};
+
+const adviceFor = (causes: readonly Standing[], stack?: string): string | undefined => {
+  const troubled = causes.flatMap((standing) => standing.troubled);
+  const over = troubled.find(
+    ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
+  );
+  const paused = causes.filter(({ update }) => update === 'paused');
+  if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
+  if (over)
+    return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
+  if (paused.some(({ progress }) => progress !== null))
+    return `repeat this to let the update go on, or go back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
+  if (paused.length > 0) return 'the update has stopped, and the old version runs: deploy another one';
+  if (causes.some(({ wentBack }) => wentBack))
+    return 'the version before runs: repeat this to try the new one again';
+  return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;
+};

@@ -1,0 +1,46 @@
+/** Explains a claim to people in one line: its reasons in words, with host names. */
+
+import { type Failed, isAfterFailure, type Reason } from '../../base/reasons/reason.ts';
+import { type Names, wordsFor } from '../../base/reasons/words.ts';
+import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { withMissingAdvice } from '../../model/volumes/advice.ts';
+import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+
+const namesIn = (state: State, times = 1): Names => ({
+  host: (id) => hostName(state, id),
+  tries: times > 1 ? ` (${times} tries)` : '',
+});
+
+export const reasonText = (state: State, reason: Reason): string =>
+  withMissingAdvice(state, wordsFor(reason, namesIn(state)), undefined);
+
+/** Reasons whose words include the number of tries. */
+const NAMES_TRIES = new Set<Reason['kind']>(['told', 'image-failed', 'start-failed']);
+
+export function failureText(state: State, { reason, times, loop, host }: Failed): string {
+  const text = withMissingAdvice(state, wordsFor(reason, namesIn(state, times)), host);
+  if (loop === undefined || NAMES_TRIES.has(reason.kind)) return text;
+  const minutes = Math.round(state.config.tunables.quarantineWindowMs / 60_000);
+  return `crash loop, ${loop} failures in ${minutes} min: ${text}`;
+}
+
+/** Returns the failure with its host's name in front, as in `h1: exited with code 1`. */
+export function lastFailureText(state: State, failed: Failed): string {
+  const text = failureText(state, failed);
+  return failed.host === undefined ? text : `${hostName(state, failed.host)}: ${text}`;
+}
+
+/** Returns one line about the claim's state; null if there is nothing to explain. */
+export function claimText(
+  state: State,
+  { run, reason, lastFailure }: Pick<ClaimBody, 'run' | 'reason' | 'lastFailure'>,
+): string | null {
+  if (!reason) return lastFailure && run < RUN.healthy ? lastFailureText(state, lastFailure) : null;
+  const text = reasonText(state, reason);
+  if (!lastFailure) return text;
+  if (isAfterFailure(reason)) return `${failureText(state, lastFailure)}; ${text}`;
+  return reason.kind === 'not-healthy-yet'
+    ? `${text}; before that ${lastFailureText(state, lastFailure)}`
+    : text;
+}

@@ -1,0 +1,62 @@
+/** The work of this host on its own claims. None of it is sent to other hosts. */
+
+import type { HostId } from '../../base/identity.ts';
+import { invariant } from '../../base/invariants.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { Millis } from '../../base/time.ts';
+import type { ClaimReasons } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+
+/**
+ * `delaying`: waits for better bids. `pulling`: the image is on its way. `clearing`: an older container must free its
+ * port first. `starting`: the container is being created and started, or runs while its claim is not written yet (rule C45).
+ * `up`: it runs. `waiting`: pause before a restart. `awaiting`: the services that it depends on start first.
+ */
+type Phase = 'delaying' | 'pulling' | 'clearing' | 'starting' | 'up' | 'waiting' | 'awaiting';
+
+export interface Work {
+  slot: Slot;
+  generation: Generation;
+  phase: Phase;
+  container: string;
+  /** address of the container that was last asked of the engine; the claim may still name the container before it */
+  address?: string | undefined;
+  /** volumes that the container before it was writing when it was stopped for this one (rule D16) */
+  inherited?: string[] | undefined;
+  /** the time from which the task may create volumes that a failed host may have (rule D23) */
+  createsAt?: Millis;
+  /** the time from which a late run of a scheduled job begins without its neighbours' rows (rule J7) */
+  beginsBy?: Millis;
+  /** what the task waits for at a gate that writes no reason into its claim */
+  awaited?: string | undefined;
+  /** the old container, which serves until the new one is healthy, as after a change of address */
+  replaces?: string | undefined;
+  /** when the phase times out; infinite if something else must happen first */
+  dueAt: Millis;
+  bidDelayMs: Millis;
+  /** true once the bid delay was repeated because its timer fired late (rule C6) */
+  rearmed: boolean;
+  startedAt: Millis;
+  reasons: ClaimReasons | null;
+  /** all hosts that could take the slot; `reasons` has only the best of them */
+  bidders?: HostId[];
+}
+
+/** The phases that may follow each phase. The engine may report a container, or its end, in any of them: `up` and `waiting` follow all. */
+const NEXT: Record<Phase, readonly Phase[]> = {
+  delaying: ['pulling', 'clearing'],
+  pulling: ['clearing'],
+  clearing: ['starting'],
+  starting: [],
+  up: ['pulling', 'clearing', 'awaiting'],
+  waiting: ['pulling', 'clearing', 'awaiting'],
+  awaiting: ['pulling', 'clearing', 'awaiting'],
+};
+
+/** Changes the phase of a task. Without `dueAt` the new phase ends only by an input. */
+export function setPhase(work: Work, phase: Phase, dueAt: Millis = Number.POSITIVE_INFINITY): void {
+  const isAllowed = phase === 'up' || phase === 'waiting' || NEXT[work.phase].includes(phase);
+  invariant(isAllowed, `${phase} may follow ${work.phase}`);
+  work.phase = phase;
+  work.dueAt = dueAt;
+}

@@ -1,0 +1,61 @@
+/** Reads and writes this host's own claims. */
+
+import type { Lines } from '../../base/reasons/older.ts';
+import { type Failed, MAX_TEXT } from '../../base/reasons/reason.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { type ClaimBody, MAX_DIGESTS } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import { entryOf } from '../../rows/records/table.ts';
+import { writeRow } from '../../rows/records/write.ts';
+import type { ClaimEntry } from './order.ts';
+
+/** A claim without the lines that earlier releases have stored. */
+export type Claim = Omit<ClaimBody, keyof Lines>;
+
+/** Hosts of 0.4 refuse a claim without `note`. */
+const NO_LINES: Lines = { note: '', failure: undefined, quarantine: undefined };
+
+export const ownClaim = (
+  state: State,
+  { slot, generation }: { slot: Slot; generation: Generation },
+): ClaimEntry | undefined => entryOf(state.table, 'claim', slot, generation, state.self);
+
+/** Writes the claim if anything in it has changed. */
+export function updateClaim(state: State, { row, body }: ClaimEntry, patch: Partial<Claim>): void {
+  const next = fitted({ ...body, ...patch });
+  if (sameValue(next, body)) return;
+  // These facts may become known later. That is no change of the task, so `since` stays.
+  const { imageId, digests, isChecked, isNotListening, placed, oomAt } = body;
+  const facts = { imageId, digests, isChecked, isNotListening, placed, oomAt };
+  const since = sameValue({ ...next, ...facts }, { ...body, ...facts }) ? body.since : state.wall;
+  writeClaim(state, row.id, row.group, { ...next, since });
+}
+
+export function writeClaim(state: State, slot: Slot, generation: Generation, claim: Claim): void {
+  writeRow(state, 'claim', slot, generation, { ...fitted(claim), ...NO_LINES });
+}
+
+/** Shortens texts and lists, which engines may report at any length. */
+function fitted<C extends Claim>(claim: C): C {
+  const { reason, lastFailure, crashLoop } = claim;
+  const within = (failed: Failed | undefined): Failed | undefined =>
+    failed && { ...failed, reason: shortened(failed.reason) };
+  return {
+    ...claim,
+    digests: claim.digests?.slice(0, MAX_DIGESTS),
+    reason: reason && shortened(reason),
+    lastFailure: within(lastFailure),
+    crashLoop: within(crashLoop),
+  };
+}
+
+const shortened = <R extends object>(reason: R): R =>
+  Object.fromEntries(
+    Object.entries(reason).map(([key, value]) => [
+      key,
+      typeof value === 'string' ? shorten(value, MAX_TEXT) : value,
+    ]),
+  ) as R;

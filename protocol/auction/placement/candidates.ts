@@ -1,0 +1,227 @@
+/**
+ * Describes hosts as candidates for tasks. Labels, capacity, ports and running tasks come from rows, loads
+ * from heartbeats.
+ */
+
+import type { Placement } from '../../base/contract/spec.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Load } from '../../base/load.ts';
+import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import {
+  availabilityOf,
+  hostBody,
+  hostName,
+  isDrained,
+  liveHosts,
+  loadOf,
+} from '../../membership/verdict/view.ts';
+import { whyUnreadable } from '../../model/objects/readers.ts';
+import { describeHost } from '../../model/services/constraints/describe.ts';
+import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../../model/services/read.ts';
+import { homesElsewhere } from '../../model/volumes/home.ts';
+import { lostVolumesOf } from '../../model/volumes/lost.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
+import { handsOver } from '../../model/volumes/unnamed.ts';
+import { RUN, takenPort } from '../../rows/records/claim.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { claimStatus, isLost } from '../claims/status.ts';
+import { failureText, reasonText } from '../claims/texts.ts';
+import type { Candidate, Item } from './constraints/filter.ts';
+import { quarantineIn } from './quarantine.ts';
+import { isWantedIn } from './rollout-rows.ts';
+import { taskName } from './task-name.ts';
+import { leaderElsewhere } from './together.ts';
+import { unnamedElsewhere } from './unnamed-home.ts';
+
+/** `isLeftOut`: claims whose tasks are about to leave their hosts. */
+export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
+  return liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
+}
+
+/** Describes this host alone, for a last check of its free capacity before it starts something (rule C16). */
+export const ownCandidate = (state: State): Candidate => candidateOf(state, state.self);
+
+/**
+ * Describes this host with only the claims that count now. A claim of an earlier boot is resumed only if the
+ * running tasks leave capacity for it. `isLeftOut`: claims of the task being placed, or claims that must make
+ * way for that task.
+ */
+export function ownCandidateNow(
+  state: State,
+  isLeftOut: (entry: ClaimEntry) => boolean = () => false,
+): Candidate {
+  const candidate = bareCandidate(state, state.self);
+  for (const entry of claimsOfHost(state, state.self)) {
+    if (!isLeftOut(entry) && takesRoom(state, entry) && claimStatus(state, entry).counts)
+      occupy(state, candidate, entry);
+  }
+  return candidate;
+}
+
+function candidateOf(state: State, host: HostId, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate {
+  const candidate = bareCandidate(state, host);
+  for (const entry of claimsOfHost(state, host)) {
+    if (entry.body.crashLoop) noteCrashLoop(state, candidate, entry);
+    if (takesRoom(state, entry) && !isLeftOut?.(entry)) occupy(state, candidate, entry);
+  }
+  return candidate;
+}
+
+function noteCrashLoop(state: State, candidate: Candidate, entry: ClaimEntry): void {
+  const failed = quarantineIn(state, entry);
+  if (failed) candidate.quarantine.set(slotService(entry.row.id), failureText(state, failed));
+}
+
+/**
+ * Returns true if a claim reserves capacity: from the moment when its host has won the slot until the task
+ * has finished.
+ */
+export const takesRoom = (state: State, entry: ClaimEntry): boolean =>
+  entry.body.run >= RUN.started && !entry.body.finished && !isLost(state, entry);
+
+/** Describes a host without its tasks. */
+export function bareCandidate(state: State, host: HostId): Candidate {
+  const { diskTightMille } = state.config.tunables;
+  const body = hostBody(state, host);
+  const load = loadOf(state, host);
+  const usage = (host === state.self ? sentLoad(state) : null) ?? load;
+  return {
+    ...describeHost(state, host),
+    lacks: body?.lacks ?? [],
+    drained: isDrained(state, host),
+    paused: availabilityOf(state, host) === 'pause',
+    engineUp: body !== undefined && body.engineKind !== 'none',
+    memoryBytes: body?.memoryBytes ?? 0,
+    nanoCpus: body?.nanoCpus ?? 0,
+    usedMemoryBytes: 0,
+    usedNanoCpus: 0,
+    ports: new Map(),
+    taskName: (slot) => taskName(state, slot),
+    dataElsewhere: (slot) => dataElsewhere(state, host, slot),
+    handsOver: (slot) => handsOver(state, slot, host),
+    filesMissing: (service) => {
+      const found = state.services.get(service);
+      return found ? whyUnreadable(state, found, host) : null;
+    },
+    leaderElsewhere: (slot) => leaderElsewhere(state, host, slot),
+    slots: new Set(),
+    roomOf: new Map(),
+    tasks: 0,
+    tasksOf: new Map(),
+    cpuMille: usage?.cpuMille ?? 0,
+    memoryMille: usage?.memoryMille ?? 0,
+    disk: load?.disk,
+    diskPressure: Math.max(0, ((load?.disk?.usedMille ?? 0) - diskTightMille) / (1000 - diskTightMille)),
+    quarantine: new Map(),
+    pauses: host === state.self ? pausesHere(state) : new Map(),
+  };
+}
+
+/**
+ * A host ranks itself by the load that it last sent. Otherwise other hosts would expect a different winner
+ * (rule C14).
+ */
+const sentLoad = (state: State): Load | null =>
+  liveHosts(state).length > 1 ? state.membership.sentLoad : null;
+
+function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
+  const { body } = entry;
+  reserve(candidate, {
+    slot: entry.row.id,
+    memoryBytes: body.memoryBytes,
+    nanoCpus: body.nanoCpus,
+    ports: portsOf(state, entry),
+  });
+}
+
+/**
+ * Adds a task to the load of a candidate: a task that the host has, or one that this evaluation places there.
+ */
+export function reserve(
+  candidate: Candidate,
+  item: Pick<Item, 'slot' | 'memoryBytes' | 'nanoCpus' | 'ports'>,
+): void {
+  const service = slotService(item.slot);
+  candidate.tasks += 1;
+  candidate.slots.add(item.slot);
+  const { memoryBytes = 0, nanoCpus = 0 } = candidate.roomOf.get(item.slot) ?? {};
+  candidate.roomOf.set(item.slot, {
+    memoryBytes: memoryBytes + item.memoryBytes,
+    nanoCpus: nanoCpus + item.nanoCpus,
+  });
+  candidate.tasksOf.set(service, (candidate.tasksOf.get(service) ?? 0) + 1);
+  candidate.usedMemoryBytes += item.memoryBytes;
+  candidate.usedNanoCpus += item.nanoCpus;
+  for (const port of item.ports) candidate.ports.set(port, [...(candidate.ports.get(port) ?? []), item.slot]);
+}
+
+/**
+ * Returns the host ports that a claim takes up. Before its container exists, these are the ports that the specification asks
+ * for.
+ */
+function portsOf(state: State, { row, body }: ClaimEntry): string[] {
+  const service = state.services.get(slotService(row.id));
+  if (body.container === null && service && isWantedIn(state, service, row.id, row.group))
+    return itemOf(service, row.id).ports;
+  return body.ports
+    .filter((port) => takenPort(port) > 0)
+    .map((port) => `${port.protocol}/${takenPort(port)}`);
+}
+
+export function itemOf(service: Service, slot: Slot): Item {
+  return {
+    slot,
+    service: service.id,
+    host: isGlobal(service.spec) ? slotIndex(slot) : null,
+    ...reservationsOf(service.spec.TaskTemplate),
+    ports: hostPortsOf(service.spec)
+      .filter((port) => (port.PublishedPort ?? 0) > 0)
+      .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),
+    endsFormer: replacementOf(service).isStopFirst,
+    constraints: service.constraints,
+    requirements: service.requirements,
+    ...preferencesOf(service.spec.TaskTemplate.Placement),
+  };
+}
+
+/** Reads `Placement` defensively, since a member may have stored any value in it. */
+const preferencesOf = (placement: Placement | undefined): Pick<Item, 'maxReplicas' | 'spreadOver'> => ({
+  maxReplicas: Number(placement?.MaxReplicas) || 0,
+  spreadOver: Array.isArray(placement?.Preferences)
+    ? placement.Preferences.flatMap((one) => String(Object(Object(one).Spread).SpreadDescriptor ?? []))
+    : [],
+});
+
+/**
+ * Returns the slots that this host does not take for now, after a failure here, with the reason. Failures of older versions
+ * do not count.
+ */
+function pausesHere(state: State): Map<Slot, string> {
+  const found = new Map<Slot, string>();
+  for (const [claim, failures] of state.local.failures) {
+    const { slot, generation } = splitClaimId(claim);
+    const service = state.services.get(slotService(slot));
+    if (state.now >= failures.retryAt || !service || !isWantedIn(state, service, slot, generation)) continue;
+    found.set(slot, `waits before it tries again: ${reasonText(state, failures.lastReason)}`);
+  }
+  return found;
+}
+
+/** Returns `its data is on h2`, or null if this host may run the slot. */
+export function dataElsewhere(
+  state: State,
+  host: HostId,
+  slot: Slot,
+  except: readonly string[] = [],
+): string | null {
+  const service = state.services.get(slotService(slot));
+  const [lost] = service ? lostVolumesOf(state, service, slot) : [];
+  if (lost !== undefined) return `no host has the files of ${lost}`;
+  const [home] = service ? homesElsewhere(state, service, slot, host, except) : [];
+  // A task whose named volumes move goes with them.
+  const other =
+    home ?? (service && except.length === 0 ? unnamedElsewhere(state, service, slot, host) : undefined);
+  return other === undefined ? null : `its data is on ${hostName(state, other)}`;
+}

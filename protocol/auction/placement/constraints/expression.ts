@@ -1,0 +1,37 @@
+/** Checks the constraints that a service names. `services/constraints` parses them. */
+import { type Expression, isMet, parseConstraint } from '../../../model/services/constraints/parse.ts';
+import type { Candidate, Filter, Item } from './filter.ts';
+
+export const expression: Filter = {
+  name: 'constraint',
+  refuse: (candidate, { constraints }) => unmetConstraint(candidate, constraints),
+};
+
+/** Returns the first constraint that the host does not meet, in words. */
+export function unmetConstraint(candidate: Candidate, constraints: readonly string[]): string | null {
+  for (const text of constraints) {
+    const parsed = parseConstraint(text);
+    if ('why' in parsed) return parsed.why;
+    if (!isMet(parsed, candidate)) return unmetText(parsed);
+  }
+  return null;
+}
+
+const unmetText = ({ operator, words }: Expression): string =>
+  `${operator === '==' ? 'without' : 'with'} ${words}`;
+
+/**
+ * Turns a reason for which `refuse` left out every host into one line, such as `no host has the label disk=ssd`. Returns
+ * undefined if the reason came from another filter. `isAll`: no host is away that might meet the constraint.
+ */
+export function unmetEverywhere(
+  { constraints }: Pick<Item, 'constraints'>,
+  reason: string,
+  isAll: boolean,
+): string | undefined {
+  const unmet = constraints
+    .map(parseConstraint)
+    .find((parsed) => !('why' in parsed) && unmetText(parsed) === reason);
+  if (!unmet || 'why' in unmet) return undefined;
+  return `${unmet.operator === '==' ? 'no' : 'every'} host ${isAll ? '' : 'that is alive '}has ${unmet.words}`;
+}

@@ -1,0 +1,91 @@
+/** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
+import type { Requirement } from '../../../base/engine.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { Disk } from '../../../base/load.ts';
+import type { Slot } from '../../../base/slot.ts';
+import type { Described } from '../../../model/services/constraints/parse.ts';
+
+/** A host by its published records, with the tasks that the present evaluation has already placed on it. */
+export interface Candidate extends Described {
+  /** requirements of services that the host lacks, according to its host record */
+  lacks: readonly Requirement[];
+  drained: boolean;
+  paused: boolean;
+  engineUp: boolean;
+  memoryBytes: number;
+  nanoCpus: number;
+  usedMemoryBytes: number;
+  usedNanoCpus: number;
+  /** slots that use each host port, by names such as `tcp/8080` */
+  ports: Map<string, Slot[]>;
+  /** name of a slot for people, used in reasons */
+  taskName(slot: Slot): string;
+  /** `its data is on h2`, or null if this host may run the slot */
+  dataElsewhere(slot: Slot): string | null;
+  /** true if the slot's old container on this host ends first, for its volumes without a name */
+  handsOver?(slot: Slot): boolean;
+  /** why the host cannot have the configs and secrets of this service, or null */
+  filesMissing(service: string): string | null;
+  /** why the slot has to run on another host, with its group of co-located tasks; or null */
+  leaderElsewhere(slot: Slot): string | null;
+  /** capacity that the host's tasks reserve, by slot */
+  roomOf: Map<Slot, { memoryBytes: number; nanoCpus: number }>;
+  /** slots of the host's tasks */
+  slots: Set<Slot>;
+  /** tasks that run or are about to start, in all and by service */
+  tasks: number;
+  tasksOf: Map<string, number>;
+  cpuMille: number;
+  memoryMille: number;
+  disk: Disk | undefined;
+  /** 0 if the disk has plenty of space, 1 if it has none */
+  diskPressure: number;
+  /** services in a crash loop on this host, with the reason (rule C17) */
+  quarantine: Map<string, string>;
+  /** slots that the host does not take for now after a failure, with the reason; each host knows only its own */
+  pauses: Map<Slot, string>;
+}
+
+/** How tasks with reservations are packed onto the hosts of this mesh (rule C44). */
+export interface Packing {
+  /** the share up to which the reservations of hosts are filled */
+  level: number;
+  /** the mean size of the hosts */
+  memoryBytes: number;
+  nanoCpus: number;
+}
+
+/** A task that needs a host. */
+export interface Item {
+  slot: Slot;
+  service: string;
+  /** the one host that a slot of a global service belongs to; null: any host may take it */
+  host: HostId | null;
+  memoryBytes: number;
+  nanoCpus: number;
+  /** absent: the emptiest host is best */
+  packing?: Packing;
+  /** fixed host ports, as `tcp/8080` */
+  ports: string[];
+  /** ids of the services that it keeps apart from (rule C46) */
+  kin?: { alike: readonly string[]; related: readonly string[]; fewestRelated?: number } | undefined;
+  /** tasks that must run on the same host as this task */
+  followers?: readonly Item[];
+  /** the host on which the followers run now */
+  near?: HostId | null;
+  /** constraint expressions as written, `node.labels.disk==ssd` */
+  constraints: readonly string[];
+  /** requirements for the host: files, devices, runtimes, platform */
+  requirements: readonly Requirement[];
+  /** an older container of the slot on the same host ends first, so its reservations are free by then */
+  endsFormer: boolean;
+  /** most tasks of the service on one host; 0: any number */
+  maxReplicas: number;
+  /** attributes of hosts over whose values the tasks are to be spread, the most important one first */
+  spreadOver: readonly string[];
+}
+
+export interface Filter {
+  name: string;
+  refuse(candidate: Candidate, item: Item): string | null;
+}

@@ -1,0 +1,37 @@
+import type { Requirement } from '../../../base/engine.ts';
+import { partsOfMount } from '../../../model/services/shared-folders.ts';
+import type { Filter, Item } from './filter.ts';
+
+/** Refuses a host that lacks a file, device, runtime or processor which the task needs. */
+export const requirements: Filter = {
+  name: 'things',
+  refuse: ({ lacks }, { requirements: needed }) => {
+    const missing = needed.find((requirement) => lacks.includes(requirement));
+    return missing === undefined ? null : refusalOf(missing);
+  },
+};
+
+const refusalOf = (requirement: Requirement): string =>
+  `has no ${inWords(requirement).replace(/^(the|an?) /, '')}`;
+
+function inWords(requirement: Requirement): string {
+  const at = requirement.indexOf(':');
+  const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
+  if (kind === 'path') return name;
+  if (kind === 'mount') return `the mounted shared folder ${partsOfMount(name).path}`;
+  if (kind === 'gpu') return 'a GPU';
+  return kind === 'platform' ? `a processor for ${name}` : `the ${kind} ${name}`;
+}
+
+/**
+ * Turns the reason for which `refuse` left out every host into one line, such as `no host has /dev/ttyUSB0`.
+ * `isAll`: no host is away that might meet the requirement.
+ */
+export function missingEverywhere(
+  { requirements: needed }: Pick<Item, 'requirements'>,
+  reason: string,
+  isAll: boolean,
+): string | undefined {
+  const missing = needed.find((requirement) => reason === refusalOf(requirement));
+  return missing && `no host ${isAll ? '' : 'that is alive '}has ${inWords(missing)}`;
+}

@@ -1,0 +1,50 @@
+/** Finds replicas whose host does not meet their constraints, and says whether they move (rule C47). */
+
+import type { State } from '../../base/state.ts';
+import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { hasVolumes } from '../../model/volumes/of-slot.ts';
+import { unnamedFor } from '../../model/volumes/unnamed.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { bareCandidate, candidatesOf, itemOf } from './candidates.ts';
+import { unmetConstraint } from './constraints/expression.ts';
+import { firstRefusal } from './constraints/index.ts';
+import { isOneOff } from './one-off.ts';
+import { viewSlot } from './slots.ts';
+
+interface MisplacedTask {
+  claim: ClaimEntry;
+  /** the constraint, such as `without the label tier=web` */
+  unmet: string;
+  /** why the task stays; null: it moves */
+  stays: string | null;
+}
+
+export const constraintsOf = ({ spec }: Service): readonly string[] =>
+  isGlobal(spec) ? [] : (spec.TaskTemplate.Placement?.Constraints ?? []);
+
+/** Lists the misplaced tasks of a service, in the order in which they move. */
+export function misplacedTasks(state: State, service: Service): MisplacedTask[] {
+  const constraints = constraintsOf(service);
+  if (constraints.length === 0) return [];
+  return service.slots.flatMap((slot) => {
+    const { holder, leaving } = viewSlot(state, service, slot);
+    const claim = leaving.find(({ body }) => body.placed === 'leaves') ?? holder;
+    if (!claim || claim.body.finished) return [];
+    const unmet = unmetConstraint(bareCandidate(state, claim.row.origin), constraints);
+    const isUnderWay = holder !== undefined && holder !== claim;
+    return unmet === null ? [] : { claim, unmet, stays: isUnderWay ? null : whyStays(state, service, claim) };
+  });
+}
+
+function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {
+  const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+  if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
+  if (hasVolumes(service) || unnamedFor(state, row.id).length > 0) return 'its data is there';
+  if (state.groups.has(row.id)) return 'it lives with the task of another service';
+  if (body.placed === undefined) return 'its host did not suit before the upgrade either';
+  const item = itemOf(service, row.id);
+  const isTaken = candidatesOf(state).some(
+    (host) => firstRefusal({ ...host, pauses: new Map() }, item) === null,
+  );
+  return isTaken ? null : 'no other host fits';
+}

@@ -1,0 +1,180 @@
+/**
+ * Decides which hosts bid for which slots. Every host places the open slots one after the other, each on the
+ * host that suits it best, and uses only published records for that. If each host ranked itself by what it
+ * alone knows, all could expect somebody else to win, and nobody would bid. If many hosts can take a slot,
+ * only some of them bid (rule C7).
+ */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { slotsWith } from '../../model/services/groups.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { candidatesOf, itemOf, reserve } from './candidates.ts';
+import type { Candidate, Item } from './constraints/filter.ts';
+import { firstRefusal } from './constraints/index.ts';
+import { kinOf, withKin } from './kin.ts';
+import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
+import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
+import { othersOn, spreadFactors } from './spread.ts';
+import { hostOfOthers } from './together.ts';
+
+/** The winner's claim keeps the parts of this many scores. */
+const EXPLAINED_BIDS = 3;
+
+export interface Nomination {
+  slot: Slot;
+  item: Item;
+  /** this host is to bid */
+  bid: boolean;
+  /** this host's score, lowered by the slots that this evaluation has already placed on it */
+  score: number;
+  /** scores of all hosts that can take the slot, best first; if this host bids, the first ones have their parts */
+  ranking: { host: HostId; score: number; parts?: Record<string, number> }[];
+  /** the host that wins by the published records; null: no host can take the slot */
+  expected: HostId | null;
+  /** this host has more tasks of the service than the expected one, so it would spoil the spread */
+  wouldCrowd: boolean;
+  /** only one host can take the slot, so no bid delay is needed */
+  alone: boolean;
+  refused: { host: string; filter: string; reason: string }[];
+  loads: Record<string, [cpuMille: number, tasks: number]>;
+}
+
+/** `isBrief`: rankings, refusals and loads need to be complete only for slots that this host may bid for. */
+export function nominate(
+  state: State,
+  service: Service,
+  slots: Slot[],
+  factor: (slot: Slot) => number,
+  isBrief = false,
+): Nomination[] {
+  const candidates = candidatesOf(state);
+  reserveExpected(state, candidates, new Set(slots));
+  const { allBidUpTo, rankBidders, hashBidders } = state.config.tunables;
+  const byHost = Map.groupBy(candidates, ({ host }) => host);
+  const field = isBrief && !isGlobal(service.spec) ? createField(candidates) : null;
+  const kin = kinOf(state, service);
+  return slots.map((slot) => {
+    // A slot of a global service belongs to one host.
+    const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
+    const item = withKin(itemAmong(state, possible, service, slot), kin, possible);
+    const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
+    const few = field && shortlist(field, item, bidders);
+    const isOfOthers = few?.every(({ host }) => host !== state.self);
+    return nominateSlot(state, few && isOfOthers ? few : possible, item, factor(slot));
+  });
+}
+
+/** Places one slot among these hosts, and adds it to the load of the winner. The refusals are complete only without a winner. */
+export function nominateAmong(
+  state: State,
+  candidates: Candidate[],
+  service: Service,
+  slot: Slot,
+): Nomination {
+  const item = withKin(itemAmong(state, candidates, service, slot), kinOf(state, service), candidates);
+  // One slot shares its scores with no other, so the slots of the hosts need not be listed.
+  const field = createField(candidates, new Set([slot]));
+  return nominateSlot(state, shortlist(field, item, 1) ?? candidates, item, 1);
+}
+
+function itemAmong(state: State, candidates: readonly Candidate[], service: Service, slot: Slot): Item {
+  const item = withFollowers(state, itemOf(service, slot));
+  if (hasReservations(item)) item.packing = packingOf(candidates);
+  return item;
+}
+
+/** Adds the co-located tasks that must run on the same host as this task. */
+function withFollowers(state: State, item: Item): Item {
+  const [leader, ...others] = slotsWith(state, item.slot);
+  if (others.length === 0 || leader !== item.slot) return item;
+  const followers = others.flatMap((slot) => {
+    const service = state.services.get(slotService(slot));
+    return service ? itemOf(service, slot) : [];
+  });
+  return { ...item, followers, near: hostOfOthers(state, item.slot) };
+}
+
+function nominateSlot(state: State, candidates: Candidate[], item: Item, factor: number): Nomination {
+  const { takers, refused } = takersOf(candidates, item);
+  const factors = spreadFactors(candidates, takers, item);
+  const hashOf = hashOfSlot(item);
+  const eligible = takers.map((candidate) => ({
+    candidate,
+    score: Math.round(scoreOf(candidate, item) * (factors.get(candidate) ?? 1)),
+    hash: hashOf(candidate.host),
+  }));
+  eligible.sort(byRank);
+  const own = eligible.find((entry) => entry.candidate.host === state.self);
+  const bid = own !== undefined && isNominated(state, eligible, own, factor);
+  const loads = Object.fromEntries(
+    eligible.map(({ candidate: c }): [string, [number, number]] => [c.host, [c.cpuMille, c.tasks]]),
+  );
+  const ranking = eligible.map(({ candidate, score }, at) =>
+    bid && at < EXPLAINED_BIDS
+      ? { host: candidate.host, score, parts: shownParts(candidate, item) }
+      : { host: candidate.host, score },
+  );
+  const winner = eligible[0]?.candidate;
+  const wouldCrowd =
+    own !== undefined && winner !== undefined && othersOn(own.candidate, item) > othersOn(winner, item);
+  if (winner) reserve(winner, item);
+  const expected = winner?.host ?? null;
+  return {
+    slot: item.slot,
+    item,
+    bid,
+    score: own?.score ?? 0,
+    ranking,
+    expected,
+    wouldCrowd,
+    alone: eligible.length === 1,
+    refused,
+    loads,
+  };
+}
+
+/**
+ * Returns the hosts that can take a task, and why each other host cannot. A host where the service is in a
+ * crash loop is left out as long as any other host can take the task (rule C17).
+ */
+export function takersOf(
+  candidates: Candidate[],
+  item: Item,
+): { takers: Candidate[]; refused: Nomination['refused'] } {
+  const refused: Nomination['refused'] = [];
+  const able = candidates.filter((candidate) => {
+    const refusal = firstRefusal(candidate, item);
+    if (refusal) refused.push({ host: candidate.host, ...refusal });
+    return refusal === null;
+  });
+  const takers = able.filter(({ quarantine }) => !quarantine.has(item.service));
+  if (takers.length === 0) return { takers: able, refused };
+  for (const { host, quarantine } of able) {
+    const reason = quarantine.get(item.service);
+    if (reason !== undefined) refused.push({ host, filter: 'quarantine', reason });
+  }
+  return { takers, refused };
+}
+
+/** Returns true if this host is among the hosts that may bid: the best ones, and some chosen by hash (rule C7). */
+function isNominated<E extends { hash: number }>(state: State, ranked: E[], own: E, factor: number): boolean {
+  const { allBidUpTo, rankBidders, hashBidders } = state.config.tunables;
+  if (ranked.length <= allBidUpTo) return true;
+  const byHash = [...ranked].sort((a, b) => b.hash - a.hash);
+  return ranked.indexOf(own) < rankBidders * factor || byHash.indexOf(own) < hashBidders * factor;
+}
+
+/**
+ * Counts all other open slots as load of the hosts that are expected to win them (rule C7). If each host
+ * counted only its own, it would take the other hosts for idle.
+ */
+function reserveExpected(state: State, candidates: Candidate[], slots: ReadonlySet<Slot>): void {
+  const byHost = new Map(candidates.map((candidate) => [candidate.host, candidate]));
+  for (const [slot, { expected }] of state.openSlots) {
+    const candidate = expected === null || slots.has(slot) ? undefined : byHost.get(expected);
+    const service = state.services.get(slotService(slot));
+    if (candidate && service) reserve(candidate, itemOf(service, slot));
+  }
+}

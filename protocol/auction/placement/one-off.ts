@@ -1,0 +1,36 @@
+/**
+ * One-off commands (`shoal run`). A command begins only once, whatever happens to its host, since it may be a
+ * migration. If its container could not even start, each other host tries once (rule D13).
+ */
+
+import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isJob, type Service } from '../../model/services/read.ts';
+import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+
+export const isOneOff = ({ spec }: Pick<Service, 'spec'>): boolean =>
+  spec.Labels?.[ONE_OFF_LABEL] !== undefined;
+
+/** Returns true if the command has begun on any host. Even if that host is lost, a part of the work may be done. */
+export const hasBegun = (state: State, service: Service, slot: Slot): boolean =>
+  isOneOff(service) &&
+  entriesOf(state.table, 'claim', slot).some(
+    ({ body }) => body.run >= RUN.started || (body.run === RUN.released && body.container !== null),
+  );
+
+/**
+ * Returns true if this task of a job is running. A drained host lets it finish, since a replacement would
+ * repeat the work.
+ */
+export const isAtWork = ({ spec }: Service, { run, finished, container }: ClaimBody): boolean =>
+  isJob(spec) && run >= RUN.started && !finished && container !== null;
+
+/** Returns true if `host` has tried the command and could not start it. */
+export const hasTried = (state: State, slot: Slot, host: HostId): boolean =>
+  entriesOf(state.table, 'claim', slot).some(
+    ({ row, body }) =>
+      row.origin === host && body.run === RUN.released && body.reason?.kind === 'left-to-others',
+  );

@@ -1,0 +1,114 @@
+/**
+ * The start order: a service first starts once the services in its `dependsOn` run, are healthy or have
+ * finished (rule C25). `standings` keeps the state of each dependency by name, and is updated when its claims
+ * change. So a waiting service costs nothing in between.
+ */
+
+import type { Condition, Dependency } from '../../base/contract/services.ts';
+import type { ReasonOf } from '../../base/reasons/reason.ts';
+import type { Slot } from '../../base/slot.ts';
+import { lookAgainAt, type State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import type { Service } from '../../model/services/read.ts';
+import { type ClaimBody, ranTerm } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+
+/** The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it is under way. */
+export type Standing = Record<Condition | 'hasFailed' | 'isUpdating', boolean>;
+
+export interface Order {
+  /** by the name of a dependency: the ids of the services that wait for it when they start */
+  dependants: Map<string, Set<string>>;
+  /** the state of each dependency, by name; absent if this host has never known that service */
+  standings: Map<string, Standing>;
+  /** ids of the services whose next release may wait, each with what it waited for at the last look; undefined: not looked at yet */
+  releases: Map<string, ReasonOf<'waits-for'> | null | undefined>;
+}
+
+export const createOrder = (): Order => ({
+  dependants: new Map(),
+  standings: new Map(),
+  releases: new Map(),
+});
+
+/** The services of one deploy have all arrived after this time, unless some were removed. */
+const ARRIVAL_MS: Millis = 60_000;
+
+/**
+ * Returns the dependency that keeps a new task of this service from starting, or null. Services of one deploy
+ * may arrive one after the other, so a new service also waits for a dependency that does not exist yet.
+ */
+function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | null {
+  // The former release of a dependency may meet its condition, but the first tasks need the new one (rule C27).
+  const [first] = service.next && !service.next.spec ? service.next.awaits : [];
+  const seen = state.order.releases.get(service.id);
+  if (first && seen !== null && !hasRun(state, service, service.generation)) return seen ?? waitFor(first);
+  const missing = service.dependsOn.find((one) => one.required && !state.order.standings.has(one.service));
+  const leftMs = Math.min(ARRIVAL_MS, service.createdAt + ARRIVAL_MS - state.wall);
+  if (!missing || leftMs <= 0) return awaitedByKnown(state, service);
+  lookAgainAt(state, service.id, state.now + leftMs);
+  return { ...waitFor(missing), isMissing: true };
+}
+
+/**
+ * Like `awaitedByNew`, for a task that ran before its host lost power. Does not wait for services that were
+ * removed since.
+ */
+export function awaitedByKnown(state: State, service: Service): ReasonOf<'waits-for'> | null {
+  // The dependencies are on their way to a release that these tasks do not belong to (rule C27).
+  if (service.next?.spec) return null;
+  const unmet = service.dependsOn.find((one) => {
+    const standing = state.order.standings.get(one.service);
+    if (!standing || standing[one.condition] || (!one.required && standing.hasFailed)) return false;
+    // A job that runs again, or fails in a later release, keeps no version waiting that has run before.
+    return (
+      one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation, true)
+    );
+  });
+  return unmet ? waitFor(unmet) : null;
+}
+
+/** Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one count. `orStopped`: stopped ones count too. */
+export const hasRun = (
+  { table }: State,
+  service: Service,
+  generation?: Generation,
+  orStopped = false,
+): boolean =>
+  entriesOfService(table, service.id).some(
+    ({ row, body }) =>
+      row.kind === 'claim' &&
+      (generation === undefined || row.group === generation || service.alike.includes(row.group)) &&
+      (!isOfNoRun(body as ClaimBody) || (orStopped && isOfStoppedRun(body as ClaimBody))),
+  );
+
+const isOfStoppedRun = (body: ClaimBody): boolean => ranTerm(body) >= 0 && body.reason?.kind === 'stopped';
+
+const isOfNoRun = (body: ClaimBody): boolean =>
+  ranTerm(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
+
+export const waitFor = ({
+  service,
+  condition,
+}: Pick<Dependency, 'service' | 'condition'>): ReasonOf<'waits-for'> => ({
+  kind: 'waits-for',
+  service,
+  condition,
+});
+
+/**
+ * Returns true if the task has not run before, as far as this host knows. The replacement of a lost or failed
+ * task never waits. A task whose host was not heard since this agent started counts as new: both hosts have
+ * probably lost power together.
+ */
+const isNewTask = (state: State, slot: Slot): boolean =>
+  entriesOf(state.table, 'claim', slot).every(
+    ({ row, body }) =>
+      isOfNoRun(body) ||
+      (row.origin !== state.self && (state.membership.peers.get(row.origin)?.heardAt ?? null) === null),
+  );
+
+/** Returns the dependency that keeps hosts from bidding for this slot, or null. */
+export const awaitedInSlot = (state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null =>
+  service.dependsOn.length > 0 && isNewTask(state, slot) ? awaitedByNew(state, service) : null;

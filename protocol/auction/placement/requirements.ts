@@ -1,0 +1,56 @@
+/**
+ * Finds out which host requirements of services this host lacks: files, devices, runtimes, processors. Other
+ * hosts read the result in the host record, so a task goes at once to a host that meets its requirements
+ * (rule C30).
+ */
+import type { EngineEvent, Requirement } from '../../base/engine.ts';
+import { emit, type State } from '../../base/state.ts';
+import { publishHost } from '../../membership/verdict/self.ts';
+import type { Service } from '../../model/services/read.ts';
+
+/** Returns whether this host has all that the service needs; null: its engine has not answered yet. */
+export function meetsRequirements(state: State, { requirements }: Service): boolean | null {
+  const { known, asked } = state.local.requirements;
+  const unknown = requirements.filter((requirement) => !known.has(requirement));
+  const unasked = unknown.filter((requirement) => !asked.has(requirement));
+  look(state, unasked);
+  return unknown.length > 0 ? null : requirements.every((requirement) => known.get(requirement));
+}
+
+function look(state: State, requirements: Requirement[]): void {
+  if (requirements.length === 0) return;
+  for (const requirement of requirements) state.local.requirements.asked.add(requirement);
+  emit(state, { kind: 'engine', op: { op: 'look', requirements } });
+}
+
+export function onLooked(
+  state: State,
+  { requirements, missing }: Extract<EngineEvent, { event: 'looked' }>,
+): void {
+  const { known, asked } = state.local.requirements;
+  for (const requirement of requirements) {
+    asked.delete(requirement);
+    const isHere = !missing.includes(requirement);
+    if (known.get(requirement) === isHere) continue;
+    known.set(requirement, isHere);
+    // Services that waited for this answer may count as idle.
+    state.atRest.clear();
+    state.dirty.all = true;
+  }
+  publishHost(state);
+}
+
+/**
+ * Checks the requirements again, since devices get plugged in and files get copied. Forgets requirements that
+ * no service has any more.
+ */
+export function lookAgain(state: State): void {
+  const { local, now } = state;
+  const { known, asked } = local.requirements;
+  if (now < local.requirements.lookAt || known.size === 0 || asked.size > 0) return;
+  local.requirements.lookAt = now + state.config.tunables.lookAgainMs;
+  const wanted = new Set([...state.services.values()].flatMap(({ requirements }) => requirements));
+  for (const requirement of known.keys()) if (!wanted.has(requirement)) known.delete(requirement);
+  publishHost(state);
+  look(state, [...wanted]);
+}

@@ -1,0 +1,42 @@
+/** Connects to the container of a rival before this host gives way to it (rule C10). One attempt at a time is under way. */
+
+import type { ProbeOutcome } from '../../base/input.ts';
+import { splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { connect } from '../../membership/verdict/probe.ts';
+import { addressOf } from '../../membership/verdict/view.ts';
+import { isFlat } from '../../model/leases.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+
+type Port = ClaimBody['ports'][number];
+
+/**
+ * Tries the published port, and on the overlay network also the container's own address. One answer is
+ * enough, since firewalls between hosts may let only one of the two through.
+ */
+export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string, port: Port): void {
+  const { origin: host } = rival.row;
+  const { address } = rival.body;
+  const at = addressOf(state, host);
+  const asked = [...state.membership.probes.values()].some(
+    (probe) => probe.about === 'rival' && probe.claim === claim,
+  );
+  if (!at || asked) return;
+  const { confirmMs } = state.config.tunables;
+  const target = { about: 'rival', host, claim } as const;
+  connect(state, { address: at.address, port: port.published }, confirmMs, target);
+  if (isFlat(state, host, address)) connect(state, { address, port: port.target }, confirmMs, target);
+}
+
+export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome): void {
+  const { reached } = state.local;
+  reached.set(claim, outcome === 'open' || reached.get(claim) === true);
+  if (outcome === 'open') state.dirty.slots.add(splitClaimId(claim).slot);
+}
+
+/** Forgets which rivals were reached; called at intervals. A host that has not given way by then connects once more. */
+export function retryRivals(state: State): void {
+  for (const name of state.local.reached.keys()) state.dirty.slots.add(splitClaimId(name).slot);
+  state.local.reached.clear();
+}

@@ -1,0 +1,28 @@
+/** The volumes of stopped services. No container keeps Docker from pruning them, and no start would miss them (rule C50). */
+
+import type { State } from '../../base/state.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import { holdersOf, homeOf } from '../../model/volumes/home.ts';
+import { isOnEachHost } from '../../model/volumes/known.ts';
+import { volumesOf } from '../../model/volumes/of-slot.ts';
+import { unnamedOf } from '../../model/volumes/unnamed.ts';
+import { specifiedSlots } from './slots.ts';
+
+/** Lists the volumes and folders that the tasks of a service get at their next start, with or without a name. */
+export function dataOf(state: State, service: Service): string[] {
+  const names = specifiedSlots(state, service).flatMap((slot) => [
+    ...volumesOf(state, service, slot).map(({ name }) => name),
+    ...unnamedOf(state, slot).flatMap(({ volume, isFormer }) => (isFormer ? [] : volume)),
+  ]);
+  return [...new Set(names)];
+}
+
+/** Lists the data of stopped services that this host should have. */
+export function stoppedDataHere(state: State): string[] {
+  const names = [...state.services.values()].filter(isAtStop).flatMap((one) => dataOf(state, one));
+  return [...new Set(names)].filter(
+    (name) =>
+      holdersOf(state, name).includes(state.self) &&
+      (homeOf(state, name) === state.self || isOnEachHost(state, name)),
+  );
+}

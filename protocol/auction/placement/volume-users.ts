@@ -1,0 +1,66 @@
+/** Finds the tasks that go to another host with a volume, and asks whether that host could run them. */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { slotsWith } from '../../model/services/groups.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { homeOf } from '../../model/volumes/home.ts';
+import { foldersReadBy, usersOf, volumesOf } from '../../model/volumes/of-slot.ts';
+import { bareCandidate, candidatesOf, itemOf, reserve } from './candidates.ts';
+import type { Candidate } from './constraints/filter.ts';
+import { firstRefusal } from './constraints/index.ts';
+import { publishedClaim, specifiedSlots } from './slots.ts';
+
+export interface VolumeUser {
+  service: Service;
+  slot: Slot;
+  names: string[];
+}
+
+/** Returns the tasks that use this volume, and all tasks that share volumes or a host with them, directly or not. */
+export function usersWith(state: State, volume: string): VolumeUser[] {
+  const found = new Map<Slot, VolumeUser>();
+  const names = new Set([volume]);
+  const add = (slot: Slot): void => {
+    const service = state.services.get(slotService(slot));
+    if (!service) return;
+    const own = volumesOf(state, service, slot).map((each) => each.name);
+    found.set(slot, { service, slot, names: [...own, ...foldersReadBy(state, service)] });
+    for (const other of own) names.add(other);
+  };
+  // The loop also visits names that are added meanwhile.
+  for (const name of names)
+    for (const service of usersOf(state, name))
+      for (const slot of specifiedSlots(state, service))
+        if (volumesOf(state, service, slot).some((each) => each.name === name))
+          for (const one of slotsWith(state, slot)) add(one);
+  return [...found.values()];
+}
+
+/** Asks the placement filters whether the host could run all these tasks at once, if it had the volumes (rule D21). */
+export function whyNoRoom(state: State, host: HostId, users: readonly VolumeUser[]): string | null {
+  const isMoved = (slot: Slot): boolean => users.some((user) => user.slot === slot);
+  const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
+  const candidate: Candidate = {
+    ...(found ?? bareCandidate(state, host)),
+    // The named volumes all move, and a volume without a name does not hold its task against them (rule D19).
+    dataElsewhere: () => null,
+    leaderElsewhere: () => null,
+  };
+  // The tasks of an earlier move may not have claimed their place yet.
+  for (const service of state.services.values())
+    for (const slot of isGlobal(service.spec) ? [] : service.slots) {
+      const isBound = volumesOf(state, service, slot).some(({ name }) => homeOf(state, name) === host);
+      if (isBound && !candidate.slots.has(slot) && !publishedClaim(state, slot)?.body.finished)
+        reserve(candidate, itemOf(service, slot));
+    }
+  for (const { service, slot } of users.filter((user) => !isGlobal(user.service.spec))) {
+    const item = itemOf(service, slot);
+    const refusal = firstRefusal(candidate, item);
+    if (refusal) return `${service.name} cannot run on ${hostName(state, host)}: ${refusal.reason}`;
+    reserve(candidate, item);
+  }
+  return null;
+}

@@ -1,0 +1,176 @@
+/** Has the agent install, set aside and delete data, and records the results. */
+
+import type { HeldCopy, StandbyAction } from '../../base/contract/standby.ts';
+import type { Event } from '../../base/input.ts';
+import { hash32 } from '../../base/random.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import { emit, log, type State } from '../../base/state.ts';
+import { hlcWall } from '../../base/time.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { asideName, noteAside, recordedTakeovers } from '../../model/volumes/aside.ts';
+import {
+  homeOf,
+  isSuperseded,
+  lastTakeover,
+  noteGone,
+  ownCopy,
+  writeCopy,
+} from '../../model/volumes/home.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
+import { copyHostnames } from '../../model/volumes/hostnames.ts';
+import { volumesOf } from '../../model/volumes/of-slot.ts';
+import { formerOwner, mustInstall } from '../../model/volumes/takeover.ts';
+import type { Aside } from '../../rows/records/copy.ts';
+import { fateOf, noteHeld } from './keeper.ts';
+import { hasFirstLease } from './lease.ts';
+import { setOf, sourceOf } from './sets.ts';
+
+const RETRY_MS = 5_000;
+/** An action may have to finish a large journal first. */
+const TIMEOUT_MS = 10 * 60_000;
+
+/** The volumes of one takeover have one stamp, and the action of each needs an id of its own. */
+const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
+
+const volumeOfAction = (action: StandbyAction): string => (action.do === 'follow' ? '' : action.volume);
+
+/** True unless the last action of this volume has just failed. */
+export const mayTry = ({ now, standbys }: State, volume: string): boolean =>
+  now - (standbys.failures.get(volume)?.at ?? Number.NEGATIVE_INFINITY) >= RETRY_MS;
+
+export function beginAction(state: State, action: StandbyAction): void {
+  // The row comes first. Otherwise a crash after the rename would leave a volume that no command shows.
+  if ('as' in action) noteAside(state, action.as, describe(state, action));
+  const token = state.nextToken++;
+  state.standbys.actions.set(token, action);
+  emit(state, { kind: 'duty', type: 'standby', action, timeoutMs: TIMEOUT_MS, token });
+}
+
+/** Returns the action that is due for a volume on this host. */
+export function actionFor(state: State, volume: string): StandbyAction | null {
+  const takeover = lastTakeover(state, volume);
+  const aside = (): string => {
+    const { takeover: stamp, at } = formerData(state, volume);
+    return asideName(
+      state,
+      volume,
+      stamp === undefined ? at : hlcWall(stamp),
+      (other) => other?.takeover === stamp && other?.kind !== 'restore',
+    );
+  };
+  if (mustInstall(state, volume)) {
+    const { awaitsLease, fromAside } = latestHome(state.table, volume) ?? {};
+    if (awaitsLease && !hasFirstLease(state, volume)) return null;
+    const mounted = setOf(state, volume).users.flatMap(({ service, slot }) =>
+      volumesOf(state, service, slot),
+    );
+    const labels = mounted.find(({ name }) => name === volume)?.how.labels;
+    const id = takeover + saltOf(volume);
+    return {
+      do: 'install',
+      id,
+      volume,
+      aside: aside(),
+      ...(labels && { labels }),
+      ...(fromAside && { from: fromAside }),
+    };
+  }
+  // The data stays in its place until the standby is installed, so that `volume use` can still go back to it.
+  const isReplaced = sourceOf(state, volume) !== null || homeOf(state, volume) === null;
+  if (isSuperseded(state, volume, state.self) && isReplaced && !isMounted(state, volume))
+    return { do: 'set-aside', volume, as: aside() };
+  const held = state.standbys.held?.get(volume);
+  const fate = held && fateOf(state, held);
+  if (fate === 'keep')
+    return {
+      do: 'keep',
+      volume,
+      as: asideName(state, volume, held?.takenAt ?? 0, (other) => (other?.kind ?? 'standby') === 'standby'),
+    };
+  return fate ? { do: 'discard', volume } : null;
+}
+
+/** True if a container of a task with this volume runs here, or is about to. */
+function isMounted(state: State, volume: string): boolean {
+  const { containers, work } = state.local;
+  const slots = [
+    ...[...containers.values()].flatMap((seen) =>
+      seen.state === 'running' ? splitClaimId(seen.claim).slot : [],
+    ),
+    ...[...work.values()].flatMap(({ phase, slot }) => (phase === 'starting' ? slot : [])),
+  ];
+  return slots.some((slot) => {
+    const service = state.services.get(slotService(slot));
+    return service !== undefined && volumesOf(state, service, slot).some(({ name }) => name === volume);
+  });
+}
+
+/** Describes this host's copy from before the last takeover. `writtenAt`: the last change of its files. */
+function formerData(state: State, of: string, writtenAt = 0): Aside {
+  const since = ownCopy(state, of)?.takeover ?? 0;
+  const taken = recordedTakeovers(state)
+    .filter(({ volume, fromId, stamp }) => volume === of && fromId === state.self && stamp > since)
+    .toSorted((a, b) => b.stamp - a.stamp)[0];
+  if (!taken && formerOwner(state, of) !== state.self)
+    return {
+      of,
+      kind: 'copy',
+      at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastTakeover(state, of))),
+    };
+  // After a loss of power the times of files may lack the last seconds.
+  const at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
+  return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastTakeover(state, of) };
+}
+
+function describe(state: State, action: Exclude<StandbyAction, { do: 'follow' }>, writtenAt?: number): Aside {
+  const of = action.volume;
+  return action.do === 'keep'
+    ? { of, kind: 'standby', at: state.standbys.held?.get(of)?.takenAt ?? 0 }
+    : formerData(state, of, writtenAt);
+}
+
+function tellAside(state: State, as: string, aside: Aside): void {
+  noteAside(state, as, aside);
+  happened(state, { kind: 'volume.set-aside', detail: aside.of, cause: `it is now the volume ${as}` });
+}
+
+export function onActionEnded(state: State, { token, outcome }: Extract<Event, { kind: 'duty' }>): void {
+  const { standbys } = state;
+  const action = standbys.actions.get(token);
+  if (!action) return;
+  const volume = volumeOfAction(action);
+  standbys.actions.delete(token);
+  state.dirty.works = true;
+  if (outcome.ok) {
+    standbys.failures.delete(volume);
+    return finish(state, action, outcome.result);
+  }
+  if (standbys.failures.get(volume)?.error !== outcome.error)
+    log(state, 'warn', 'work on a standby copy has failed', {
+      job: action.do,
+      volume,
+      error: outcome.error,
+    });
+  standbys.failures.set(volume, { error: outcome.error, at: state.now });
+  // The action may have rested on an old list of the copies.
+  standbys.sends = null;
+}
+
+function finish(state: State, action: StandbyAction, result: unknown): void {
+  if (action.do === 'follow') return noteHeld(state, result as HeldCopy[]);
+  const { volume } = action;
+  const { isKept, writtenAt } = (result ?? {}) as { isKept?: boolean; writtenAt?: number };
+  const aside = describe(state, action, writtenAt);
+  if (action.do === 'install') {
+    if (isKept) tellAside(state, action.aside, aside);
+    writeCopy(state, volume, action.id - saltOf(volume));
+    if (action.from) copyHostnames(state, action.from, volume);
+    if (action.from) return void noteGone(state, action.from);
+  } else if (action.do === 'keep') tellAside(state, action.as, aside);
+  else if (action.do === 'set-aside') {
+    if (isKept) tellAside(state, action.as, aside);
+    else noteGone(state, action.as);
+    return void noteGone(state, volume);
+  }
+  state.standbys.held?.delete(volume);
+}

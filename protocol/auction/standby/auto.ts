@@ -1,0 +1,92 @@
+/** Decides when this host takes over by itself, for `failover: auto` and `fenced` (rules F7, F8). */
+
+import type { StandbySettings } from '../../base/contract/standby.ts';
+import { timeWord } from '../../base/formats/auto-update.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Command } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
+import { hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { isFailure } from '../../model/services/find.ts';
+import { homeOf } from '../../model/volumes/home.ts';
+import { planOf, standbysOf } from '../../model/volumes/standbys.ts';
+import { MAX_WHY } from '../../rows/records/standby.ts';
+import { seesImages } from './images.ts';
+import { isClear } from './lease.ts';
+import { setsOf } from './sets.ts';
+import { setsInSamePause } from './together.ts';
+
+/** After a longer gap between two looks, this host's verdicts may be old. */
+const STANDSTILL_MS = 5_000;
+/** Each keeper leaves this time to the one with the next younger copy. */
+const TURN_MS = 5_000;
+
+/** Checks and executes a command like an operator's. */
+export type CarryOut = (state: State, command: Extract<Command, { command: 'takeOver' }>) => unknown;
+
+const isMajority = (state: State, hosts: readonly HostId[]): boolean =>
+  2 * hosts.length > presentHosts(state).length;
+
+/** Call this at each look. */
+export function watchMajority(state: State): void {
+  const { majority } = state.standbys;
+  const isBroken = state.now - majority.lookedAt > STANDSTILL_MS;
+  majority.lookedAt = state.now;
+  if (!isMajority(state, liveHosts(state))) majority.since = null;
+  else if (isBroken || majority.since === null) majority.since = state.now;
+}
+
+/** Takes over each set whose conditions hold, and notes why the others wait. */
+export function failOver(state: State, carryOut: CarryOut): void {
+  const { held, refusals } = state.standbys;
+  const isOrphan = (volume: string): boolean =>
+    hostState(state, homeOf(state, volume) ?? state.self) === 'failed';
+  const orphans = [...(held?.keys() ?? [])].filter(isOrphan);
+  refusals.clear();
+  for (const { volumes, settings } of setsOf(state, orphans)) {
+    // The takeover of one set may have taken others along.
+    const volume = volumes.find((one) => orphans.includes(one) && isOrphan(one));
+    if (volume === undefined || !settings?.isAuto) continue;
+    // The other sets of the same pause go along, so the conditions must hold for each of them.
+    const along = setsInSamePause(state, volume).flatMap(
+      (set) => set.volumes.find((one) => orphans.includes(one)) ?? [],
+    );
+    const [early = null] = along.flatMap((one) => whyNotYet(state, one, settings) ?? []);
+    const result = early ?? carryOut(state, { command: 'takeOver', volume, host: state.self, isAuto: true });
+    const why = early ?? (isFailure(result) ? result.message : null);
+    if (why !== null) for (const one of volumes) refusals.set(one, shorten(why, MAX_WHY));
+  }
+}
+
+function whyNotYet(
+  state: State,
+  volume: string,
+  { afterMs, maxAgeMs, isFenced }: StandbySettings,
+): string | null {
+  const { now, self, membership, standbys } = state;
+  const owner = homeOf(state, volume) ?? self;
+  const here = hostName(state, self);
+  if (state.identity.role !== 'operator') return `${here} is a worker`;
+  const suspension = refuseWhileTooOld(state, 'automatic failover is suspended');
+  if (suspension) return suspension.message;
+  const alive = liveHosts(state).filter((host) => hostState(state, host) === 'alive');
+  const { since } = standbys.majority;
+  if (since === null || !isMajority(state, alive)) return `${here} does not hear a majority of the hosts`;
+  const ranked = standbysOf(state, volume).filter(({ host }) => liveHosts(state).includes(host));
+  const turn = ranked.findIndex(({ host }) => host === self);
+  if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
+    return `the copy is older than max_age (${timeWord(maxAgeMs)})`;
+  const fault = ranked[turn]?.fault;
+  if (fault !== undefined) return fault;
+  const failedMs = now - Math.max(since, membership.peers.get(owner)?.stateSince ?? now);
+  if (failedMs < afterMs + turn * TURN_MS)
+    return `${hostName(state, owner)} has not been failed for ${timeWord(afterMs)} yet`;
+  const { fence } = planOf(state, volume) ?? {};
+  if (isFenced && !fence?.heirs.includes(self))
+    return `${hostName(state, owner)} has not promised to freeze its tasks, and may still write`;
+  // An owner that has not heard of a change of `failover` still counts on its lease.
+  if (fence?.heirs.includes(self) && !isClear(state, volume))
+    return `the lease of ${hostName(state, owner)} may still run`;
+  return seesImages(state, volume) ? null : `${here} looks at the images`;
+}

@@ -1,0 +1,104 @@
+/** Chooses the hosts that keep the standbys of a set of volumes (rule F2). */
+
+import type { StandbySettings } from '../../base/contract/standby.ts';
+import type { HostId } from '../../base/identity.ts';
+import { hash32 } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import { hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { standbysOf } from '../../model/volumes/standbys.ts';
+import { bareCandidate, itemOf } from '../placement/candidates.ts';
+import { expression } from '../placement/constraints/expression.ts';
+import { files } from '../placement/constraints/files.ts';
+import { requirements } from '../placement/constraints/requirements.ts';
+import { whyNoRoom } from '../placement/volume-users.ts';
+import type { VolumeSet } from './sets.ts';
+
+/** A keeper that is away is not replaced at once, since a new one needs all data while a reboot is soon over. */
+const AWAY_MS = 60_000;
+/** Most hosts whose reasons one line names. */
+const MAX_REASONS = 3;
+
+/** Returns why the tasks could never run on this host, or null. */
+export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
+  const candidate = bareCandidate(state, host);
+  const refusals = users.flatMap(({ service, slot }) =>
+    [expression, requirements, files].flatMap((one) => one.refuse(candidate, itemOf(service, slot)) ?? []),
+  );
+  return refusals[0] ?? null;
+}
+
+/** Returns why the host is no good keeper at present, or null. `isKeeper`: it was chosen before. */
+function whyNotNow(state: State, host: HostId, isKeeper: boolean): string | null {
+  const { drained, paused, engineUp, disk } = bareCandidate(state, host);
+  if (drained) return 'drained';
+  if (paused && !isKeeper) return 'paused';
+  if (disk?.isFull) return 'its disk is full';
+  const isLive = liveHosts(state).includes(host);
+  if (isLive && engineUp) return null;
+  const { peers, engineGone, startedAt } = state.membership;
+  const since = (isLive ? engineGone.get(host) : peers.get(host)?.stateSince) ?? startedAt;
+  if (isKeeper && state.now - since < AWAY_MS) return null;
+  return isLive ? 'its container engine does not answer' : hostState(state, host);
+}
+
+const othersThan = (state: State, owner: HostId): HostId[] =>
+  presentHosts(state).filter((host) => host !== owner);
+
+/** Returns the keepers, sorted. `before`: the present ones, which stay unless a better host can replace them. */
+export function chooseKeepers(
+  state: State,
+  set: VolumeSet,
+  { copies, isAuto }: StandbySettings,
+  owner: HostId,
+  before: readonly HostId[],
+): HostId[] {
+  const isFit = (host: HostId): boolean => whyUnfit(state, set, host) === null;
+  const isReady = (host: HostId): boolean => whyNotNow(state, host, before.includes(host)) === null;
+  const canDecide = (host: HostId): boolean => !isAuto || isOperator(state, host);
+  const others = othersThan(state, owner);
+  const staying = before.filter((host) => others.includes(host) && isFit(host));
+  if (staying.length === copies && staying.every((host) => isReady(host) && canDecide(host))) return staying;
+  const able = others.filter((host) => staying.includes(host) || (isReady(host) && isFit(host)));
+  if (able.length <= copies) return able;
+  const [first = ''] = set.volumes;
+  const holders = standbysOf(state, first).map(({ host }) => host);
+  const wishes = [
+    isReady,
+    canDecide,
+    (host: HostId) => before.includes(host),
+    (host: HostId) => holders.includes(host),
+    (host: HostId) => whyNoRoom(state, host, set.users) === null,
+  ];
+  // Each wish outweighs all later ones, and the hash spreads the sets over equal hosts.
+  const weigh = (host: HostId): number =>
+    wishes.reduce((sum, wish) => 2 * sum + Number(wish(host)), 0) + hash32(`${first}^${host}`) / 2 ** 32;
+  const ranked = able.map((host) => ({ host, weight: weigh(host) })).sort((a, b) => b.weight - a.weight);
+  return ranked
+    .slice(0, copies)
+    .map(({ host }) => host)
+    .sort();
+}
+
+/** Says why there are fewer keepers than copies. Null: there are enough. */
+export function whyTooFew(
+  state: State,
+  set: VolumeSet,
+  { copies }: StandbySettings,
+  owner: HostId,
+  keepers: readonly HostId[],
+): string | null {
+  if (keepers.length >= copies) return null;
+  const reasons = othersThan(state, owner)
+    .filter((host) => !keepers.includes(host))
+    .flatMap((host) => {
+      const why = whyUnfit(state, set, host) ?? whyNotNow(state, host, false);
+      return why === null ? [] : `${hostName(state, host)}: ${why}`;
+    })
+    .slice(0, MAX_REASONS);
+  const what =
+    keepers.length === 0
+      ? 'no host can keep a standby'
+      : `only ${keepers.length} of ${copies} standbys have a host`;
+  return `${what}: ${reasons.join('; ') || 'add a host to the mesh'}`;
+}

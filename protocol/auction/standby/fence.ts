@@ -1,0 +1,220 @@
+/**
+ * Freezes the tasks of a volume with `failover: fenced` while this host has no lease on it (rule F8).
+ * This needs no write, so it also works on a read-only host.
+ */
+import type { ObservedContainer } from '../../base/engine.ts';
+import type { HostId } from '../../base/identity.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import { emit, type State } from '../../base/state.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { hasTooOldHost } from '../../membership/verdict/level.ts';
+import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { homeOf, homeSince, isSuperseded } from '../../model/volumes/home.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
+import { volumesOf } from '../../model/volumes/of-slot.ts';
+import { planOf, standbyRow } from '../../model/volumes/standbys.ts';
+import { mustInstall } from '../../model/volumes/takeover.ts';
+import type { StandbyPlan } from '../../rows/records/standby.ts';
+import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
+import { setOf } from './sets.ts';
+import { volumesWithRows } from './write.ts';
+
+/** A freeze is repeated after this time, since somebody may have run `docker unpause`. */
+const REFREEZE_MS = 5_000;
+
+const ownFence = (state: State, volume: string) => standbyRow(state, volume, state.self)?.plan?.fence;
+
+/**
+ * Returns the hosts that have or will get a standby, and could find a majority without this host.
+ * A host with too old a version grants no leases. While the mesh has one, there are no heirs and nothing freezes (rule K6).
+ */
+function possibleHeirs(state: State, volume: string): HostId[] {
+  const hosts = presentHosts(state);
+  if (hosts.length < 3 || hasTooOldHost(state)) return [];
+  return hosts.filter((host) => {
+    const { held = null, accepts = null } = standbyRow(state, volume, host) ?? {};
+    const isKeeper = held !== null || accepts !== null;
+    return host !== state.self && isKeeper && isOperator(state, host);
+  });
+}
+
+/** True if an operator has chosen this host since the fence was written. That choice rewrites the row of the home. */
+function isChosenAnew(state: State, volume: string): boolean {
+  const since = homeSince(state, volume);
+  const fencedSince = ownFence(state, volume)?.home ?? since;
+  return fencedSince !== since;
+}
+
+function nextHeirs(state: State, volume: string, isChosen: boolean): HostId[] {
+  const possible = possibleHeirs(state, volume);
+  if (hasLease(state, volume, possible)) return possible;
+  return isChosen ? [] : heirsOf(state, volume);
+}
+
+/**
+ * Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that
+ * the change itself never freezes or thaws a task. The exception is an operator who chooses this host: the fences
+ * then have no heirs until there is a lease again.
+ */
+export function fencesFor(
+  state: State,
+  volumes: readonly string[],
+  isWanted: boolean,
+): StandbyPlan['fence'][] {
+  const isChosen = volumes.some((volume) => isChosenAnew(state, volume));
+  return volumes.map((volume) => {
+    const mayChange = isChosen || hasLease(state, volume);
+    if (!mayChange) return ownFence(state, volume);
+    if (!isWanted) return undefined;
+    return { heirs: nextHeirs(state, volume, isChosen), home: homeSince(state, volume) };
+  });
+}
+
+function volumesIn(state: State, { claim }: ObservedContainer): string[] {
+  const { slot } = splitClaimId(claim);
+  const service = state.services.get(slotService(slot));
+  return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
+}
+
+/** True if another host has taken over a fenced volume from this one. */
+const isGivenUp = (state: State, volume: string): boolean =>
+  isSuperseded(state, volume, state.self) && setOf(state, volume).settings?.isFenced === true;
+
+/** A new agent does not remember what the last one froze, so a paused container with a fenced volume counts too. */
+export function isFrozen(state: State, container: ObservedContainer): boolean {
+  if (state.standbys.leases.frozen.has(container.name)) return true;
+  if (!container.isPaused) return false;
+  return volumesIn(state, container).some((volume) => ownFence(state, volume) || isGivenUp(state, volume));
+}
+
+/** Returns why the tasks with these volumes must not run, or null. */
+export function whyNoLease(state: State, volumes: readonly string[]): string | null {
+  const volume = volumes.find((one) => !hasLease(state, one));
+  if (volume === undefined) return null;
+  const heirs = heirsOf(state, volume).map((host) => hostName(state, host));
+  const use = `\`shoal volume use ${volume} ${hostWord(state, state.self)}\``;
+  return `${hostName(state, state.self)} has no lease on ${volume}, since it reaches neither a majority nor ${heirs.join(' and ')}, which may take over: if the others are off, ${use} lets it go on`;
+}
+
+export const whyFrozen = (state: State, container: ObservedContainer): string =>
+  `is frozen: ${whyNoLease(state, volumesIn(state, container)) ?? 'another host has taken its data over'}`;
+
+/** Warns an operator who chooses the owner of a fenced volume while other hosts could take over. */
+export function choiceWarning(state: State, volume: string, host: HostId): string[] {
+  const away = planOf(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
+  if (homeOf(state, volume) !== host || away.length === 0) return [];
+  const here = hostName(state, host);
+  const there = away.map((one) => hostName(state, one)).join(' or ');
+  return [
+    `${here} now runs the tasks without a lease. If ${there} is only cut off and takes over, both write, and the writes on ${here} are set aside when the hosts meet`,
+  ];
+}
+
+/** True if this host is an heir of a failed owner, or has taken the volume over and waits for its first lease. */
+function wantsFirstLease(state: State, volume: string): boolean {
+  const isHeir = planOf(state, volume)?.fence?.heirs.includes(state.self);
+  const owner = homeOf(state, volume) ?? state.self;
+  if (isHeir && hostState(state, owner) === 'failed') return true;
+  return mustInstall(state, volume) && Boolean(latestHome(state.table, volume)?.awaitsLease);
+}
+
+function requestLeases(state: State): void {
+  const owned = new Map<string, HostId[]>();
+  const wanted: string[] = [];
+  for (const volume of volumesWithRows(state)) {
+    if (wantsFirstLease(state, volume)) wanted.push(volume);
+    else if (ownFence(state, volume))
+      owned.set(volume, [...heirsOf(state, volume), ...possibleHeirs(state, volume)]);
+  }
+  askForLeases(state, owned, wanted);
+}
+
+function forgetStoppedContainers({ local, standbys }: State): void {
+  if (!local.hasInventory) return;
+  const { frozen } = standbys.leases;
+  for (const name of frozen.keys()) {
+    if (local.containers.get(name)?.state !== 'running') frozen.delete(name);
+  }
+}
+
+/** Whether one container may run, and what it did until now. */
+interface Decision {
+  volumes: string[];
+  wasFrozen: boolean;
+  mayRun: boolean;
+}
+
+/** Only a real lease thaws a task, whereas a running task gets the benefit of the doubt after a restart of the agent. */
+function decide(state: State, container: ObservedContainer): Decision {
+  const volumes = volumesIn(state, container);
+  const wasFrozen = isFrozen(state, container);
+  const mayRun = wasFrozen ? mayThaw(state, volumes) : mayKeepRunning(state, volumes);
+  return { volumes, wasFrozen, mayRun };
+}
+
+function mayThaw(state: State, volumes: readonly string[]): boolean {
+  // A task whose service was removed has no volumes any more. It stays frozen until it is killed.
+  if (volumes.length === 0) return false;
+  return volumes.every((volume) => homeOf(state, volume) === state.self && hasLease(state, volume));
+}
+
+const mayKeepRunning = (state: State, volumes: readonly string[]): boolean =>
+  volumes.every((volume) => mayGoOn(state, volume) && !isGivenUp(state, volume));
+
+/** Notes until when the task could write. A takeover reports that time as the end of the lost writes (rule F10). */
+function noteLastRun(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
+  const { ranUntil } = state.standbys.leases;
+  for (const volume of volumes) {
+    const mayLoseWrites = !wasFrozen && (!mayRun || isSuperseded(state, volume, state.self));
+    if (mayLoseWrites) ranUntil.set(volume, state.wall);
+    else if (mayRun) ranUntil.delete(volume);
+  }
+}
+
+/** True if the engine must be told now: to thaw the container, to freeze it, or to freeze it again. */
+function mustTellEngine(state: State, name: string, { wasFrozen, mayRun }: Decision): boolean {
+  if (mayRun) return wasFrozen;
+  const frozenAt = state.standbys.leases.frozen.get(name);
+  if (frozenAt === undefined) return true;
+  return state.local.engine !== null && state.now - frozenAt >= REFREEZE_MS;
+}
+
+function pauseOrResume(state: State, name: string, { mayRun }: Decision): void {
+  const { frozen } = state.standbys.leases;
+  if (mayRun) frozen.delete(name);
+  else frozen.set(name, state.now);
+  emit(state, { kind: 'engine', op: { op: 'fence', name, isFrozen: !mayRun } });
+}
+
+/** Docker reports a paused container as unhealthy. If we believed that, the task would be replaced at the thaw. */
+function rewriteHealth(container: ObservedContainer): void {
+  if (container.isPaused && container.health === 'unhealthy') container.health = 'healthy';
+  delete container.isPaused;
+}
+
+/** A repeated freeze writes no event. */
+function writeEvent(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
+  const detail = volumes.join(', ');
+  if (wasFrozen && mayRun) happened(state, { kind: 'volume.thawed', detail });
+  if (!wasFrozen && !mayRun) happened(state, { kind: 'volume.frozen', detail });
+}
+
+/** Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at each look. */
+export function keepFences(state: State): ObservedContainer[] {
+  if (!state.table.kinds.get('standby')?.size) return [];
+  requestLeases(state);
+  forgetStoppedContainers(state);
+  const changed: ObservedContainer[] = [];
+  for (const container of state.local.containers.values()) {
+    if (container.state !== 'running') continue;
+    const decision = decide(state, container);
+    noteLastRun(state, decision);
+    if (!mustTellEngine(state, container.name, decision)) continue;
+    pauseOrResume(state, container.name, decision);
+    rewriteHealth(container);
+    writeEvent(state, decision);
+    changed.push(container);
+  }
+  return changed;
+}

@@ -1,0 +1,102 @@
+/** Describes the standbys of a volume for operators. */
+
+import type { StandbyInfo } from '../../base/contract/standby.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { isOut } from '../../model/volumes/advice.ts';
+import {
+  isLostHost,
+  type KnownStandby,
+  planOf,
+  standbyRow,
+  standbysOf,
+} from '../../model/volumes/standbys.ts';
+import type { StandbyPlan } from '../../rows/records/standby.ts';
+import { whyTooFew } from './choose.ts';
+import { ageOf } from './keeper.ts';
+import { allAskedVolumes, lateMs, setsOf, sourceOf, type VolumeSet } from './sets.ts';
+import { allCopiedWith } from './together.ts';
+import { volumesWithRows } from './write.ts';
+
+type Copy = StandbyInfo['copies'][number];
+
+/** A new plan has three intervals for its first copies, but only this time if something is known to keep them away. */
+const HINDERED_MS = 60_000;
+
+/** Lists the volumes that are to have standbys, or still have one. */
+export function volumesWithStandby(state: State): string[] {
+  const asked = setsOf(state, allAskedVolumes(state)).flatMap(({ volumes }) => volumes);
+  const held = volumesWithRows(state).filter((volume) => standbysOf(state, volume).length > 0);
+  return [...new Set([...asked, ...held])].sort();
+}
+
+/** Null: the volume has no standby, and is not to have one. */
+export function standbyOf(state: State, volume: string): StandbyInfo | null {
+  const held = standbysOf(state, volume);
+  if (held.length === 0 && allAskedVolumes(state).length === 0) return null;
+  const set = allCopiedWith(state, volume);
+  const settings = set.volumes.includes(volume) ? set.settings : null;
+  if (!settings && held.length === 0) return null;
+  const plan = planOf(state, volume);
+  const keepers = (plan?.keepers ?? []).filter((host) => !isOut(state, host));
+  const hosts = new Set([...keepers, ...held.map(({ host }) => host)]);
+  const copies = [...hosts].map((host) =>
+    copyInfo(
+      state,
+      volume,
+      host,
+      keepers.includes(host),
+      held.find((one) => one.host === host),
+    ),
+  );
+  const owner = sourceOf(state, volume)?.host;
+  const isHeard = owner !== undefined && !isLostHost(state, owner) && hostState(state, owner) !== 'unknown';
+  const about = { settings, volumes: set.volumes, copies };
+  if (!settings || !isHeard) return { ...about, isLate: false, why: null };
+  const why = whyBehind(state, set, owner, plan);
+  const graceMs = Math.min(lateMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
+  const isDue = plan !== null && Math.abs(state.wall - plan.since) >= graceMs;
+  const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
+  const unready = isLate
+    ? keepers.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
+    : undefined;
+  const ofKeeper = unready && `${hostName(state, unready)} takes no copies: the log of its agent says why`;
+  return { ...about, isLate, why: why ?? ofKeeper ?? null };
+}
+
+function copyInfo(
+  state: State,
+  volume: string,
+  host: HostId,
+  isKeeper: boolean,
+  held: KnownStandby | undefined,
+): Copy {
+  const fault = held?.fault ?? null;
+  const about = { host: hostName(state, host), hostId: host, state: hostState(state, host), fault };
+  if (!held) return { ...about, stage: 'first', takenAt: null, lostMs: null };
+  const stage = !isKeeper
+    ? 'former'
+    : held.isCurrent && liveHosts(state).includes(host)
+      ? 'current'
+      : 'behind';
+  if (!held.isCurrent) return { ...about, stage, takenAt: held.takenAt, lostMs: held.lostMs };
+  const own = host === state.self ? state.standbys.held?.get(volume) : undefined;
+  return {
+    ...about,
+    stage,
+    takenAt: own?.takenAt ?? null,
+    lostMs: own ? Math.ceil(ageOf(state, own)) : held.lostMs,
+  };
+}
+
+function whyBehind(state: State, set: VolumeSet, owner: HostId, plan: StandbyPlan | null): string | null {
+  const name = hostName(state, owner);
+  if (!liveHosts(state).includes(owner))
+    return `${name} is ${hostState(state, owner)}, so it makes no copies`;
+  if (!plan || !set.settings) return null;
+  const away = plan.keepers.find((host) => !liveHosts(state).includes(host));
+  if (away !== undefined)
+    return `${hostName(state, away)}, which keeps a standby, is ${hostState(state, away)}`;
+  return plan.error ?? whyTooFew(state, set, set.settings, owner, plan.keepers);
+}

@@ -1,0 +1,128 @@
+/**
+ * Decides which volume sets of a stack are copied in one pause, so that a database and its uploads fail over to the
+ * same point in time (rule F9).
+ */
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { hostName, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { homeOf } from '../../model/volumes/home.ts';
+import { planOf } from '../../model/volumes/standbys.ts';
+import { whyUnfit } from './choose.ts';
+import { askedVolumes, setOf, setsOf, type VolumeSet } from './sets.ts';
+
+/** The first volume of a set stands for all of them, since they share a host. */
+const firstVolume = (set: VolumeSet): string => set.volumes[0] ?? '';
+
+const ownerOf = (state: State, set: VolumeSet): HostId | null => homeOf(state, firstVolume(set));
+
+const imageOf = ({ users }: VolumeSet) => users[0]?.service.spec.TaskTemplate.ContainerSpec.Image;
+
+/** Returns the stack to which all users of the set belong, or null if there is no such stack. */
+function soleStack({ users }: VolumeSet): string | null {
+  const stacks = new Set(users.map(({ service }) => service.stack));
+  const [stack = null] = stacks;
+  return stacks.size === 1 ? stack : null;
+}
+
+/** Lists the sets for which a stack asks for copies, without those that it shares with other services. */
+function copiedInStack(state: State, stack: string): VolumeSet[] {
+  const services = [...state.services.values()].filter((service) => service.stack === stack);
+  const volumes = services.flatMap((service) => askedVolumes(state, service)).sort();
+  return setsOf(state, volumes).filter((set) => soleStack(set) === stack);
+}
+
+/** Makes one set out of several that have equal settings. */
+export const mergeSets = (sets: readonly VolumeSet[]): VolumeSet => ({
+  users: sets.flatMap(({ users }) => users),
+  volumes: sets.flatMap(({ volumes }) => volumes).sort(),
+  fixed: sets.flatMap(({ fixed }) => fixed).sort(),
+  settings: sets[0]?.settings ?? null,
+});
+
+/** Counts how many of the copies that a set asks for these hosts could keep. */
+function possibleCopies(state: State, set: VolumeSet, hosts: readonly HostId[]): number {
+  const wanted = set.settings?.copies ?? 0;
+  const suitable = hosts.filter((host) => whyUnfit(state, set, host) === null);
+  return Math.min(wanted, suitable.length);
+}
+
+/** Returns why sets with the same owner and equal settings cannot share a pause, or null if they can. */
+function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
+  const volumes = sets.flatMap((set) => set.volumes);
+  const wasPauseTooLong = volumes.some((volume) => planOf(state, volume)?.isApart);
+  if (wasPauseTooLong)
+    return 'their joint pause would be too long: `shoal host volumes` or `max_pause` makes it fit';
+  const owner = ownerOf(state, sets[0]!);
+  const otherHosts = presentHosts(state).filter((host) => host !== owner);
+  const copiesTogether = possibleCopies(state, mergeSets(sets), otherHosts);
+  const wouldLoseCopies = sets.some((set) => possibleCopies(state, set, otherHosts) !== copiesTogether);
+  return wouldLoseCopies ? 'no other host meets the constraints of all their services' : null;
+}
+
+const hasOwnerAndSettings = (
+  state: State,
+  set: VolumeSet,
+  owner: HostId | null,
+  settings: VolumeSet['settings'],
+): boolean => ownerOf(state, set) === owner && sameValue(set.settings, settings);
+
+/** Returns the volume's own set, followed by the other sets that are copied in the same pause. */
+export function setsInSamePause(state: State, volume: string): [VolumeSet, ...VolumeSet[]] {
+  const own = setOf(state, volume);
+  const isCopied = own.settings !== null && own.volumes.includes(volume);
+  const stack = isCopied ? soleStack(own) : null;
+  if (stack === null) return [own];
+  const owner = ownerOf(state, own);
+  const others = copiedInStack(state, stack).filter((set) => !set.volumes.includes(volume));
+  const partners = others.filter((set) => hasOwnerAndSettings(state, set, owner, own.settings));
+  if (partners.length === 0) return [own];
+  const canSharePause = whyApart(state, [own, ...partners]) === null;
+  return canSharePause ? [own, ...partners] : [own];
+}
+
+/** Returns everything that is copied in the same pause as this volume, as one set. */
+export const allCopiedWith = (state: State, volume: string): VolumeSet =>
+  mergeSets(setsInSamePause(state, volume));
+
+/** Says why `other` is not copied in the same pause as `first`, and how to change that. Both must have an owner. */
+function explainSeparation(
+  state: State,
+  first: VolumeSet,
+  other: VolumeSet,
+  setsOfStack: readonly VolumeSet[],
+): string | null {
+  const owner = ownerOf(state, first)!;
+  const otherOwner = ownerOf(state, other)!;
+  const isSameOwner = otherOwner === owner;
+  const move = `\`shoal volume move ${firstVolume(other)} --to ${hostWord(state, owner)}\``;
+  if (!sameValue(other.settings, first.settings)) {
+    const advice = isSameOwner ? 'make them equal' : `make them equal, and run ${move}`;
+    return `their settings differ: ${advice}`;
+  }
+  if (!isSameOwner)
+    return `they lie on ${hostName(state, owner)} and ${hostName(state, otherOwner)}: ${move} gives them one`;
+  const alike = setsOfStack.filter((set) => hasOwnerAndSettings(state, set, owner, other.settings));
+  return whyApart(state, alike);
+}
+
+/** Warns of the volumes of a stack that would fail over to different points in time. */
+export function momentNotes(state: State, stack: string | null): { volumes: string[]; text: string }[] {
+  if (stack === null) return [];
+  const sets = copiedInStack(state, stack);
+  const [first, ...others] = sets;
+  if (!first || !ownerOf(state, first)) return [];
+  const volume = firstVolume(first);
+  const inSamePause = allCopiedWith(state, volume).volumes;
+  return others.flatMap((set) => {
+    const other = firstVolume(set);
+    if (ownerOf(state, set) === null || inSamePause.includes(other)) return [];
+    // Tasks with the same image are replicas or members of a quorum, which are meant to be apart.
+    if (imageOf(set) === imageOf(first)) return [];
+    const why = explainSeparation(state, first, set, sets);
+    return {
+      volumes: [volume, other],
+      text: `${volume} and ${other} take over from different moments, since ${why}`,
+    };
+  });
+}

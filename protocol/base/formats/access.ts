@@ -1,0 +1,72 @@
+/** Reads the labels `shoal.access` and `shoal.proxy-options`. */
+import type { ServiceSpec } from '../contract/spec.ts';
+import { hint } from '../text/nearest.ts';
+import { FILE_NAME } from './files.ts';
+import { ACCESS_LABEL, LOCK_LABEL } from './labels.ts';
+
+/** The word that takes a rule away. */
+export const PUBLIC = 'public';
+
+export interface Lock {
+  rule: string;
+  /** the paths that stay open; `/hooks/*` stands for all below `/hooks/` */
+  except: string[];
+}
+
+/** One part of an open path. It has no `..`, `;`, `%` or `\`, which applications read in different ways. */
+export const SEGMENT = String.raw`/\.?[\w~@+=-]+(?:\.[\w~@+=-]+)*`;
+const OPEN_PATH = new RegExp(String.raw`^(?=.{1,200}$)(?:/|(?:${SEGMENT})+(?:/\*?)?)$`);
+
+const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
+
+export function readLock(text: string): Lock | { why: string } {
+  const [rule = '', ...rest] = wordsOf(text);
+  if (!FILE_NAME.test(rule) || (rest.length > 0 && (rest[0] !== 'except' || rule === PUBLIC)))
+    return { why: `write the name of a rule, as in 'staff' or 'staff, except /api/health', or '${PUBLIC}'` };
+  const except = rest.filter((word) => word !== 'except');
+  const wrong = except.find((path) => !OPEN_PATH.test(path));
+  if (wrong === undefined) return { rule, except };
+  return {
+    why: `'${wrong.slice(0, 100)}': write a path such as /api/health or /hooks/*, of letters, digits and . _ ~ @ + = -`,
+  };
+}
+
+export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string): string | undefined =>
+  Labels?.[key] ?? TaskTemplate.ContainerSpec.Labels?.[key];
+
+export const unlessPublic = (text: string | undefined): string | undefined =>
+  wordsOf(text ?? '').join() === PUBLIC ? undefined : text;
+
+/** Releases before 0.4 have stored `shoal.access` like any other label, so that one counts too. */
+export const lockText = (spec: ServiceSpec): string | undefined =>
+  spec.Labels?.[LOCK_LABEL] ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
+
+/** A text that cannot be read stands for a rule that is missing. */
+export function lockOf(spec: ServiceSpec): Lock | undefined {
+  const text = lockText(spec);
+  const lock = text === undefined ? undefined : readLock(text);
+  return lock && 'why' in lock ? { rule: '?', except: [] } : lock;
+}
+
+export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task'] as const;
+export type ProxyOption = (typeof PROXY_OPTIONS)[number];
+
+/** `route`: name and path, in lower case; undefined: all routes of the service */
+export const readOptions = (text = ''): { option: string; route: string | undefined }[] =>
+  wordsOf(text.toLowerCase()).map((word) => {
+    const [option = '', route] = word.split(/=(.*)/);
+    return { option, route };
+  });
+
+export function optionsFault(text: string | undefined): string | null {
+  const wrong = readOptions(text).find(({ option }) => !PROXY_OPTIONS.some((one) => one === option))?.option;
+  if (wrong === undefined) return null;
+  return `'${wrong.slice(0, 100)}' is none of ${PROXY_OPTIONS.join(', ')}${hint(wrong, PROXY_OPTIONS)}`;
+}
+
+export const accessOf = (spec: ServiceSpec | undefined): string | undefined =>
+  spec && writtenLabel(spec, ACCESS_LABEL);
+
+/** Lists the keys of a service's labels and of its containers' labels. */
+export const labelKeysOf = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
+  Object.keys({ ...Labels, ...TaskTemplate.ContainerSpec.Labels });

@@ -1,0 +1,211 @@
+/** Everything that can happen to the core. `now` is monotonic, `wall` is Unix time, both in milliseconds. */
+
+import type { Edit } from '../control/commands/deploy/edit-service.ts';
+import type { InviteOrder } from '../control/commands/objects/invites.ts';
+import type { GuestChange } from '../control/commands/services/guests.ts';
+import type { Outcome } from '../control/duties/duty.ts';
+import type { HeartbeatReport } from '../membership/heartbeat/types.ts';
+import type { Happening } from '../membership/verdict/happened.ts';
+import type { Content } from '../model/objects/files/content.ts';
+import type { Handover } from '../model/volumes/compose-project.ts';
+import type { VolumeFindings } from '../model/volumes/search.ts';
+import type { RequestCount } from '../network/domains/requests.ts';
+import type { HostNetwork } from '../network/overlay/state.ts';
+import type { Hostnames } from '../rows/records/hostname.ts';
+import type { Availability } from '../rows/records/node.ts';
+import type { Role } from '../rows/trust/certificate.ts';
+import type { AgentStart } from '../views/events/start.ts';
+import type { PlatformFindings } from '../views/queries/platforms.ts';
+import type { TagFindings } from '../views/queries/tags.ts';
+import type { SwarmFileKind } from '../views/swarm/files.ts';
+import type { NodeSpec } from '../views/swarm/nodes.ts';
+import type { NetworkInput } from './contract/backup.ts';
+import type { FileKind } from './contract/files.ts';
+import type { User } from './contract/rights.ts';
+import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
+import type { HeldCopy } from './contract/standby.ts';
+import type { NewUser } from './contract/users.ts';
+import type { EngineEvent } from './engine.ts';
+import type { Route } from './formats/route.ts';
+import type { HostId } from './identity.ts';
+import type { DataDisk, DiskSpace } from './load.ts';
+import type { Message } from './message.ts';
+import type { Slot } from './slot.ts';
+import type { Millis } from './time.ts';
+
+export type RequestId = number;
+export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
+
+/** A command of an operator. The answer is a `reply` effect with the same request id. `caller`: the name that events give. `user` limits the command (rule A7). */
+export type Command = Order & { caller?: string | null; user?: User | undefined };
+
+/**
+ * `tags`: the digests that registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts
+ * have the volumes that it needs (see volumes/search.ts). `monitorMs`: how long new tasks are watched (rule C28).
+ */
+type Order =
+  /**
+   * `prune`: removes the stack's other services; `exact`: also resets settings that no compose file can
+   * express, for a restore
+   */
+  | {
+      command: 'deploy';
+      stack: string | null;
+      services: ServiceSpec[];
+      prune?: boolean;
+      exact?: boolean;
+      /** names of services that each service succeeds, for a restore */
+      succeeds?: Record<string, string[]>;
+      /** digests that the automatic updates of each service refuse, for a restore */
+      refused?: Record<string, string[]>;
+      /** set by Docker's clients, which give one service at a time */
+      edit?: Edit;
+      /** content of configs and secrets that the services use */
+      files?: Content[];
+      /** unnamed volumes of a Compose project on this host, which the deploy replaces */
+      handovers?: Handover[];
+      /** how long the stack lives after each deploy; null: for ever; absent: as before */
+      expiresMs?: Millis | null;
+      pull?: PullChoice;
+      monitorMs?: Millis;
+      tags?: TagFindings;
+      platforms?: PlatformFindings;
+      volumes?: VolumeFindings;
+    }
+  /** `stack`: the stack that the file belongs to, when a backup is restored */
+  | { command: 'setFile'; file: Content; stack: string | null; monitorMs?: Millis }
+  | { command: 'removeFile'; kind: FileKind; name: string }
+  /** `bytes` null: the content stays. `version`: the one that the client has read; null: the file must be new */
+  | {
+      command: 'editFile';
+      kind: SwarmFileKind;
+      name: string;
+      bytes: Uint8Array | null;
+      labels: Record<string, string>;
+      version: number | null;
+    }
+  | { command: 'createNetwork'; network: NetworkInput }
+  | { command: 'removeNetwork'; name: string }
+  /** `type`: the word of a type in `objects/index.ts` */
+  | { command: 'putObject'; type: string; name: string; value: unknown }
+  | { command: 'removeObject'; type: string; name: string }
+  /** `name`: the subject or kind of present troubles; `forMs` 0 ends their mutes (rule U9) */
+  | { command: 'mute'; name: string; forMs: Millis }
+  /** `name`: a kind of risk, or `KIND:SUBJECT` */
+  | { command: 'dismiss'; name: string; stack?: string | undefined; isDismissed: boolean }
+  /** a plain container of this host joins or leaves attachable networks */
+  | ({ command: 'setGuest' } & GuestChange)
+  | InviteOrder
+  | { command: 'addUser'; added: NewUser }
+  | { command: 'removeUser'; name: string }
+  /** a user's request that writes no row, and is to be an event */
+  | { command: 'recordRequest'; event: Happening }
+  | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
+  /** `rotated`: the roles whose invites are revoked */
+  | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }
+  | { command: 'scale'; service: string; replicas: number; version?: number; volumes?: VolumeFindings }
+  | {
+      command: 'update';
+      service: string;
+      change: ServiceChange;
+      monitorMs?: Millis;
+      tags?: TagFindings;
+      platforms?: PlatformFindings;
+      volumes?: VolumeFindings;
+    }
+  /** `to`: number of a former version; absent: the one before the last change */
+  | { command: 'rollback'; service: string; to?: number; version?: number; monitorMs?: Millis }
+  /** `deploy`: the number of the last deploy that the client has read */
+  | { command: 'rollbackStack'; stack: string; deploy?: number; force?: boolean; monitorMs?: Millis }
+  | { command: 'storeStackFile'; stack: string; text: string | null }
+  /** `names`: services or stacks */
+  | { command: 'stop' | 'start'; names: string[] }
+  /** replace the container of a task on this host */
+  | { command: 'restartTask'; slot: Slot }
+  /** run a scheduled job now */
+  | { command: 'runJob'; service: string }
+  | { command: 'removeServices'; services: string[] }
+  | { command: 'removeStack'; stack: string }
+  | { command: 'expose'; service: string; routes: Route[]; access?: string; options?: string[] }
+  | { command: 'unexpose'; routes: Route[] }
+  | { command: 'setAvailability'; host: string; availability: Availability }
+  | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
+  | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
+  /** `isThere`: the host has just answered that it has the volume */
+  | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
+  /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself */
+  | { command: 'takeOver'; volume: string; host: string; isAuto?: boolean }
+  /** `volume`: one that was taken over or set aside */
+  | { command: 'acceptTakeover' | 'revertVolume'; volume: string }
+  /** a restore on this host has put the former files of `of` into this volume */
+  | { command: 'volumeAside'; volume: string; of: string }
+  /** the files of this volume come from tasks with these hostnames */
+  | { command: 'nameTasks'; volume: string; hostnames: Hostnames }
+  /** all whole standbys on this host's disk, after each change */
+  | { command: 'standbyHeld'; copies: HeldCopy[] }
+  /** a pass from this host has ended; `error`, `warning`: one line with what to do; `isTooLong`: its pause was too long, and so was the one before */
+  | {
+      command: 'standbySent';
+      volumes: string[];
+      error: string | null;
+      warning?: string | undefined;
+      isTooLong?: boolean;
+    }
+  /** `host` has just got all files of these volumes, which were on this host */
+  | { command: 'moveVolumes'; moved: string[]; host: HostId; by?: HostId }
+  /** without `host`: ends the wait for a lost volume */
+  | { command: 'forgetVolume'; volume: string; host?: string | undefined }
+  /** no host has this volume of a backup; `hostName`: the host that had it */
+  | { command: 'loseVolume'; volume: string; hostName: string; isShared?: boolean }
+  /** this copy was deleted */
+  | { command: 'endVolume'; volume: string; host: HostId }
+  /** this host has deleted its copy of a volume */
+  | { command: 'volumeGone'; volume: string }
+  /** a move or a restore has written a whole copy of a volume on this host */
+  | { command: 'volumeArrived'; volume: string }
+  /**
+   * this agent is about to end, and its containers run on: other hosts keep them in DNS without a probe (rule
+   * V18)
+   */
+  | { command: 'goodbye' }
+  /** `force`: leave even if no other host is alive. `withdrawn`: this host's join has failed */
+  | { command: 'leave'; force?: boolean; withdrawn?: boolean };
+
+export type Input = { now: Millis; wall: Millis } & Event;
+
+export type Event =
+  /** the first input: the stored state is loaded, and the drivers run. `why` is absent when a host becomes a member */
+  | { kind: 'start'; why?: AgentStart | undefined }
+  | { kind: 'message'; from: HostId; message: Message }
+  | { kind: 'timer'; timer: string; token: number }
+  /** `address`: the other end; `port`: where it listens, known only if this host dialled */
+  | { kind: 'peerUp'; host: HostId; address?: string; port?: number }
+  | { kind: 'peerDown'; host: HostId }
+  | { kind: 'heartbeat'; report: HeartbeatReport }
+  /** a multicast announcement was heard; `address`: its source */
+  | { kind: 'announced'; said: Uint8Array; address: string }
+  /** other hosts reach this host at another address from now on */
+  | { kind: 'address'; address: string }
+  | { kind: 'probed'; probe: number; outcome: ProbeOutcome }
+  | { kind: 'engine'; event: EngineEvent }
+  /** `up`: the network to which containers can be attached; `failure`: why there is none */
+  | { kind: 'network'; up: HostNetwork | null; failure: string | null }
+  | { kind: 'duty'; token: number; outcome: Outcome }
+  | { kind: 'proxy'; fault: string | null; image?: string | null; locks?: number[] }
+  /** the volumes of stopped services that this host lacks */
+  | { kind: 'missing'; names: string[] }
+  /** the requests at this host's proxy since the last such input, by domain */
+  | { kind: 'requests'; counts: Record<string, RequestCount> }
+  | {
+      kind: 'load';
+      cpuMille: number;
+      memoryMille: number;
+      disks?: DiskSpace[];
+      dataDisks?: DataDisk[] | undefined;
+    }
+  | { kind: 'command'; request: RequestId; command: Command }
+  /**
+   * The store refused a batch, as with a full disk. The state was loaded from it again, and
+   * commands are refused until it works.
+   */
+  | { kind: 'storeFailed'; reason: string };

@@ -1,0 +1,90 @@
+/** Words what a move has copied, and what is left on a drained host. */
+
+import type { HostInfo } from '../contract/hosts.ts';
+import type { Copied, Left } from '../contract/moves.ts';
+import type { VolumeInfo } from '../contract/volume-info.ts';
+import { isFolder } from '../formats/folder.ts';
+import { bytes } from '../text/bytes.ts';
+
+export const MIN_BYTES_PER_SECOND = 65_536;
+/** The target of a broken move keeps what has arrived for this long. */
+export const PARTIAL_HOURS = 24;
+
+const STAGES = { first: 'copying', changes: 'copying the changes of', stopped: 'copying the rest of' };
+
+export function copiedText(copied: Copied['copied']): string {
+  const { volume, stage, to, doneBytes = 0, totalBytes, bytesPerSecond } = copied;
+  const done = totalBytes
+    ? `${bytes(Math.min(doneBytes, totalBytes))} of ${bytes(totalBytes)}`
+    : `${bytes(copied.bytes)} sent`;
+  return `${STAGES[stage]} ${volume}${to ? ` to ${to}` : ''}: ${done}${bytesPerSecond ? `, ${bytes(bytesPerSecond)}/s` : ''}`;
+}
+
+/** Says what a move that broke off after this progress has left on its target; null if nothing. */
+export const keptText = (copied: Copied['copied'] | undefined): string | null =>
+  copied?.isKept
+    ? `${copied.to} keeps what has arrived for ${PARTIAL_HOURS} hours, so the same command goes on from there; \`shoal volume rm ${copied.volume} --host ${copied.to}\` deletes it`
+    : null;
+
+/** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
+export const isNoSpace = (why: string): boolean => /no space/i.test(why);
+
+export const leftText = ({ tasks, containers }: Left): string =>
+  tasks.length > 0
+    ? `${tasks.length} to move, ${tasks.map(({ name }) => name).join(', ')}`
+    : containers === null
+      ? 'its containers are not counted yet'
+      : `${containers} container${containers === 1 ? ' still stops' : 's still stop'}`;
+
+export const isEmpty = ({ tasks, containers }: Left): boolean => tasks.length === 0 && containers === 0;
+
+/** A report may be this much older than its arrival. */
+const REPORT_LAG_MS = 1_500;
+/** timeout for a new report, since not every host hears from every other */
+const REPORT_MS = 5_000;
+
+/**
+ * Returns null until a report has come that was made during the wait: an older one may lack containers that have just started, and an
+ * agent that has just started has none. A host that is down has no containers, since they cannot be listed.
+ */
+export function containersOn({ state, self, load }: HostInfo, waitedMs: number): number | null {
+  if (!['alive', 'unknown', 'suspect'].includes(state)) return 0;
+  if (load && (self || load.containers > 0 || load.ageMs + REPORT_LAG_MS <= waitedMs)) return load.containers;
+  return waitedMs < REPORT_MS ? null : 0;
+}
+
+export const leftLines = (left: Left, host: string): string[] => [
+  `${host}: ${leftText(left)}`,
+  ...left.tasks.map(
+    (task) => `  ${[task.name, task.host, task.state, task.message].filter((word) => word).join('  ')}`,
+  ),
+];
+
+/** Returns the volumes that bind tasks to this host. */
+export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
+  volumes.filter(({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote);
+
+/** Says for each of these volumes that has no name what its task loses on another host, or that it stays. */
+export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
+  volumes.flatMap(({ name, host, unnamed }) =>
+    unnamed?.isDatabase
+      ? `${unnamed.task} stops, since its data is in a volume without a name on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes`
+      : unnamed
+        ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
+        : [],
+  );
+
+/** Names the tasks that wait until the host is active again, and what would move them. */
+export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }: HostInfo): string[] {
+  const used = usedOn(volumes, id);
+  const staying = used.filter(({ unnamed }) => !unnamed);
+  const lines = staying.map(({ name, usedBy }) => {
+    const advice = isFolder(name)
+      ? 'a bind mount stays with its host, a named volume could move'
+      : `\`shoal volume move ${name} --to HOST\` moves it`;
+    return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
+  });
+  if (staying.some(({ name }) => !isFolder(name)))
+    lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
+  return [...leftBehind(used), ...lines];
+}

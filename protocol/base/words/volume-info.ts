@@ -1,0 +1,78 @@
+/** Words the copies of a volume. */
+
+import type { StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
+import { isSetAside } from '../formats/standby.ts';
+import { isoText } from '../time.ts';
+
+/** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
+export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => string): StandbyLine[] {
+  if (!standby) return [];
+  const { wanted, isLate, copies } = standby;
+  const lines = copies.map((copy): StandbyLine => {
+    const { stage, state, takenAt, fault } = copy;
+    const isBehind = isLate && (stage === 'behind' || stage === 'first');
+    const parts = [
+      stage === 'former' ? 'former standby' : 'standby',
+      takenAt === null ? '' : `${ageOf(takenAt)} old`,
+      stage === 'first' ? 'no whole copy yet' : '',
+      isBehind ? 'late' : '',
+      fault ? 'no image' : '',
+      state === 'alive' ? '' : `host ${state}`,
+    ];
+    const tone = isBehind || fault || state !== 'alive' ? 'bad' : TONES[stage];
+    return { copy, text: parts.filter((part) => part !== '').join(', '), tone };
+  });
+  const missing = wanted - copies.filter(({ stage }) => stage !== 'former').length;
+  if (missing <= 0) return lines;
+  const text = missing === 1 ? 'a standby has no host' : `${missing} standbys have no host`;
+  return [...lines, { text, tone: isLate ? 'bad' : 'busy' }];
+}
+
+const TONES = { first: 'busy', current: 'ok', behind: 'idle', former: 'idle' } as const;
+
+/** Returns `2026-03-01 14:05:09 UTC` for an ISO time, or one in Unix ms. */
+export const secondText = (time: string | number): string =>
+  `${(typeof time === 'string' ? time : isoText(time)).slice(0, 19).replace('T', ' ')} UTC`;
+
+const seconds = (ms: number): string => `${Number((ms / 1_000).toFixed(2))} s`;
+
+/** Null unless the last pause took half of its limit or more. */
+export const pauseWarning = ({ name, lastPause }: VolumeInfo): string | null =>
+  lastPause?.advice
+    ? `the last pause of ${name} took ${seconds(lastPause.ms)}, and a copy is given up at ${seconds(lastPause.limitMs)}: ${lastPause.advice}`
+    : null;
+
+const ASIDE = {
+  owner: (of: string) => `${of} of its former owner, written until`,
+  copy: (of: string) => `an older copy of ${of}, as of`,
+  standby: (of: string) => `a standby of ${of}, as of`,
+  restore: (of: string) => `${of} before the restore of`,
+};
+
+/**
+ * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
+ * alive.
+ */
+export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
+  const { unnamed, aside } = volume;
+  const parts = [
+    unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
+    aside
+      ? `set aside: ${ASIDE[aside.kind](aside.of)} ${secondText(aside.at)}`
+      : isSetAside(volume.name)
+        ? 'set aside'
+        : '',
+    copy.isMissing ? 'missing on its host' : '',
+    copy.isUsed
+      ? ''
+      : `other copy${copy.unusedSince ? `, without the writes since ${secondText(copy.unusedSince)}` : ''}`,
+    volume.usedBy.length > 0 || unnamed?.isFormer || aside
+      ? ''
+      : volume.services.length > 0
+        ? 'waits for its task'
+        : 'no service',
+    copy.state === 'alive' ? '' : `host ${copy.state}`,
+    copy.isUsed && volume.lastPause ? `last pause ${seconds(volume.lastPause.ms)}` : '',
+  ];
+  return parts.filter((part) => part !== '').join(', ');
+};

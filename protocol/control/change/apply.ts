@@ -1,0 +1,69 @@
+/** The one way to change services: it runs the table of guards, and then writes everything or nothing (rule C52). */
+
+import type { DeployResult } from '../../base/contract/api.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { State } from '../../base/state.ts';
+import { updateSets } from '../../model/autoupdate/sets.ts';
+import { ENDED_GROUP } from '../../model/services/auto-release.ts';
+import { isFailure } from '../../model/services/find.ts';
+import { removeService, writeGroup } from '../../model/services/write.ts';
+import { currentGeneration, returnedGeneration } from '../../rows/records/generation.ts';
+import { updateSetsAfter } from '../guards/auto-updates.ts';
+import type { Change } from '../guards/change.ts';
+import { checkChange } from '../guards/index.ts';
+import { restartFollowers } from './followers.ts';
+import { renewalOf } from './renewal.ts';
+import { isWhole, writeStep } from './step.ts';
+
+export interface Applied {
+  /** One for each service of the change, in the same order. Its notes are the warnings of the guards. */
+  results: DeployResult[];
+  /** The dependants that were restarted as well (rule C26). */
+  restarted: DeployResult[];
+}
+
+export function applyChange(state: State, change: Change): Applied | Failure {
+  const checked = checkChange(state, change);
+  if (isFailure(checked)) return checked;
+  change.files?.write();
+  if (isWhole(change)) endAutoUpdates(state, change);
+  for (const { id } of change.removed ?? []) removeService(state, id);
+  // Docker's clients give one service at a time, and a backup has no order.
+  const renewal =
+    change.origin === 'file' ? renewalOf(state, change.services, change.findings?.volumes?.found) : null;
+  const results = change.services.map((step) => writeStep(state, change, step, renewal));
+  for (const { service, message } of checked.warnings) {
+    const at = change.services.findIndex(({ spec }) => spec.Name === service);
+    results[Math.max(0, at)]?.notes?.push(message);
+  }
+  // An automatic update lists its dependants itself, since each needs a stamp of its own.
+  const restarted = change.origin === 'automatic' ? [] : restartFollowers(state, results, change.spares);
+  return { results, restarted };
+}
+
+/** Lists all services that a change has touched, each once. */
+export function withRestarted({ results, restarted }: Applied): DeployResult[] {
+  const own = results.map((result): DeployResult => {
+    const restart = restarted.find(({ id }) => id === result.id);
+    if (!restart) return result;
+    const changed = [...result.changed, ...restart.changed];
+    const changes = [...(result.changes ?? []), ...(restart.changes ?? [])];
+    return { ...result, result: 'updated', changed, changes };
+  });
+  return [...own, ...restarted.filter(({ id }) => !results.some((one) => one.id === id))];
+}
+
+/**
+ * Stores the generation of each service whose automatic updates this change ends. An update on the other side of a partition is taken
+ * back to it (rule I2).
+ */
+function endAutoUpdates(state: State, change: Change): void {
+  const before = updateSets(state).flatMap(({ members }) => members);
+  const after = updateSetsAfter(state, change).flatMap(({ members }) => members);
+  for (const step of change.services) {
+    const { held } = step;
+    if (!held || !before.includes(held) || after.includes(step)) continue;
+    const generation = currentGeneration(state.table, held.id);
+    writeGroup(state, held.id, ENDED_GROUP, held.back ? returnedGeneration(generation) : generation);
+  }
+}

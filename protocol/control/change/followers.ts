@@ -1,0 +1,60 @@
+/**
+ * Restarts a service when an operator replaces the tasks of a dependency that it lists with `restart: true`
+ * (rule C26).
+ */
+
+import type { DeployResult } from '../../base/contract/api.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { makesVersion } from '../../base/wait/standing.ts';
+import { nextReleaseOf } from '../../model/services/next-release.ts';
+import { idOfName, readService, type Service } from '../../model/services/read.ts';
+import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
+
+/** Restarts dependants transitively: a restarted service counts as replaced for its own dependants. */
+export function restartFollowers(
+  state: State,
+  results: readonly DeployResult[],
+  isSpared?: (service: Service) => boolean,
+): DeployResult[] {
+  const replaced = new Map(results.filter(isReplaced).map(({ id, service }) => [id, service]));
+  if (replaced.size === 0) return [];
+  const services = [...state.services.keys()].flatMap((id) => readService(state.table, id) ?? []);
+  const restarted: DeployResult[] = [];
+  for (const name of replaced.values()) {
+    // A release that waits for the service replaces the tasks anyway, and a restart would drop it.
+    const followers = services.filter(
+      (one) =>
+        !replaced.has(one.id) &&
+        !isWaitingFor(one, name) &&
+        !isSpared?.(one) &&
+        one.dependsOn.some(({ service, restart }) => restart && service === name),
+    );
+    for (const follower of followers) {
+      replaced.set(follower.id, follower.ownName);
+      restarted.push(restart(state, follower, name));
+    }
+  }
+  return restarted;
+}
+
+const isReplaced = ({ result, changed }: DeployResult): boolean =>
+  result === 'updated' && makesVersion(changed);
+
+/** Returns the specification that replaces all tasks of a service, and changes nothing else. */
+export function forced({ ownName, spec }: Service): ServiceSpec {
+  const ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1;
+  return { ...spec, Name: ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+}
+
+function restart(state: State, follower: Service, after: string): DeployResult {
+  const { id, name } = follower;
+  const spec = forced(follower);
+  // The restart must not come before a release that still waits.
+  const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
+  const awaits = next?.spec
+    ? awaitedBy(state, follower, spec, { names: new Set([after]), since: next.stamp })
+    : [];
+  const changed = writeRelease(state, follower, spec, awaits);
+  return { service: name, id, result: 'updated', changed, changes: [`restart after ${after}`] };
+}

@@ -1,0 +1,154 @@
+/**
+ * Chooses the host for the data of new tasks, in the same batch as the command (rule D4). Otherwise both sides of a partition that
+ * follows at once would create a volume.
+ */
+
+import { bareCandidate, itemOf } from '../../auction/placement/candidates.ts';
+import { expression } from '../../auction/placement/constraints/expression.ts';
+import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
+import { specifiedSlots, viewSlot } from '../../auction/placement/slots.ts';
+import { learnService } from '../../auction/placement/standings.ts';
+import { hostOfOthers } from '../../auction/placement/together.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { groupSlots, leaderOf } from '../../model/services/groups.ts';
+import { isGlobal, readService, type Service } from '../../model/services/read.ts';
+import { isServiceRow } from '../../model/services/rows.ts';
+import { homeOf, isCreated, writeHome, writeSharing } from '../../model/volumes/home.ts';
+import {
+  decideSharing,
+  hasVolumes,
+  heldSharing,
+  remoteVolumesOf,
+  sourcesOf,
+  usersOf,
+  volumesOf,
+} from '../../model/volumes/of-slot.ts';
+import type { VolumeFindings } from '../../model/volumes/search.ts';
+import { areStrangers } from '../../model/volumes/strangers.ts';
+import { succeededBy } from '../../model/volumes/writers.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { isRemovedService } from '../../rows/records/service.ts';
+import { volumeOfId } from '../../rows/records/volume.ts';
+
+/**
+ * Call this after the rows of a command were written. `found`: hosts that have a volume already, which is its home then (rule D3).
+ */
+export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): void {
+  const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
+  const services = changed.filter((service) => hasVolumes(service) && !isGlobal(service.spec));
+  if (services.length === 0) return;
+  // Placement reads `state.services`, so put all changed services there first: they may share a volume or a
+  // host. Later steps find them unchanged.
+  for (const service of changed) learnService(state, service);
+  state.groups = groupSlots(state.services);
+  for (const service of services)
+    for (const slot of specifiedSlots(state, service)) voidHomes(state, service, slot);
+  for (const source of new Set(services.flatMap(({ spec }) => sourcesOf(spec)))) {
+    const isShared = decideSharing(state, source, sharersOf(state, source));
+    if (heldSharing(state, source) !== isShared) writeSharing(state, source, isShared);
+  }
+  for (const service of services)
+    for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found);
+}
+
+/**
+ * Returns the services that mean to share the volume: not one that is removed or renamed, nor a twin. Otherwise a rename would make
+ * later replicas of a database write one volume (rule D9).
+ */
+function sharersOf(state: State, source: string): ServiceSpec[] {
+  const users = usersOf(state, source).filter(({ id }) => !isRemovedService(state.table, id));
+  const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
+    succeededBy(state, other.id).includes(id) ||
+    (other.id < id && (other.ownName === ownName || areStrangers(state, id, other.id)));
+  return users.filter((user) => !users.some((other) => isReplacedBy(user, other))).map(({ spec }) => spec);
+}
+
+/**
+ * Revokes the choice of a home that the service now rules out, unless that host has created the volume. A
+ * volume on a file server gets the host that runs its task as its home, since the two may differ after
+ * several replicas have used it. A home that was removed before this service existed is revoked too.
+ */
+function voidHomes(state: State, service: Service, slot: Slot): void {
+  const holder = holderOf(state, service, slot);
+  for (const name of remoteVolumesOf(service)) {
+    const home = homeOf(state, name);
+    if (holder !== undefined && home !== holder) writeHome(state, name, holder, true);
+    else if (home !== null && isRemovedHost(state.table, home)) writeHome(state, name, null, false);
+  }
+  for (const { name } of volumesOf(state, service, slot)) {
+    const home = homeOf(state, name);
+    if (home === null || isCreated(state, name)) continue;
+    const candidate = bareCandidate(state, home);
+    if (candidate.drained || candidate.paused || expression.refuse(candidate, itemOf(service, slot)) !== null)
+      writeHome(state, name, null, false);
+  }
+}
+
+/** Services that this command has changed, and those whose volume it has given up. */
+const servicesToPlace = (state: State): Set<string> =>
+  new Set(
+    state.out.written.flatMap(({ row }) => {
+      if (row.kind === 'volume') return usersOf(state, volumeOfId(row.id)).map(({ id }) => id);
+      return isServiceRow(row) ? row.id : [];
+    }),
+  );
+
+function holderOf(state: State, service: Service, slot: Slot): HostId | undefined {
+  const { holder, older, leaving } = viewSlot(state, service, slot);
+  return (holder ?? older[0] ?? leaving[0])?.row.origin;
+}
+
+function chooseHome(state: State, service: Service, slot: Slot, found: VolumeFindings['found']): void {
+  const homeless = volumesOf(state, service, slot)
+    .map(({ name }) => name)
+    .filter((name) => homeOf(state, name) === null);
+  const remote = remoteVolumesOf(service);
+  const missing = homeless.filter((name) => {
+    const [host] = isFolder(name) || remote.includes(name) ? [] : (found[name] ?? []);
+    if (host !== undefined) writeHome(state, name, host, true);
+    return host === undefined;
+  });
+  if (missing.length === 0) return;
+  const host = hostOfOthers(state, slot) ?? suitingHost(state, slot, missing, found);
+  if (!host) return;
+  // The home of a volume on a file server is final at once, even if that host fails before it reports the
+  // volume (rule D7).
+  for (const name of missing)
+    writeHome(state, name, host, remote.includes(name) || (found[name]?.includes(host) ?? false));
+  state.openSlots.set(slot, { since: state.now, expected: host });
+}
+
+/** Returns the best host for the leader of the slot's group, since co-located tasks follow their leader. */
+function suitingHost(
+  state: State,
+  slot: Slot,
+  volumes: string[],
+  found: VolumeFindings['found'],
+): HostId | null {
+  const leader = leaderOf(state, slot);
+  const service = state.services.get(slotService(leader));
+  const [nomination] = service ? nominate(state, service, [leader], () => 1) : [];
+  return nomination ? hostFor(state, nomination, volumes, found) : null;
+}
+
+/**
+ * A task with a bind mount goes to a host that has the folder. This host is preferred, since the files that
+ * the operator's compose file names are here.
+ */
+function hostFor(
+  { self }: State,
+  { ranking, expected }: Nomination,
+  volumes: string[],
+  found: VolumeFindings['found'],
+): HostId | null {
+  const folders = volumes.filter(isFolder);
+  if (folders.length === 0) return expected;
+  const able = ranking.map(({ host }) => host);
+  const holders = able.filter((host) => folders.some((name) => found[name]?.includes(host)));
+  const best = holders.length > 0 ? holders : able;
+  return best.includes(self) ? self : (best[0] ?? null);
+}

@@ -1,0 +1,173 @@
+/**
+ * Holds the new release of a service back until the new releases of its dependencies meet their conditions, and
+ * then puts it in place (rule C27).
+ */
+
+import { unmetOf } from '../../auction/placement/awaited.ts';
+import { hasRun, waitFor } from '../../auction/placement/order.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { readDependsOn } from '../../base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { ReasonOf } from '../../base/reasons/reason.ts';
+import type { State } from '../../base/state.ts';
+import { type Hlc, stampedAt } from '../../base/time.ts';
+import { makesVersion } from '../../base/wait/standing.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { isTooOld } from '../../membership/verdict/level.ts';
+import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
+import {
+  type Awaited,
+  NEXT_GROUP,
+  type NextRelease,
+  type NextValue,
+} from '../../model/services/next-release.ts';
+import { modeOf } from '../../model/services/parts.ts';
+import { GROUPS, idOfName, readService, type Service } from '../../model/services/read.ts';
+import { beginCommand, writeGroup } from '../../model/services/write.ts';
+import { isOfSource, sourcesOf } from '../../model/volumes/of-slot.ts';
+import { writingAsOf } from '../../rows/records/write.ts';
+import { tellRows } from '../../views/events/rows.ts';
+import { chooseHomes } from './homes.ts';
+import { withExposed, withLockOf } from './labels.ts';
+import { groupsToWrite, writeChanges, writeLabels, writeMode } from './spec-rows.ts';
+
+/** The services whose containers one deploy renews, by name, and the stamp at which it began. */
+export interface Renewal {
+  names: ReadonlySet<string>;
+  /** the services that it creates */
+  added?: ReadonlySet<string>;
+  since: Hlc;
+  found?: NextValue['found'];
+}
+
+/** Returns what the new release of a service must wait for. A new service waits for other new ones by rule C25. */
+export function awaitedBy(
+  state: State,
+  held: Service | undefined,
+  spec: ServiceSpec,
+  { names, added, since }: Renewal,
+): Awaited[] {
+  const dependsOn = readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+  return dependsOn.flatMap(({ service, condition, required }) => {
+    if (names.has(service) || (held && added?.has(service))) return { service, condition, required, since };
+    const other = serviceNamed(state, service);
+    // A job of an earlier deploy may still be running, and a repeated deploy must not skip the wait of the first one.
+    const isAwaited =
+      condition === 'service_completed_successfully' || (held && isWaitingFor(held, service) && !other?.back);
+    return other && isAwaited ? { service, condition, required, since: stampedAt(other.generation) } : [];
+  });
+}
+
+export const isWaitingFor = ({ next }: Service, name: string): boolean =>
+  next?.spec !== undefined && next.awaits.some(({ service }) => service === name);
+
+const serviceNamed = ({ table }: State, name: string): Service | undefined =>
+  readService(table, idOfName(table, name) ?? '');
+
+const callerOf = ({ out: { caller, user } }: State): Pick<NextValue, 'caller' | 'user'> => ({
+  ...(caller && { caller }),
+  ...(user && { user }),
+});
+
+/** Writes a changed specification, or holds it back. Returns the field groups that change, now or later. */
+export function writeRelease(
+  state: State,
+  held: Service,
+  spec: ServiceSpec,
+  awaits: Awaited[],
+  found?: NextValue['found'],
+): string[] {
+  const groups = groupsToWrite(state, held.id, spec);
+  if (awaits.length === 0 || !makesVersion(groups)) return writeChanges(state, held.id, spec);
+  if (!hasRun(state, held)) {
+    writeGroup(state, held.id, NEXT_GROUP, { awaits });
+    return writeChanges(state, held.id, spec);
+  }
+  const own = Object.entries(found ?? {}).filter(([name]) =>
+    sourcesOf(spec).some((one) => isOfSource(one, name)),
+  );
+  writeGroup(state, held.id, NEXT_GROUP, {
+    awaits,
+    spec,
+    found: Object.fromEntries(own),
+    ...callerOf(state),
+  } satisfies NextValue);
+  writeLabels(state, held.id, withLockOf(spec, held.spec));
+  // Like an access rule, scaling waits for nothing: further tasks start in the present release.
+  if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
+    writeMode(state, held.id, spec.Mode);
+  return groups;
+}
+
+/** Changes the containers of a release that waits. The row gets a new stamp, so it takes over later scaling, domains and a stop. */
+export function amendRelease(state: State, { id, spec: held, next }: Service, spec: ServiceSpec): void {
+  if (!next) return;
+  const Mode = modeOf(spec) === modeOf(held) ? held.Mode : spec.Mode;
+  const stop = held.Labels?.[STOPPED_LABEL];
+  const Labels = { ...spec.Labels, ...(stop !== undefined && { [STOPPED_LABEL]: stop }) };
+  const amended = { ...withLockOf(held, withExposed(held, { ...spec, Labels })), ...(Mode && { Mode }) };
+  writeGroup(state, id, NEXT_GROUP, {
+    awaits: next.awaits,
+    spec: amended,
+    found: next.found ?? {},
+    ...callerOf(state),
+  } satisfies NextValue);
+}
+
+/** Gives up a release that waits. Returns false if there is none. */
+export function dropRelease(state: State, { id, next }: Service): boolean {
+  if (next?.spec) writeGroup(state, id, NEXT_GROUP, { dropped: next.spec.TaskTemplate.ContainerSpec.Image });
+  return next?.spec !== undefined;
+}
+
+export const DROPPED = 'the release that waited is dropped';
+
+/** Puts the releases in place that need not wait any more, and wakes first tasks that have waited. */
+export function advanceReleases(state: State): void {
+  const { releases } = state.order;
+  for (const [id, before] of releases) {
+    const service = state.services.get(id);
+    const next = service?.next;
+    if (!next || (!next.spec && hasRun(state, service, service.generation))) {
+      releases.delete(id);
+      continue;
+    }
+    const unmet = unmetOf(state, next);
+    if (!next.spec) noteAwaited(state, id, before, unmet && waitFor(unmet));
+    // Rows of a newer command may be on their way to a host that has just started.
+    else if (!unmet && state.local.isReady && releaserOf(state, id, next) === state.self) {
+      releases.delete(id);
+      const before = state.out.written.length;
+      putInPlace(state, id, next);
+      tellRows(
+        state,
+        state.out.written.slice(before).map(({ row }) => row),
+      );
+    }
+  }
+}
+
+function noteAwaited(state: State, id: string, before: unknown, awaited: ReasonOf<'waits-for'> | null): void {
+  if (before !== undefined && sameValue(before, awaited)) return;
+  state.order.releases.set(id, awaited);
+  state.atRest.delete(id);
+  state.dirty.services.add(id);
+}
+
+/** Writes the release with the stamp of its deploy, so that it overwrites no later command. */
+export function putInPlace(state: State, id: string, { spec, stamp, found }: NextRelease): void {
+  if (!spec) return;
+  writingAsOf(state, stamp, () => writeChanges(state, id, spec));
+  beginCommand(state);
+  chooseHomes(state, found);
+}
+
+/** Returns the host that took the deploy, or while that one is away, another operator host. */
+function releaserOf(state: State, id: string, { origin }: NextRelease): HostId | undefined {
+  const able = liveHosts(state).filter(
+    (host) => state.gossip.members.get(host)?.role === 'operator' && !isTooOld(state, host),
+  );
+  return responsibleFor(id, able, { isPreferred: (host) => host === origin });
+}

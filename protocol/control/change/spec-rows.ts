@@ -1,0 +1,119 @@
+/** Writes specifications. Only the field groups that differ are written, so that concurrent changes of other groups survive (rule R2). */
+
+import type { ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import {
+  asksRollback,
+  formerRow,
+  goneBack,
+  isOnlyForced,
+  isSameMade,
+  madeOf,
+  PREVIOUS_GROUP,
+} from '../../model/services/history.ts';
+import { withNeeds } from '../../model/services/needs.ts';
+import { isPrivateGroup } from '../../model/services/private.ts';
+import { GROUPS, hostPortsOf, pinnedTask, type Service, stampOf } from '../../model/services/read.ts';
+import { configGroupOf } from '../../model/services/update-policy.ts';
+import { groupsOf, newId, writeGroup } from '../../model/services/write.ts';
+import { isLabelGroup } from '../../rows/records/label.ts';
+import { returnFrom } from '../../rows/records/rollout.ts';
+import { entriesOf, latest } from '../../rows/records/table.ts';
+
+export function createService(state: State, spec: ServiceSpec): string {
+  const id = newId(state);
+  writeGroup(state, id, GROUPS.name, spec.Name);
+  writeChanges(state, id, spec);
+  return id;
+}
+
+/** Returns the groups that differ from what is stored, with their new values. */
+function differing(state: State, id: string, spec: ServiceSpec): [group: string, value: unknown][] {
+  const wanted = groupsOf(spec);
+  for (const entry of entriesOf(state.table, 'service', id)) {
+    const { group } = entry.row;
+    if (isLabelGroup(group) && !wanted.has(group)) wanted.set(group, null);
+  }
+  const returned = keepsReturn(state, id, spec);
+  return [...wanted].filter(
+    ([group, value]) => !(returned(group) ?? sameValue(heldIn(state, id, group) ?? null, value ?? null)),
+  );
+}
+
+export const groupsToWrite = (state: State, id: string, spec: ServiceSpec): string[] =>
+  differing(state, id, spec).map(([group]) => group);
+
+/** Writes only the groups that differ, and returns their names. */
+export function writeChanges(state: State, id: string, spec: ServiceSpec): string[] {
+  const before = madeOf(state.table, id);
+  const former = before && formerRow(state, id);
+  const groups = differing(state, id, spec);
+  for (const [group, value] of groups) writeGroup(state, id, group, value ?? null);
+  const changed = groups.map(([group]) => group);
+  const after = madeOf(state.table, id);
+  if (before === null || after === null || isOnlyForced(before, after)) return changed;
+  writeGroup(state, id, PREVIOUS_GROUP, { ...before, task: withNeeds(before.task) });
+  if (former) writeGroup(state, id, former.group, former.value);
+  return changed;
+}
+
+/**
+ * Decides which field groups to write for a service that has rolled back, whose rows still hold the failed
+ * version. The returned function gives true: keep the row, since the former version is wanted. False: write
+ * it anew, or the failed version would never be tried again. Undefined: compare the content.
+ */
+function keepsReturn(
+  { table }: State,
+  id: string,
+  spec: ServiceSpec,
+): (group: string) => boolean | undefined {
+  const back = goneBack(table, id);
+  if (!back) return () => undefined;
+  // The rollback of a worker ends with the policy that asks for it, and the failed version would run again (rule T12).
+  const lasts =
+    asksRollback(spec.UpdateConfig) || returnFrom(table, id, back.from, () => false)?.to === back.to;
+  const isKept = lasts && isSameMade(back.version, { task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
+  return (group) => {
+    if (group === GROUPS.task) return isKept;
+    return group === GROUPS.hostPorts && isKept ? true : undefined;
+  };
+}
+
+function heldIn({ table }: State, id: string, group: string): unknown {
+  const entry = latest(table, 'service', id, group);
+  return entry && (group === GROUPS.task ? pinnedTask(table, id, entry) : entry.body.value);
+}
+
+/**
+ * Writes the number of replicas even if this host has the same number. It may have missed a scale command in
+ * between, which would otherwise win.
+ */
+export function writeMode(state: State, id: string, mode: ServiceMode): void {
+  writeGroup(state, id, GROUPS.mode, mode);
+}
+
+/** Writes the labels that differ, and nothing else of the specification. Returns their groups. */
+export function writeLabels(state: State, id: string, spec: ServiceSpec): string[] {
+  const labels = differing(state, id, spec).filter(([group]) => isLabelGroup(group) || isPrivateGroup(group));
+  for (const [group, value] of labels) writeGroup(state, id, group, value ?? null);
+  return labels.map(([group]) => group);
+}
+
+/** Stores which digest the containers already run, without replacing them. */
+export function writePin(state: State, id: string, image: string): void {
+  const task = latest(state.table, 'service', id, GROUPS.task);
+  // After an automatic rollback, the task template in the rows is not the one that runs.
+  if (goneBack(state.table, id)) return;
+  if (task) writeGroup(state, id, GROUPS.pin, { of: stampOf(task), image });
+}
+
+/**
+ * Writes the service's update settings again. Earlier failures then count no more, so a paused update
+ * resumes.
+ */
+export function resumeUpdate(state: State, service: Service): string {
+  const group = configGroupOf(service);
+  writeGroup(state, service.id, group, service.spec[group] ?? null);
+  return group;
+}

@@ -1,0 +1,76 @@
+/** Writes what a change does to one service. */
+
+import { isStopped } from '../../auction/placement/rollout-rows.ts';
+import { viewsOf } from '../../auction/placement/watch.ts';
+import type { DeployResult } from '../../base/contract/api.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { STOPPED_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { makesVersion } from '../../base/wait/standing.ts';
+import { changesOf } from '../../model/services/changes.ts';
+import { NEXT_GROUP } from '../../model/services/next-release.ts';
+import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
+import { writeGroup } from '../../model/services/write.ts';
+import { writingAsOf } from '../../rows/records/write.ts';
+import { updateInfo } from '../../views/queries/update.ts';
+import type { Change, Step } from '../guards/change.ts';
+import type { Renewal } from './release.ts';
+import { amendRelease, awaitedBy, DROPPED, dropRelease, writeRelease } from './release.ts';
+import { createService, resumeUpdate, writeLabels, writeMode, writePin } from './spec-rows.ts';
+
+type Written = Pick<DeployResult, 'changed' | 'changes'>;
+
+/** True for the origins that give whole specifications, as a deploy does. */
+export const isWhole = ({ origin }: Change): boolean => ['file', 'docker', 'restore'].includes(origin);
+
+export function writeStep(state: State, change: Change, step: Step, renewal: Renewal | null): DeployResult {
+  const { held, spec, stamp } = step;
+  const awaits = renewal ? awaitedBy(state, held, spec, renewal) : (step.awaits ?? []);
+  if (!held) {
+    const id = createService(state, spec);
+    if (awaits.length > 0) writeGroup(state, id, NEXT_GROUP, { awaits });
+    return { service: spec.Name, id, result: 'created', changed: [], changes: [], notes: [] };
+  }
+  const write = (): Written =>
+    step.part ? writePart(state, held, spec, step.part) : writeAll(state, change, held, { ...step, awaits });
+  const { changed, changes } = stamp === undefined ? write() : writingAsOf(state, stamp, write);
+  const result = changed.length > 0 ? 'updated' : 'unchanged';
+  return { service: held.name, id: held.id, result, changed, changes, notes: [] };
+}
+
+function writeAll(state: State, change: Change, held: Service, { spec, pin, awaits = [] }: Step): Written {
+  const changes = changesOf(held.spec, spec);
+  const changed = writeRelease(state, held, spec, awaits, change.findings?.volumes?.found);
+  if (pin) writePin(state, held.id, pin);
+  // A file that asks for the present containers takes back the release that waits.
+  if (change.origin === 'file' && !makesVersion(changed) && dropRelease(state, held))
+    return { changed: [...changed, NEXT_GROUP], changes: [...changes, DROPPED] };
+  if (changed.length > 0) return { changed, changes };
+  if (isWhole(change) && isPaused(state, held))
+    return { changed: [resumeUpdate(state, held)], changes: ['the update goes on'] };
+  return { changed, changes: [] };
+}
+
+function writePart(state: State, held: Service, spec: ServiceSpec, part: NonNullable<Step['part']>): Written {
+  switch (part) {
+    case 'replicas':
+      if (spec.Mode) writeMode(state, held.id, spec.Mode);
+      return { changed: [GROUPS.mode] };
+    case 'labels':
+      return { changed: writeLabels(state, held.id, spec) };
+    case 'stop':
+      writeGroup(state, held.id, STOPPED_GROUP, spec.Labels?.[STOPPED_LABEL] ?? null);
+      return { changed: [STOPPED_GROUP] };
+    case 'waiting':
+      amendRelease(state, held, spec);
+      return { changed: [GROUPS.task], changes: changesOf(held.next?.spec ?? held.spec, spec) };
+    case 'drop':
+      return { changed: dropRelease(state, held) ? [NEXT_GROUP] : [], changes: [DROPPED] };
+  }
+}
+
+/** Returns true if new tasks have failed, so that the update waits for an operator. */
+const isPaused = (state: State, service: Service): boolean =>
+  updateInfo(state, service, viewsOf(state, service)).update === 'paused' &&
+  !isStopped(state, service) &&
+  !service.next?.spec;

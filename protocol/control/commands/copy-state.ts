@@ -1,0 +1,22 @@
+/** Copies the state, so that a command can be tried on it. */
+import { createOrder } from '../../auction/placement/order.ts';
+import type { State } from '../../base/state.ts';
+import { copyTable } from '../../rows/records/table.ts';
+
+/** Copies every part of the state that commands and placement change. */
+export const copyOf = (state: State): State => ({
+  ...state,
+  meta: { ...state.meta },
+  random: { ...state.random },
+  table: copyTable(state.table),
+  gossip: { ...state.gossip, outbox: new Map() },
+  membership: { ...state.membership },
+  services: new Map(state.services),
+  atRest: new Map(),
+  order: createOrder(),
+  openSlots: new Map(state.openSlots),
+  standby: new Map(),
+  dirty: { services: new Set(), slots: new Set(), objects: [], all: false, view: false, works: false },
+  timers: new Map(),
+  out: { put: new Map(), remove: new Set(), mustPersist: false, written: [], effects: [] },
+});

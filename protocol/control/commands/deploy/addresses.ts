@@ -1,0 +1,47 @@
+/** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
+
+import { chooseBlock } from '../../../base/addresses/service-block.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { METRICS_LABEL } from '../../../base/formats/labels.ts';
+import type { State } from '../../../base/state.ts';
+import { liveHosts } from '../../../membership/verdict/view.ts';
+import { blockOf } from '../../../model/leases.ts';
+import {
+  ADDRESSES_GROUP,
+  canHaveAddresses,
+  saysDnsrr,
+  storedBlock,
+} from '../../../model/services/addresses.ts';
+import { liveServices, type Service } from '../../../model/services/read.ts';
+import { writeGroup } from '../../../model/services/write.ts';
+
+/** Returns the blocks that services have. `giveAddresses` adds to them, so that a deploy reads them only once. */
+export const takenBlocks = ({ table }: State): Set<number | null> =>
+  new Set(liveServices(table).map((id) => storedBlock(table, id)));
+
+export function giveAddresses(state: State, id: string, name: string, taken: Set<number | null>): void {
+  const block = chooseBlock(name, taken);
+  taken.add(block);
+  writeGroup(state, id, ADDRESSES_GROUP, block);
+}
+
+/** One service of a deploy. `held`: the service before the deploy; undefined if it is new. */
+export interface Deployed {
+  spec: ServiceSpec;
+  held: Service | undefined;
+}
+
+/** Returns the notes of a whole deploy, after its rows are written. */
+export function addressNotes(state: State, deployed: readonly Deployed[]): string[] {
+  const overlay = liveHosts(state).filter((host) => blockOf(state, host) !== undefined);
+  const readers = deployed.filter(({ spec }) => spec.Labels?.[METRICS_LABEL] === 'true');
+  if (overlay.length === 0)
+    return readers.map(({ spec }) => `${spec.Name} can read no metrics: no host has the overlay network`);
+  const wanting = deployed.filter(({ spec }) => canHaveAddresses(spec) && !saysDnsrr(spec));
+  const without = wanting.filter(({ held }) => held && storedBlock(state.table, held.id) === null);
+  return without.length > 0 ? [keptAnswers(without.map(({ spec }) => spec.Name))] : [];
+}
+
+const keptAnswers = (names: readonly string[]): string =>
+  `${names.join(', ')}: deployed by a version before 0.3, so clients get addresses that end with each container; ` +
+  'run `shoal deploy` with `deploy: {endpoint_mode: vip}` for an address that stays (no container is replaced), or `dnsrr` to keep it so';

@@ -1,0 +1,58 @@
+/** Writes the notes of a deploy about backups on a schedule. */
+
+import type { BackupSettings } from '../../../base/contract/backups.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { kindOfAddress } from '../../../base/formats/backups.ts';
+import { BACKUP_LABEL } from '../../../base/formats/labels.ts';
+import type { State } from '../../../base/state.ts';
+import { presentHosts } from '../../../membership/verdict/view.ts';
+import { isOperator } from '../../../model/objects/readers.ts';
+import { backupSettingsOf } from '../../../model/services/backups.ts';
+import { mountedBy, whyLeftOut } from '../../../views/backups/contents.ts';
+import { backupPlans, nameOfPlan } from '../../../views/backups/plans.ts';
+import type { Deployed } from './addresses.ts';
+
+/** Tells what a new or changed backup lacks. The services are not stored yet. */
+export function backupNotes(state: State, deployed: readonly Deployed[]): string[] {
+  const notes = deployed.flatMap(({ spec, held }) => {
+    const names = (one: ServiceSpec) => backupSettingsOf(one).map((settings) => nameOfPlan(one, settings));
+    const ended = (held ? names(held.spec) : [])
+      .filter((name) => !deployed.some((one) => names(one.spec).includes(name)))
+      .filter((name) => isAskedOnlyBy(state, name, deployed))
+      .map((name) => `${name} gets no more backups; its repository stays`);
+    const isSame = held?.spec.Labels?.[BACKUP_LABEL] === spec.Labels?.[BACKUP_LABEL];
+    return [
+      ...ended,
+      ...backupSettingsOf(spec).flatMap((settings) => [
+        ...(isSame ? [] : newNotes(state, nameOfPlan(spec, settings), settings)),
+        ...gapNotes(spec, settings),
+      ]),
+    ];
+  });
+  return [...new Set(notes)];
+}
+
+const isAskedOnlyBy = (state: State, name: string, deployed: readonly Deployed[]): boolean =>
+  backupPlans(state)
+    .find((plan) => plan.name === name)
+    ?.members.every(({ service }) => deployed.some(({ held }) => held === service)) ?? true;
+
+const newNotes = (state: State, name: string, { to, password, volume }: BackupSettings): string[] => [
+  `\`shoal backups run ${name}\` tries the backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
+  ...(kindOfAddress(to) === 'folder'
+    ? [
+        `the backups of ${name} go to ${to} on the host of the data: unless that is a mounted share, they are lost with it`,
+      ]
+    : []),
+  ...(volume === undefined && presentHosts(state).some((host) => !isOperator(state, host))
+    ? [
+        `a worker that has a volume of ${name}, or its standby, gets the password of its backups, which hold all secrets of the stack`,
+      ]
+    : []),
+];
+
+const gapNotes = (spec: ServiceSpec, { volume, exclude = [] }: BackupSettings): string[] =>
+  (volume === undefined ? mountedBy(spec) : []).flatMap((source) => {
+    const why = !exclude.includes(source) && whyLeftOut({ spec }, source);
+    return why ? `backups leave out ${source}, since ${why}` : [];
+  });

@@ -1,0 +1,38 @@
+/** Keeps the default port of domains off SSH, mail and databases. A route that exists keeps its port. */
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { DEFAULT_PORT_LABEL } from '../../../base/formats/labels.ts';
+import { type Route, routeKey, routeText } from '../../../base/formats/route.ts';
+import { mayServeHttp } from '../../../base/formats/web-port.ts';
+import { portsOf } from '../../../model/services/read.ts';
+import { defaultPort, givenRoutes } from '../../../network/domains/routes.ts';
+
+const withoutPort = (spec: ServiceSpec): Route | undefined =>
+  givenRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
+
+function withLabel(spec: ServiceSpec, port: string | undefined): ServiceSpec {
+  const { [DEFAULT_PORT_LABEL]: held, ...others } = spec.Labels ?? {};
+  if (held === port) return spec;
+  return { ...spec, Labels: port === undefined ? others : { ...others, [DEFAULT_PORT_LABEL]: port } };
+}
+
+export function withDefaultPort(held: ServiceSpec | undefined, spec: ServiceSpec): ServiceSpec {
+  if (!withoutPort(spec)) return spec;
+  if (held && withoutPort(held) && !mayServeHttp(defaultPort(held))) {
+    const kept = withLabel(spec, held.Labels?.[DEFAULT_PORT_LABEL]);
+    if (defaultPort(kept) === defaultPort(held)) return kept;
+  }
+  if (mayServeHttp(defaultPort(spec))) return spec;
+  const other = portsOf(spec).find(
+    ({ Protocol, TargetPort }) => Protocol !== 'udp' && mayServeHttp(TargetPort),
+  );
+  return other ? withLabel(spec, String(other.TargetPort)) : spec;
+}
+
+export function defaultPortNotes(spec: ServiceSpec): string[] {
+  const [route, port] = [withoutPort(spec), defaultPort(spec)];
+  if (!route || mayServeHttp(port)) return [];
+  const example = routeText({ ...route, port: 3000 });
+  return [
+    `${routeKey(route)} leads to port ${port}, which seldom serves HTTP: write the port behind the name, as in ${example}`,
+  ];
+}

@@ -1,0 +1,216 @@
+/** Deploys the services of a stack: creates new ones, changes those that differ, and removes others if `prune` is set. */
+
+import { isOneOff } from '../../../auction/placement/one-off.ts';
+import type { DeployResult } from '../../../base/contract/api.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { lockText } from '../../../base/formats/access.ts';
+import { STACK_LABEL } from '../../../base/formats/spec.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { sameValue } from '../../../base/wire/same.ts';
+import { ADDRESSES_GROUP, saysVip, storedBlock } from '../../../model/services/addresses.ts';
+import { checkSpec, checkStored } from '../../../model/services/check.ts';
+import { isFailure, serviceNamed } from '../../../model/services/find.ts';
+import { imageIn } from '../../../model/services/image.ts';
+import { withMeshSocket } from '../../../model/services/options/mesh-socket.ts';
+import { isJob, otherKeysOf, type Service } from '../../../model/services/read.ts';
+import { noteShares } from '../../../model/volumes/strangers.ts';
+import { tagUsesIn } from '../../../views/queries/tags.ts';
+import { volumesLeftBy } from '../../../views/queries/volumes.ts';
+import { applyChange, withRestarted } from '../../change/apply.ts';
+import { withExposed, withLockOf } from '../../change/labels.ts';
+import type { Change, Origin, Step } from '../../guards/change.ts';
+import type { Source } from '../../guards/folders.ts';
+import { chooseVersions } from '../objects/files.ts';
+import { withoutDeclared } from '../objects/networks.ts';
+import { type Prepared, prepareFiles } from '../objects/new-files.ts';
+import { withLock } from '../services/locks.ts';
+import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
+import { restoreRefused } from './auto-updates.ts';
+import { withDefaultPort } from './default-port.ts';
+import { notesBefore } from './deploy-notes.ts';
+import { withFolders } from './folders.ts';
+import { settleTag } from './pin.ts';
+import { storePlatforms } from './platforms.ts';
+import { settlePorts } from './ports.ts';
+import { pruneNotes, withRerun } from './renewal.ts';
+import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
+import { leftOver, noteSuccession, writerNotes } from './writers.ts';
+
+type Deploy = Extract<Command, { command: 'deploy' }>;
+
+interface Checked extends Step {
+  /** The lines for the operator that came up while the specification was completed. */
+  notes: string[];
+}
+
+/** Deploys all services or none. */
+export function deploy(state: State, command: Deploy): DeployResult[] | Failure {
+  const { stack, prune = false, files = [] } = command;
+  if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: name it');
+  const prepared = prepareFiles(state, files, stack);
+  if ('code' in prepared) return prepared;
+  const source = sourceOf(state, command);
+  const services = readServices(state, command, source, prepared.ids);
+  if (isFailure(services)) return services;
+  const removed = prune ? othersIn(state, stack, services) : [];
+  const change: Change = {
+    ...source,
+    services,
+    removed,
+    stack,
+    files: prepared,
+    expiresMs: command.expiresMs,
+    replacesCompose: command.handovers !== undefined,
+  };
+  const notes = notesBefore(state, change, files, prepared.ids);
+  const ended = removalResults(state, removed);
+  const since = state.meta.hlc;
+  const applied = applyChange(state, change);
+  if (isFailure(applied)) return applied;
+  const taken = takenBlocks(state);
+  const results = applied.results.map((result, at) => {
+    const step = services[at]!;
+    const ofVolumes = result.result === 'unchanged' ? [] : (notes.ofVolumes[at] ?? []);
+    const all = [...(result.notes ?? []), ...step.notes, ...(notes.ofEach[at] ?? []), ...ofVolumes];
+    return withAddresses(state, { ...result, notes: all }, step, source.origin, taken);
+  });
+  recordDeploy(state, command, change, results);
+  results[0]?.notes?.push(...notes.ofAll, ...addressNotes(state, services));
+  if (source.origin === 'file') ended[0]?.notes?.push(...pruneNotes(state, results, since));
+  return withRestarted({ results: [...results, ...ended], restarted: applied.restarted });
+}
+
+function sourceOf(state: State, command: Deploy): Source {
+  const { volumes, tags, platforms } = command;
+  const findings = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
+  if (command.exact) return { origin: 'restore', findings };
+  return { origin: command.edit ? 'docker' : 'file', findings };
+}
+
+function readServices(
+  state: State,
+  command: Deploy,
+  source: Source,
+  ids: Prepared['ids'],
+): Checked[] | Failure {
+  const isRestore = source.origin === 'restore';
+  const checked: Checked[] = [];
+  for (const candidate of command.services) {
+    // Check a backup's specifications less strictly: they may contain keys that an older version accepted.
+    const result = isRestore ? checkStored(candidate) : checkSpec(candidate);
+    if ('why' in result) return failure('BAD_SPEC', result.why);
+    if (checked.some(({ spec }) => spec.Name === result.spec.Name))
+      return failure('BAD_SPEC', `service ${result.spec.Name} is given twice`);
+    const given = chooseVersions(
+      state,
+      settlePorts(state, inStack(result.spec, command.stack)),
+      ids,
+      isRestore,
+    );
+    if (isFailure(given)) return given;
+    checked.push(asStored(state, given, command, source));
+  }
+  return checked;
+}
+
+/** Stores what the mesh knows about the deployed services besides their specifications, and adds the notes on that. */
+function recordDeploy(state: State, command: Deploy, change: Change, results: DeployResult[]): void {
+  // Docker's clients and `shoal restore` name no stack, since they send no whole file.
+  const { stack, prune, platforms, volumes } = command;
+  const file = change.services.map(({ held, spec }, at) => ({ id: results[at]!.id, spec, isNew: !held }));
+  const specs = file.map(({ spec }) => spec);
+  const left = stack === null || prune ? [] : leftOver(state, stack, specs);
+  const removed = (change.removed ?? []).map(({ id }) => id);
+  if (stack !== null) noteShares(state, file);
+  for (const [at, step] of change.services.entries()) {
+    const { id, notes } = results[at]!;
+    restoreRefused(state, id, step.spec, command);
+    if (stack !== null) noteSuccession(state, id, step.spec, step.held?.spec, left);
+    const ofPlatforms = storePlatforms(state, id, step, platforms);
+    notes?.push(...ofPlatforms, ...writerNotes(state, id, volumes, removed));
+  }
+}
+
+/** Gives addresses to a new service, and to one of an older version that now asks for them (rule L4). */
+function withAddresses(
+  state: State,
+  result: DeployResult,
+  { spec, held }: Checked,
+  origin: Origin,
+  taken: Set<number | null>,
+): DeployResult {
+  if (storedBlock(state.table, result.id) !== null) return result;
+  // A backup, and a Docker client that scales a service, repeat the stored mode.
+  const isAsked =
+    saysVip(spec) && origin !== 'restore' && !(origin === 'docker' && held && saysVip(held.spec));
+  if (held && !isAsked) return result;
+  giveAddresses(state, result.id, spec.Name, taken);
+  if (!held) return result;
+  const changes = [...new Set([...(result.changes ?? []), 'endpoint mode'])];
+  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], changes };
+}
+
+const inStack = (spec: ServiceSpec, stack: string | null): ServiceSpec =>
+  stack === null ? spec : { ...spec, Labels: { ...spec.Labels, [STACK_LABEL]: stack } };
+
+/** Completes a specification to what will be stored, since its rows must have room for that. */
+function asStored(state: State, given: ServiceSpec, command: Deploy, source: Source): Checked {
+  const { exact, edit, tags = {} } = command;
+  const held = serviceNamed(state, given.Name);
+  const isRollback = typeof edit === 'object' && edit.isRollback;
+  const said = withLock(held?.spec, held ? withUnsaid(held, given) : given, isRollback);
+  const whole = exact
+    ? withLockOf(lockText(given) === undefined ? held?.spec : undefined, given)
+    : withDefaultPort(held?.spec, withoutDeclared(state, said));
+  const former = exact || isRollback ? undefined : held?.spec;
+  const ports = former && withHeldPorts(former, whole, edit !== undefined);
+  const wanted = ports ? withHeldForms(former, ports.spec) : whole;
+  // Docker's clients send the whole specification to scale a service, which must replace no container.
+  const isKept = exact || isRollback || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
+  const settled = settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags);
+  const spec = withFolders(state, source, {
+    held,
+    spec: former ? withHeldPlatforms(former, settled.spec) : settled.spec,
+  });
+  const notes = [...(settled.note === null ? [] : [settled.note]), ...(ports?.notes ?? [])];
+  if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
+  // Docker's clients add the digest to each tag themselves, so only a file has a written image.
+  return { held, spec: withRerun(state, held, spec), pin: settled.pin, writtenImage: imageIn(given), notes };
+}
+
+/** Keeps settings that compose files cannot express. Otherwise each deploy would reset them. */
+function withUnsaid({ spec: held }: Service, given: ServiceSpec): ServiceSpec {
+  const { TaskTemplate } = held;
+  // The tasks of a job are over, so they are none of a service with the same containers, nor the other way round.
+  const ForceUpdate =
+    isJob(held) === isJob(given) ? TaskTemplate.ForceUpdate : (TaskTemplate.ForceUpdate ?? 0) + 1;
+  return {
+    ...otherKeysOf(held),
+    ...withExposed(held, given),
+    TaskTemplate: { ...(ForceUpdate !== undefined && { ForceUpdate }), ...given.TaskTemplate },
+  };
+}
+
+/** Lists the stack's other services. Services of `shoal run` are left out, since no file names them. */
+function othersIn(state: State, stack: string | null, kept: readonly Step[]): Service[] {
+  const names = new Set(kept.map(({ spec }) => spec.Name));
+  return [...state.services.values()].filter(
+    (service) => service.stack === stack && !names.has(service.ownName) && !isOneOff(service),
+  );
+}
+
+function removalResults(state: State, removed: Service[]): DeployResult[] {
+  const volumes = volumesLeftBy(state, removed);
+  const notes = volumes.length > 0 ? [`the data of removed services stays in ${volumes.join(', ')}`] : [];
+  return removed.map(({ name, id }, at) => ({
+    service: name,
+    id,
+    result: 'removed',
+    changed: [],
+    changes: [],
+    notes: at === 0 ? notes : [],
+  }));
+}

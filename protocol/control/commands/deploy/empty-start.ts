@@ -1,0 +1,158 @@
+/** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
+
+import { isOneOff } from '../../../auction/placement/one-off.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { isFolder } from '../../../base/formats/folder.ts';
+import { repositoryOf } from '../../../base/formats/image-name.ts';
+import { STACK_LABEL } from '../../../base/formats/spec.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
+import { hostName, sortedNames } from '../../../membership/verdict/view.ts';
+import { serviceNamed } from '../../../model/services/find.ts';
+import { imageIn } from '../../../model/services/image.ts';
+import { isGlobal, type Service, shortName } from '../../../model/services/read.ts';
+import { homeOf, isCreated } from '../../../model/volumes/home.ts';
+import { sourcesByTarget, sourcesOf } from '../../../model/volumes/of-slot.ts';
+import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { listVolumes } from '../../../views/queries/volumes.ts';
+import { howToKeep } from '../../guards/other-folder.ts';
+
+/**
+ * Returns the notes on data that the deployed services leave aside, by service name. Call this before the command writes its rows.
+ */
+export function formerNameNotes(state: State, command: Command): Map<string, string[]> {
+  const notes = new Map<string, string[]>();
+  if (command.command !== 'deploy' || command.exact) return notes;
+  const specs = specsAfter(state, command);
+  for (const spec of specs) {
+    const held = serviceNamed(state, spec.Name);
+    const stack = command.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
+    const { volumes } = command;
+    const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, volumes));
+    const lines = fresh.flatMap(([target, source]) => {
+      const former = formerNames(state, { spec, stack, target, source }, specs, volumes);
+      if (former.length === 0) return [];
+      return `${spec.Name}: ${source} is new and starts empty, while there is data in ${listed(former)}. After a rename, ${howToKeep(former[0]!.name)}`;
+    });
+    const swaps = held ? swapNotes(state, held.spec, spec, new Set(fresh.map(([target]) => target))) : [];
+    notes.set(spec.Name, [...lines, ...swaps]);
+  }
+  return notes;
+}
+
+/** Tells of each path at which a service gets another volume in place of one with data. `told`: paths that have a note already. */
+export function swapNotes(
+  state: State,
+  held: ServiceSpec,
+  spec: ServiceSpec,
+  told: ReadonlySet<string> = new Set(),
+): string[] {
+  const before = sourcesByTarget(held);
+  return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
+    const old = before.get(target);
+    if (old === undefined || old === source || told.has(target) || !isCreated(state, old)) return [];
+    return `${spec.Name}: ${target} now shows ${source}. The data that it showed so far stays in ${old}`;
+  });
+}
+
+/** True if the search has found no files for a volume that has no home yet. */
+const isFresh = (source: string, findings: VolumeFindings | undefined): boolean =>
+  findings?.found[source] !== undefined && filledHosts(findings, source).length === 0;
+
+interface NewMount {
+  spec: ServiceSpec;
+  stack: string | null;
+  target: string;
+  source: string;
+}
+
+interface Former {
+  name: string;
+  host: string;
+}
+
+/** Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all services of the deploy. */
+function formerNames(
+  state: State,
+  mount: NewMount,
+  specs: readonly ServiceSpec[],
+  findings: VolumeFindings | undefined,
+): Former[] {
+  const { stack, source, target } = mount;
+  const ofServices = [...state.services.values()]
+    .filter((service) => mayBeFormerSelf(service, mount, specs))
+    .flatMap(({ spec }) => sourcesByTarget(spec).get(target) ?? []);
+  const key = stack !== null && source.startsWith(`${stack}_`) ? source.slice(stack.length) : null;
+  const isAlike = (name: string): boolean =>
+    key !== null && !isFolder(name) && (name.endsWith(key) || name.startsWith(`${stack}_`));
+  const unused = listVolumes(state).filter(({ name, services }) => services.length === 0 && isAlike(name));
+  const kept = specs.flatMap(sourcesOf);
+  const known = [...new Set([...ofServices, ...unused.map(({ name }) => name)])].flatMap((name) => {
+    const home = isCreated(state, name) ? homeOf(state, name) : null;
+    return home === null ? [] : { name, host: home };
+  });
+  const ofCompose = (findings?.ofCompose ?? []).filter(
+    ({ name }) => key !== null && name.endsWith(key) && !isCreated(state, name),
+  );
+  return [...known, ...ofCompose]
+    .filter(({ name }) => !kept.includes(name))
+    .map(({ name, host }) => ({ name, host: hostName(state, host) }));
+}
+
+/** True for the service itself, and for one of the same image that has left the file or has the same name in another stack. */
+function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: readonly ServiceSpec[]): boolean {
+  if (other.ownName === spec.Name) return true;
+  if (stack === null || isOneOff(other) || isGlobal(other.spec)) return false;
+  if (repositoryOf(imageIn(other.spec)) !== repositoryOf(imageIn(spec))) return false;
+  return other.stack === stack
+    ? specs.every(({ Name }) => Name !== other.ownName)
+    : shortName(other) === shortName({ name: spec.Name, stack });
+}
+
+const MAX_NAMED = 3;
+
+function listed(former: readonly Former[]): string {
+  const names = former.map(({ name, host }) => `${name} on ${host}`);
+  return fewOf(names, MAX_NAMED);
+}
+
+/** Names the hosts that have files in a folder for which the command has chosen another host. */
+function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindings): string[] {
+  return [...new Set(sourcesOf(spec))].filter(isFolder).flatMap((folder) => {
+    const home = homeOf(state, folder);
+    const others = filledHosts(findings, folder).filter((host) => host !== home);
+    if (home === null || others.length === 0) return [];
+    const names = sortedNames(state, others);
+    const own = filledHosts(findings, folder).includes(home) ? 'uses' : 'starts empty in';
+    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, not with the files of that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` chooses those`;
+  });
+}
+
+/** Names the hosts on which the tasks of a global service do not find its `external` volume. */
+function lackingNotes(state: State, spec: ServiceSpec, { lacking = {} }: VolumeFindings): string[] {
+  return [...new Set(isGlobal(spec) ? sourcesOf(spec) : [])].flatMap((source) => {
+    const names = (lacking[source] ?? []).map((host) => hostName(state, host)).sort();
+    if (names.length === 0) return [];
+    return `${spec.Name}: external volume ${source} does not exist on ${names.join(', ')}, so a task there starts with an empty one`;
+  });
+}
+
+/** Adds the notes of this file to the results of a deploy, once its homes are chosen. `former`: see `formerNameNotes`. */
+export function addDataNotes(
+  state: State,
+  command: Command,
+  results: unknown,
+  former: ReadonlyMap<string, string[]>,
+): void {
+  if (command.command !== 'deploy') return;
+  for (const spec of specsAfter(state, command)) {
+    const result = (results as DeployResult[]).find(({ service }) => service === spec.Name);
+    const { volumes } = command;
+    const ofHosts = volumes
+      ? [...passedOverNotes(state, spec, volumes), ...lackingNotes(state, spec, volumes)]
+      : [];
+    if (result) result.notes = [...(result.notes ?? []), ...(former.get(spec.Name) ?? []), ...ofHosts];
+  }
+}

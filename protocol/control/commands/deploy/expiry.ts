@@ -1,0 +1,80 @@
+/** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
+
+import type { DeployResult } from '../../../base/contract/results.ts';
+import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
+import { limited } from '../../../base/formats/rights.ts';
+import { STACK_LABEL } from '../../../base/formats/spec.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { list, put, read, remove } from '../../../model/objects/store.ts';
+import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../../../model/objects/types/stack-volumes.ts';
+import { jobTime } from '../../../model/schedules/ticks.ts';
+import { foundVolumes, isFresh, plainVolumes } from '../../../model/volumes/fresh.ts';
+import { isOfSource } from '../../../model/volumes/of-slot.ts';
+import { specsAfter } from '../../../model/volumes/search.ts';
+import { minuteText } from '../../../views/queries/domains.ts';
+import { membersOf } from '../../../views/queries/stacks.ts';
+
+const NONE: StackVolumes = { volumes: [], expiry: null };
+
+/** Returns how long the stack lives from now on; null: for ever. */
+function lifetimeOf(state: State, command: Command, stack: string, { expiry }: StackVolumes): number | null {
+  if (command.command !== 'deploy') return expiry?.forMs ?? null;
+  if (command.expiresMs !== undefined) return command.expiresMs;
+  // A new stack inherits no expiry from a removed one of its name.
+  return command.exact || membersOf(state, stack).length === 0 ? null : (expiry?.forMs ?? null);
+}
+
+/** A volume that the record has no room for is never deleted. */
+export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: StackVolumes): void {
+  const value = { volumes: volumes.slice(0, MAX_VOLUMES), expiry };
+  if (value.volumes.length === 0 && !value.expiry) remove(state, stackVolumes, stack);
+  else put(state, stackVolumes, stack, value);
+}
+
+/** A restore or an operator has chosen this data, so the stack has not created it. */
+function keepStackOf(state: State, volume: string): void {
+  for (const { name, value } of list(state, stackVolumes))
+    if (value?.volumes.some((source) => isOfSource(source, volume)))
+      storeStackVolumes(state, name, {
+        volumes: value.volumes.filter((source) => !isOfSource(source, volume)),
+        expiry: null,
+      });
+}
+
+/** Call this before a command. Returns the function that writes the record afterwards. */
+export function volumeRecorder(state: State, command: Command): (answer: unknown) => void {
+  if (command.command === 'useVolume') return () => keepStackOf(state, command.volume);
+  const isDeploy = command.command === 'deploy';
+  const findings =
+    isDeploy || command.command === 'scale' || command.command === 'update' ? command.volumes : undefined;
+  const specs = specsAfter(state, command).filter(({ Labels }) => Labels?.[ONE_OFF_LABEL] === undefined);
+  const stacks = Map.groupBy(
+    specs,
+    ({ Labels }) => (isDeploy ? command.stack : null) ?? Labels?.[STACK_LABEL],
+  );
+  const records = [...stacks].flatMap(([stack, own]) => {
+    if (stack === undefined) return [];
+    const held = read(state, stackVolumes, stack) ?? NONE;
+    const forMs = lifetimeOf(state, command, stack, held);
+    const created = forMs !== null || limited(command.user) ? own.flatMap(plainVolumes) : [];
+    // A volume that was created without the flag must not expire with a later stack of this name.
+    const kept = forMs !== null && !held.expiry ? [] : held.volumes;
+    const volumes = [...new Set([...kept, ...created.filter((one) => isFresh(state, findings, one))])].filter(
+      (source) => !foundVolumes(findings).some((name) => isOfSource(source, name)),
+    );
+    const expiry =
+      isDeploy && forMs !== null ? { at: jobTime(state) + forMs, forMs } : isDeploy ? null : held.expiry;
+    return { stack, held, value: { volumes, expiry } };
+  });
+  return (answer) => {
+    for (const { stack, held, value } of records) {
+      storeStackVolumes(state, stack, value);
+      const [first] = isDeploy && (value.expiry || held.expiry) ? (answer as DeployResult[]) : [];
+      const note = value.expiry
+        ? `${stack} and the volumes that it has created are deleted on ${minuteText(value.expiry.at)}, unless it is deployed again; \`--expires never\` keeps it`
+        : `${stack} no longer expires`;
+      if (first) first.notes = [...(first.notes ?? []), note];
+    }
+  };
+}

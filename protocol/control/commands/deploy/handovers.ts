@@ -1,0 +1,25 @@
+/** Gives the unnamed volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
+
+import { learnService } from '../../../auction/placement/standings.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import { slotOf } from '../../../base/slot.ts';
+import type { State } from '../../../base/state.ts';
+import { isGlobal, readService } from '../../../model/services/read.ts';
+import type { Handover } from '../../../model/volumes/compose-project.ts';
+import { recordUnnamed } from '../../../reconcile/containers/record-unnamed.ts';
+
+export function recordHandovers(
+  state: State,
+  results: readonly DeployResult[],
+  handovers: readonly Handover[] = [],
+): void {
+  for (const handover of handovers) {
+    const result = results.find(({ service }) => service === handover.service);
+    const service = result && readService(state.table, result.id);
+    if (!service) continue;
+    // The record names the task, and that name comes from `state.services`.
+    learnService(state, service);
+    const slot = slotOf(service.id, isGlobal(service.spec) ? state.self : handover.replica);
+    recordUnnamed(state, slot, service.generation, [handover]);
+  }
+}

@@ -1,0 +1,160 @@
+/** Keeps a task from getting an empty folder in place of files that the machine of the command line has (rule D6). */
+
+import { bareCandidate } from '../../../auction/placement/candidates.ts';
+import { unmetConstraint } from '../../../auction/placement/constraints/expression.ts';
+import { specifiedSlots } from '../../../auction/placement/slots.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { LocalFile } from '../../../base/contract/local-files.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { Command } from '../../../base/input.ts';
+import { slotIndex } from '../../../base/slot.ts';
+import type { State } from '../../../base/state.ts';
+import { shellWord } from '../../../base/text/shell-word.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { nextReleaseOf } from '../../../model/services/next-release.ts';
+import { requirementsOf } from '../../../model/services/options/index.ts';
+import { isGlobal, readService, type Service } from '../../../model/services/read.ts';
+import { filledHome, homeOf, isCreated } from '../../../model/volumes/home.ts';
+import { sourcesOf } from '../../../model/volumes/of-slot.ts';
+import { putInPlace } from '../../change/release.ts';
+import { copyOf } from '../copy-state.ts';
+import { carryOut } from '../execute.ts';
+
+/** A file or folder of the client, with the answers of the hosts about its path. */
+export interface Compared extends LocalFile {
+  filled: HostId[];
+  empty: HostId[];
+  silent: HostId[];
+  /** the client runs on this host, or both see the same file system */
+  isHere: boolean;
+}
+
+/** One service that mounts the file or folder, with the state before and after the deploy. */
+interface Use {
+  before: State;
+  after: State;
+  service: Service;
+  file: Compared;
+}
+
+/** Returns the notes for the operator, or refuses. A deploy that is refused for another reason gets no notes, and gives that reason itself. */
+export function checkLocalFiles(
+  before: State,
+  command: Extract<Command, { command: 'deploy' }>,
+  files: readonly Compared[],
+): string[] | Failure {
+  const after = copyOf(before);
+  const results = carryOut(after, command) as DeployResult[] | Failure;
+  if (isFailure(results)) return [];
+  for (const { id } of results) {
+    const next = nextReleaseOf(after.table, id);
+    if (next) putInPlace(after, id, next);
+  }
+  const services = results.flatMap(({ id }) => readService(after.table, id) ?? []);
+  const verdicts = services.flatMap((service) =>
+    files.flatMap((file) => judge({ before, after, service, file }) ?? []),
+  );
+  const refusals = verdicts.flatMap((verdict) => (typeof verdict === 'string' ? [] : verdict.message));
+  if (refusals.length === 0) return verdicts.filter((verdict) => typeof verdict === 'string');
+  return failure(
+    'BAD_SPEC',
+    refusals.length === 1 ? refusals[0]! : ['nothing deployed:', ...refusals].join('\n'),
+  );
+}
+
+/** Returns a refusal, a note, or null if the task gets the client's files. */
+function judge(use: Use): Failure | string | null {
+  const { spec } = use.service;
+  if (sourcesOf(spec).includes(use.file.path)) return isGlobal(spec) ? onEachHost(use) : atHome(use);
+  return requirementsOf(spec).includes(`path:${use.file.path}`) ? whereItExists(use) : null;
+}
+
+/** Judges a folder that the tasks write to on one host. */
+function atHome(use: Use): Failure | string | null {
+  const { before, after, file } = use;
+  const { path, written, isFile, filled, empty, silent } = file;
+  const home = homeOf(after, path);
+  if (home === null) {
+    // The service has no replica, or no host can take it now.
+    const mayStartElsewhere = specifiedSlots(after, use.service).length > 0;
+    if (filled.length > 0 && !mayStartElsewhere) return null;
+    if (filled.length === 0) return refusal(use, 'the hosts', `copy it to ${path} on a host`);
+    return refusal(use, 'a later host, since none can take it now', `let it run on ${namesOf(use, filled)}`);
+  }
+  const host = hostName(after, home);
+  if (filled.includes(home)) return otherFilesNote(use, [home]);
+  if (silent.includes(home)) {
+    if (isCreated(before, path)) return otherFilesNote(use, [home]);
+    return failure('BAD_SPEC', `${use.service.name}: ${host} did not say whether it has ${path}: try again`);
+  }
+  // An operator has chosen this folder, or it had files that the tasks have deleted since.
+  if (!isFile && filledHome(before, path) === home) return emptyNote(use, [home]);
+  if (isFile)
+    return refusal(
+      use,
+      host,
+      `copy it to ${path} on ${host}${empty.includes(home) ? ', in place of the folder' : ''}`,
+    );
+  const create = empty.includes(home) ? '' : `create the folder on ${host} and `;
+  return refusal(
+    use,
+    host,
+    `copy it by \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`. To begin without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
+  );
+}
+
+/** Judges a folder of a global service. A path outside of the project, such as /var/lib/agent, means each host's own folder. */
+function onEachHost(use: Use): Failure | string | null {
+  const { before, after, service, file } = use;
+  if (!file.isOfProject && !file.isFile) return null;
+  const hosts = specifiedSlots(after, service).map(slotIndex);
+  const without = hosts.filter((host) => !file.filled.includes(host) && !file.silent.includes(host));
+  if (without.length === 0) return otherFilesNote(use, hosts);
+  const held = before.services.get(service.id);
+  // The service's own task may have written the client's files.
+  if (file.isHere && !file.isFile && held && sourcesOf(held.spec).includes(file.path))
+    return emptyNote(use, without);
+  return refusal(use, namesOf(use, without), `copy it to ${file.path} on each host`);
+}
+
+/** Judges a path that shoal never creates. Hosts without it take no task, but a host with an empty folder would. */
+function whereItExists(use: Use): Failure | string | null {
+  const { after, service, file } = use;
+  if (!file.isOfProject) return null;
+  const constraints = service.spec.TaskTemplate.Placement?.Constraints ?? [];
+  const isAble = (host: HostId): boolean => unmetConstraint(bareCandidate(after, host), constraints) === null;
+  const empty = file.empty.filter(isAble);
+  if (empty.length === 0) return otherFilesNote(use, file.filled.filter(isAble));
+  return failure(
+    'BAD_SPEC',
+    `${inPlace(use, namesOf(use, empty))}: copy it to ${file.path} there, or delete that empty folder`,
+  );
+}
+
+const namesOf = ({ after }: Use, hosts: readonly HostId[]): string =>
+  hosts
+    .map((host) => hostName(after, host))
+    .sort()
+    .join(', ');
+
+const inPlace = ({ service, file }: Use, where: string): string =>
+  `${service.name} would get an empty folder in place of ${file.written} on ${where}`;
+
+const refusal = (use: Use, where: string, otherwise: string): Failure =>
+  failure(
+    'BAD_SPEC',
+    `${inPlace(use, where)}. If the service only reads it, mount it as ${use.file.written.startsWith('.') ? '' : 'a relative path and '}read-only (:ro), and small files travel with it. Otherwise ${otherwise}`,
+  );
+
+const emptyNote = (use: Use, hosts: readonly HostId[]): string =>
+  `${use.service.name}: ${use.file.path} has no files on ${namesOf(use, hosts)}, and those of this machine do not travel there`;
+
+function otherFilesNote(use: Use, hosts: readonly HostId[]): string | null {
+  const { after, service, file } = use;
+  const others = hosts.filter((host) => !(file.isHere && host === after.self));
+  if (others.length === 0 || !file.isOfProject) return null;
+  return `${service.name} uses ${file.path} of ${namesOf(use, others)}: changes to ${file.written} on this machine do not reach it`;
+}

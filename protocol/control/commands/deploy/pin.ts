@@ -1,0 +1,73 @@
+/**
+ * Pins a service to the digest that the registry has for its tag at the time of the deploy (rules N4, N5). Otherwise hosts
+ * would run different releases once the tag moves.
+ */
+
+import { runningClaims } from '../../../auction/placement/slots.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { familiarImage, withoutDigest } from '../../../base/formats/image-name.ts';
+import type { State } from '../../../base/state.ts';
+import { sameValue } from '../../../base/wire/same.ts';
+import { imageIn, isFixed, isOfTag, withImage } from '../../../model/services/image.ts';
+import type { Service } from '../../../model/services/read.ts';
+import type { TagFindings } from '../../../views/queries/tags.ts';
+
+interface Settled {
+  spec: ServiceSpec;
+  /**
+   * digest to store beside the specification, if the containers run it already: a changed specification would replace
+   * them
+   */
+  pin: string | null;
+  /** one line for the operator */
+  note: string | null;
+}
+
+/**
+ * Adds the digest of its tag to a specification. If the tag was not looked up, the service keeps its present digest.
+ */
+export function settleTag(
+  state: State,
+  held: Service | undefined,
+  spec: ServiceSpec,
+  findings: TagFindings,
+): Settled {
+  const image = imageIn(spec);
+  if (isFixed(image)) return { spec, pin: null, note: null };
+  const finding = Object.hasOwn(findings, image) ? findings[image] : undefined;
+  const former = held && isOfTag(imageIn(held.spec), image) ? imageIn(held.spec) : null;
+  if (!finding || !('digest' in finding)) {
+    const kept = former !== null && isFixed(former) ? former : image;
+    return { spec: withImage(spec, kept), pin: null, note: finding ? noteOf(spec, kept, finding) : null };
+  }
+  const pinned = `${familiarImage(image)}@${finding.digest}`;
+  if (held && former !== null && !isFixed(former)) {
+    const same = withImage(spec, former);
+    const isOnlyPinned = sameValue(same.TaskTemplate, held.spec.TaskTemplate);
+    const isRunning = isOnlyPinned && runsDigest(state, held, finding.digest);
+    if (isRunning !== false) return { spec: same, pin: isRunning ? pinned : null, note: null };
+  }
+  return { spec: withImage(spec, pinned), pin: null, note: null };
+}
+
+function noteOf(
+  { Name }: ServiceSpec,
+  image: string,
+  { why, isLocal }: { why: string; isLocal: boolean },
+): string | null {
+  const tag = familiarImage(withoutDigest(image));
+  if (isFixed(image)) return `${Name} keeps its present release of ${tag} (${why})`;
+  return isLocal ? null : `${Name}: each host runs the ${tag} that it has or can pull (${why})`;
+}
+
+/** True if all containers of the service run this digest; null if some hosts do not report their image. */
+function runsDigest(state: State, service: Service, digest: string): boolean | null {
+  const running = runningClaims(state, service).map(({ body }) => body);
+  // An image that was loaded from a file has no digest, but the same id.
+  const ids = new Set(running.flatMap((body) => (body.digests?.includes(digest) ? [body.imageId] : [])));
+  const isOf = running.map(({ imageId, digests }) =>
+    imageId === undefined ? null : digests?.includes(digest) || imageId === digest || ids.has(imageId),
+  );
+  if (isOf.length === 0 || isOf.includes(false)) return false;
+  return isOf.includes(null) ? null : true;
+}

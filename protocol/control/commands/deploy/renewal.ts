@@ -1,0 +1,59 @@
+/** Runs failed tasks again, and completes the results of commands that make releases. */
+
+import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
+import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
+import { lastingSlots } from '../../../auction/placement/slots.ts';
+import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import type { Hlc } from '../../../base/time.ts';
+import { nextReleaseOf } from '../../../model/services/next-release.ts';
+import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
+import { writeGroup } from '../../../model/services/write.ts';
+import { DROPPED } from '../../change/release.ts';
+import { renewed } from '../../change/renewal.ts';
+
+/** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
+export function pruneNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
+  const waiting = results.find(({ id }) =>
+    nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
+  );
+  if (!waiting) return [];
+  return [
+    `--prune removes services at once, while ${waiting.service} still waits for its dependencies: to avoid a gap, deploy without --prune first`,
+  ];
+}
+
+/** Returns the specification so that a task which has failed for good runs again, although the file is unchanged. */
+export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
+  const hasFailed =
+    held &&
+    lastingSlots(state, held).some((slot) =>
+      wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
+    );
+  return hasFailed ? renewed(state, held, spec) : spec;
+}
+
+/** Adds its release to each result, and stores how long the command wants new tasks watched (rule C28). */
+export function completeResults(state: State, command: Command, answer: unknown): void {
+  const monitorMs = 'monitorMs' in command ? command.monitorMs : undefined;
+  for (const result of resultsIn(command, answer)) {
+    if (monitorMs !== undefined && (result.result === 'created' || result.result === 'updated'))
+      writeGroup(state, result.id, GROUPS.monitor, monitorMs);
+    const after = readService(state.table, result.id);
+    if (!after) continue;
+    result.release = releaseOf(after);
+    const isDropped = state.services.get(result.id)?.next?.spec && !after.next?.spec;
+    if (isDropped && command.command !== 'deploy' && !result.changes?.includes(DROPPED))
+      result.notes = [...(result.notes ?? []), `${result.service}: ${DROPPED}; deploy it again`];
+  }
+}
+
+function resultsIn({ command }: Command, answer: unknown): DeployResult[] {
+  if (command === 'deploy') return answer as DeployResult[];
+  if (command === 'rollbackStack')
+    return (answer as { services: Wanted[] }).services.map(({ result }) => result);
+  if (command === 'setFile') return (answer as { updated: DeployResult[] }).updated;
+  return command === 'update' || command === 'rollback' ? [answer as DeployResult] : [];
+}

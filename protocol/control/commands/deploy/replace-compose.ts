@@ -1,0 +1,212 @@
+/** Checks, before anything stops, that a deploy starts on all the data of the Compose project that it replaces (rule D17). */
+
+import { runningClaims } from '../../../auction/placement/slots.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { DeployPlan } from '../../../base/contract/results.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { readDependsOn } from '../../../base/formats/depends-on.ts';
+import { isFolder, isSystemPath } from '../../../base/formats/folder.ts';
+import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { readStored } from '../../../base/wire/shape.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
+import { isFailure, serviceNamed } from '../../../model/services/find.ts';
+import { joinsOf } from '../../../model/services/options/joins.ts';
+import { isAnonymous, type Mount, mounts } from '../../../model/services/options/mounts.ts';
+import { isGlobal, replicasOf } from '../../../model/services/read.ts';
+import { type ComposeContainer, type Handover, isUnnamed } from '../../../model/volumes/compose-project.ts';
+import { decideSharing, sourcesOf } from '../../../model/volumes/of-slot.ts';
+import { specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { isScratchPath } from '../../../model/volumes/unnamed.ts';
+import { planDeploy } from '../dry-run.ts';
+
+export type StackDeploy = Extract<Command, { command: 'deploy' }> & { stack: string };
+
+/** A Compose project on this host. */
+interface Project {
+  containers: ComposeContainer[];
+  /** paths of bind mounts with their symbolic links resolved */
+  realPaths: Record<string, string>;
+  /** unnamed volumes at paths that begin anew at each update (rule D18) */
+  scratch: string[];
+}
+
+export interface ReplacePlan {
+  command: StackDeploy;
+  /** the project's containers, with the start order of the file added to their own */
+  containers: ComposeContainer[];
+  handovers: Handover[];
+  services: DeployPlan[];
+  notes: string[];
+}
+
+/** A container of the project, and the service whose task takes its place. */
+interface Pair {
+  container: ComposeContainer;
+  spec: ServiceSpec;
+  replica: number;
+}
+
+export function planReplacement(state: State, given: StackDeploy, project: Project): ReplacePlan | Failure {
+  const oneOff = project.containers.find(({ isOneOff, isRunning }) => isOneOff && isRunning);
+  if (oneOff)
+    return failure(
+      'BUSY',
+      `container ${oneOff.name} of \`docker compose run\` still runs: wait for its end, or stop it`,
+    );
+  const own = project.containers.filter(({ isOneOff }) => !isOneOff);
+  const containers = own.map((one) => ({
+    ...one,
+    data: one.data.filter(({ source }) => !project.scratch.includes(source)),
+  }));
+  const specs = specsAfter(state, given);
+  const pairs = pairsOf(given.stack, containers, specs);
+  const handovers = pairs.flatMap((pair) => handoversOf(pair, pairs));
+  const command = { ...given, handovers, volumes: findingsAfter(state, given.volumes, containers) };
+  const services = planDeploy(state, command);
+  if (isFailure(services)) return services;
+  const fault = [
+    ...pairs.map((pair) => otherData(pair, pairs, project.realPaths) ?? splitData(state, pair, specs)),
+    ...handovers.map((handover) => runsAlready(state, handover)),
+    ...services.map((plan) => misplaced(state, plan, pairs, handovers)),
+  ].find((line) => line !== null);
+  if (fault) return failure('BAD_SPEC', fault);
+  const notes = containers
+    .filter((container) => container.isRunning && !pairs.some((pair) => pair.container === container))
+    .map(({ name }) => `container ${name} stops, and the file has no task in its place; its data stays`);
+  const ordered = containers.map((container) => withNeeds(given.stack, container, specs));
+  return {
+    command,
+    containers: ordered,
+    handovers,
+    services,
+    notes: [...notes, ...scratchNotes(own, project.scratch)],
+  };
+}
+
+const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly string[]): string[] =>
+  containers.flatMap(({ name, data }) =>
+    data
+      .filter(({ source, target }) => scratch.includes(source) && !isScratchPath(target))
+      .map(
+        ({ source, target }) =>
+          `${target} of ${name} begins anew, since its image has files there; the present files stay in volume ${source}`,
+      ),
+  );
+
+/** The copy that the project uses is the data, whatever other hosts have. The project's containers will have stopped. */
+function findingsAfter(
+  { self }: State,
+  { found, writers = [], ...rest }: VolumeFindings = { found: {}, silent: [] },
+  containers: readonly ComposeContainer[],
+): VolumeFindings {
+  const used = containers.flatMap(({ data }) => data.map(({ source }) => source));
+  const own = Object.keys(found).filter((name) => used.includes(name));
+  return {
+    ...rest,
+    found: { ...found, ...Object.fromEntries(own.map((name) => [name, [self]])) },
+    writers: writers.filter(
+      ({ host, container }) => host !== self || !containers.some(({ name }) => name === container),
+    ),
+  };
+}
+
+/** Running containers come first, so that a leftover does not take the place of the container in use. */
+const pairsOf = (stack: string, containers: ComposeContainer[], specs: ServiceSpec[]): Pair[] =>
+  specs.flatMap((spec) =>
+    containers
+      .filter(({ service }) => `${stack}_${service}` === spec.Name)
+      .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning) || a.number - b.number)
+      .slice(0, isGlobal(spec) ? 1 : replicasOf(spec))
+      .toSorted((a, b) => a.number - b.number)
+      .map((container, at) => ({ container, spec, replica: at + 1 })),
+  );
+
+/** Compose 1 writes no label with the dependencies of a container. */
+function withNeeds(stack: string, container: ComposeContainer, specs: ServiceSpec[]): ComposeContainer {
+  const spec = specs.find(({ Name }) => Name === `${stack}_${container.service}`);
+  const inFile = readDependsOn(spec?.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+  const needs = [...container.needs, ...inFile.map(({ service }) => service.slice(stack.length + 1))];
+  return { ...container, needs };
+}
+
+const mountAt = ({ TaskTemplate }: ServiceSpec, path: string): Mount | undefined =>
+  readStored(mounts.check, TaskTemplate.ContainerSpec['Mounts'] ?? [], mounts.key)?.find(
+    ({ Target }) => Target.replace(/(?<=.)\/+$/, '') === path,
+  );
+
+const hasVolumesFrom = (spec: ServiceSpec): boolean => joinsOf(spec).some(({ part }) => part === 'volumes');
+
+/** The data of a container, without system paths and what it has from others by `volumes_from`. */
+function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeContainer['data'] {
+  const lent = pairs
+    .filter((other) => hasVolumesFrom(spec) && !hasVolumesFrom(other.spec))
+    .flatMap((other) => other.container.data.map(({ source }) => source));
+  return container.data.filter(
+    ({ source }) => !lent.includes(source) && !(isFolder(source) && isSystemPath(source)),
+  );
+}
+
+function handoversOf(pair: Pair, pairs: readonly Pair[]): Handover[] {
+  return ownData(pair, pairs).flatMap(({ source, target }) => {
+    const mount = mountAt(pair.spec, target);
+    return isUnnamed(source) && (!mount || isAnonymous(mount))
+      ? { service: pair.spec.Name, replica: pair.replica, path: target, volume: source, isInFile: !!mount }
+      : [];
+  });
+}
+
+/** Names a path at which the task would not find the container's data. */
+function otherData(pair: Pair, pairs: readonly Pair[], realPaths: Project['realPaths']): string | null {
+  const real = (source: string): string => (isFolder(source) ? (realPaths[source] ?? source) : source);
+  for (const { source, target } of ownData(pair, pairs)) {
+    const mount = mountAt(pair.spec, target);
+    if (mount?.Type === 'tmpfs') continue;
+    if (mount?.Source ? real(mount.Source) === real(source) : isUnnamed(source)) continue;
+    const advice = isFolder(source)
+      ? "deploy from the project's folder, or write that path"
+      : `mount a volume with \`external: true\` and \`name: ${source}\` there`;
+    return `container ${pair.container.name} has its ${target} in ${source}, but ${pair.spec.Name} would start on ${mount?.Source || 'an empty folder'}: ${advice}`;
+  }
+  return null;
+}
+
+/** Compose's replicas share a named volume, while each of shoal's gets its own. */
+function splitData(state: State, { container, spec }: Pair, specs: ServiceSpec[]): string | null {
+  if (isGlobal(spec) || replicasOf(spec) < 2) return null;
+  const split = container.data.find(
+    ({ source }) => sourcesOf(spec).includes(source) && !decideSharing(state, source, specs),
+  );
+  return split
+    ? `only the first replica of ${spec.Name} would start on the data in ${split.source}: write \`x-shoal: {same_host: true}\` at that volume`
+    : null;
+}
+
+function runsAlready(state: State, { service, path }: Handover): string | null {
+  const held = serviceNamed(state, service);
+  return held &&
+    runningClaims(state, held).some(({ row, body }) => body.containerId !== null || row.origin !== state.self)
+    ? `${service} is deployed already, with another ${path} than Compose's container: run \`shoal rm ${service}\` first`
+    : null;
+}
+
+/** Names a task that would run nowhere, or away from its data. */
+function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: Handover[]): string | null {
+  const here = hostName(state, state.self);
+  const spec = pairs.find((pair) => pair.spec.Name === plan.service)?.spec;
+  const sources = spec && !isGlobal(spec) ? sourcesOf(spec) : [];
+  for (const { task, action, to, why } of plan.tasks) {
+    if (action === 'end') continue;
+    if (to === null) return `no host can take ${task}: ${why}`;
+    const pair = pairs.find(({ spec, replica }) => task === `${spec.Name}.${replica}`);
+    const data = pair?.container.data.find(({ source }) => sources.includes(source));
+    const unnamed = handovers.find(({ service, replica }) => task === `${service}.${replica}`);
+    if (unnamed && to !== here)
+      return `${task} would run on ${to}, but Compose has its ${unnamed.path} on ${here}: let it run there`;
+    if (data && to !== here)
+      return `${task} would run on ${to}, but Compose has ${data.source} on ${here}: check its constraints, or run \`shoal volume use ${data.source} ${here}\``;
+  }
+  return null;
+}

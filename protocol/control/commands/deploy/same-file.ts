@@ -1,0 +1,156 @@
+/**
+ * `docker stack deploy` and `shoal deploy` write one compose file in different forms. A service of a stack keeps each stored part
+ * that means the same as the given one. Otherwise a switch between the commands would replace containers (rule A2).
+ */
+
+import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
+import { familiarImage } from '../../../base/formats/image-name.ts';
+import { MESH_SOCKET_LABEL } from '../../../base/formats/labels.ts';
+import { STACK_LABEL } from '../../../base/formats/spec.ts';
+import { readStored } from '../../../base/wire/shape.ts';
+import { filePlans } from '../../../model/files/uses.ts';
+import { attachmentsOf } from '../../../model/services/attachments.ts';
+import { chosenPortsOf, FIRST_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
+import { driverOf, type Mount, mounts } from '../../../model/services/options/mounts.ts';
+import { portsOf } from '../../../model/services/parts.ts';
+import { shortName } from '../../../model/services/read.ts';
+import { isAbsent } from '../../../model/services/unapplied.ts';
+import { networksOf } from '../../../network/overlay/circles.ts';
+import { meaningOf } from '../../../views/swarm/go-json.ts';
+import { shownEndpoint, shownPolicy } from '../../../views/swarm/shown-spec.ts';
+
+type Part = Record<string, unknown>;
+/** Turns the value of a key into the form in which it is compared. */
+type Forms = Record<string, (spec: ServiceSpec) => unknown>;
+
+const containerOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec;
+const stackOf = (spec: ServiceSpec): string | null => spec.Labels?.[STACK_LABEL] ?? null;
+const sorted = (items: unknown): string[] =>
+  Array.isArray(items) ? items.map((item) => meaningOf(item)).sort() : [];
+
+/** Docker labels volumes with their stack, and names the default driver. */
+function mountForm(mount: Mount): object {
+  if (mount.Type !== 'volume') return mount;
+  const { [STACK_LABEL]: _stack, ...Labels } = mount.VolumeOptions?.Labels ?? {};
+  return { ...mount, VolumeOptions: { ...mount.VolumeOptions, Labels, DriverConfig: driverOf(mount) } };
+}
+
+const filesForm = (spec: ServiceSpec, areSecrets: boolean): string[] =>
+  sorted(filePlans(spec).filter(({ isSecret }) => isSecret === areSecrets));
+
+const OF_CONTAINER: Forms = {
+  Image: (spec) => familiarImage(containerOf(spec).Image),
+  Labels: (spec) => ({ ...containerOf(spec).Labels, [MESH_SOCKET_LABEL]: '' }),
+  Mounts: (spec) => {
+    const given = containerOf(spec)['Mounts'];
+    return readStored(mounts.check, given, '')?.map(mountForm) ?? given;
+  },
+  Configs: (spec) => filesForm(spec, false),
+  Secrets: (spec) => filesForm(spec, true),
+  Hosts: (spec) => sorted(containerOf(spec)['Hosts']),
+  Isolation: (spec) => !isAbsent(containerOf(spec)['Isolation'], 'TaskTemplate.ContainerSpec.Isolation'),
+};
+
+const OF_TASK: Forms = {
+  Runtime: ({ TaskTemplate }) => TaskTemplate['Runtime'] ?? 'container',
+  RestartPolicy: ({ TaskTemplate }) => ({ Condition: 'any', ...TaskTemplate.RestartPolicy }),
+};
+
+/** Docker names the stack's own network, and gives each service its short name as an alias. */
+function networksForm(spec: ServiceSpec): unknown {
+  const stack = stackOf(spec);
+  const own = shortName({ name: spec.Name, stack });
+  return networksOf({ spec, stack }).map((name) => {
+    const { aliases = [], isInternal } = attachmentsOf(spec).find(({ network }) => network === name) ?? {};
+    return { name, isInternal, aliases: aliases.filter((alias) => alias !== own).sort() };
+  });
+}
+
+const OF_SERVICE: Forms = {
+  Networks: networksForm,
+  EndpointSpec: (spec) => ({ ...shownEndpoint(spec), Mode: spec.EndpointSpec?.Mode }),
+  UpdateConfig: ({ UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
+  RollbackConfig: ({ RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
+};
+
+const isOfOneStack = (held: ServiceSpec, given: ServiceSpec): boolean =>
+  stackOf(held) !== null && stackOf(held) === stackOf(given);
+
+export function withHeldForms(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  if (!isOfOneStack(held, given)) return given;
+  function merged<T extends Part>(partOf: (spec: ServiceSpec) => T, forms: Forms): T {
+    const meaning = (spec: ServiceSpec, key: string): string =>
+      meaningOf(Object.hasOwn(forms, key) ? forms[key]?.(spec) : partOf(spec)[key], key);
+    const entries = Object.keys({ ...partOf(given), ...partOf(held) }).map((key) => [
+      key,
+      partOf(meaning(held, key) === meaning(given, key) ? held : given)[key],
+    ]);
+    return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  }
+  const ContainerSpec = merged(containerOf, OF_CONTAINER);
+  const task = merged(({ TaskTemplate }) => TaskTemplate, OF_TASK);
+  return { ...merged((spec) => spec, OF_SERVICE), TaskTemplate: { ...task, ContainerSpec } };
+}
+
+/** Only Docker's client lists the platforms of an image. Call this once the image has its digest. */
+export function withHeldPlatforms(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  if (!isOfOneStack(held, given) || containerOf(held).Image !== containerOf(given).Image) return given;
+  const { Placement } = held.TaskTemplate;
+  const [{ Platforms: before, ...old } = {}, { Platforms: now, ...rest } = {}] = [
+    Placement,
+    given.TaskTemplate.Placement,
+  ];
+  if ((before && now) || meaningOf(old) !== meaningOf(rest)) return given;
+  const { Placement: _given, ...task } = given.TaskTemplate;
+  return { ...given, TaskTemplate: { ...task, ...(Placement && { Placement }) } };
+}
+
+const engineChosenOf = (spec: ServiceSpec): PortConfig[] =>
+  portsOf(spec).filter(({ PublishMode, PublishedPort }) => PublishMode === 'host' && !PublishedPort);
+
+/** Earlier versions did not record which numbers they had chosen for Docker's client, which always writes `Privileges`. */
+const meshChosenOf = (spec: ServiceSpec): PortConfig[] =>
+  portsOf(spec).filter(
+    (port) =>
+      chosenPortsOf(spec).includes(port) ||
+      (containerOf(spec)['Privileges'] &&
+        port.PublishMode !== 'host' &&
+        (port.PublishedPort ?? 0) >= FIRST_PORT),
+  );
+
+const nameOf = ({ TargetPort, Protocol = 'tcp' }: PortConfig): string => `${TargetPort}/${Protocol}`;
+
+/**
+ * A port without a number gets one on every host from Docker's client, and one on each task's host from `shoal deploy`.
+ * Such a port stays as the first command has published it.
+ */
+export function withHeldPorts(
+  held: ServiceSpec,
+  given: ServiceSpec,
+  isOfDocker: boolean,
+): { spec: ServiceSpec; notes: string[] } {
+  // `docker stack deploy` always writes `Privileges`, so a service with them may have asked for the host mode.
+  const isSwitch = isOfOneStack(held, given) && !(isOfDocker && containerOf(held)['Privileges']);
+  const [wantedOf, keptOf] = isOfDocker ? [chosenPortsOf, engineChosenOf] : [engineChosenOf, meshChosenOf];
+  const isGiven = (port: PortConfig): boolean =>
+    portsOf(given).some(
+      (one) => nameOf(one) === nameOf(port) && (one.PublishedPort ?? 0) === (port.PublishedPort ?? 0),
+    );
+  const free = new Map(
+    keptOf(held).flatMap((port) => (isSwitch && !isGiven(port) ? [[nameOf(port), port]] : [])),
+  );
+  const kept = new Map<PortConfig, PortConfig>();
+  for (const port of wantedOf(given)) {
+    const former = free.get(nameOf(port));
+    if (former) kept.set(port, former);
+    free.delete(nameOf(port));
+  }
+  if (kept.size === 0) return { spec: given, notes: [] };
+  const Ports = portsOf(given).map((port) => kept.get(port) ?? port);
+  const chosen = [...chosenPortsOf(given), ...chosenPortsOf(held)].filter((port) => Ports.includes(port));
+  const notes = [...kept.values()].map(
+    (port) =>
+      `${given.Name}: port ${nameOf(port)} stays ${port.PublishedPort ? `at ${port.PublishedPort} on every host` : 'on the hosts of its tasks'}, as the other deploy command has published it; give it a number to change that`,
+  );
+  return { spec: withPorts(given, Ports, chosen), notes };
+}

@@ -1,0 +1,30 @@
+/** Tells operators what a service may do through `docker.sock` (rule A3). */
+
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { cleanPath } from '../../../base/formats/folder.ts';
+import { SOCKET_LABEL } from '../../../base/formats/labels.ts';
+import { asksReadOnly, isDockerSocket, mountsOf } from '../../../model/services/options/mesh-socket.ts';
+import type { Mount } from '../../../model/services/options/mounts.ts';
+
+const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
+
+/** Folders of a host that contain the engine's or the agent's socket. */
+const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
+
+const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_LABEL}=read-only, lets it only read`;
+
+export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+  const binds = mountsOf(spec).filter((mount): mount is Mount & { Type: 'bind' } => mount.Type === 'bind');
+  if (asksReadOnly(labelsOf(spec)))
+    return binds
+      .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))
+      .map(
+        ({ Source }) => `${spec.Name} reaches a socket with all rights through its bind mount of ${Source}`,
+      );
+  const sockets = binds.filter(isDockerSocket);
+  if (sockets.length > 0 && held && asksReadOnly(labelsOf(held)))
+    return [`the docker.sock of ${spec.Name} is no longer read-only, so it can deploy anything; ${REMEDY}`];
+  return sockets.some(({ ReadOnly }) => ReadOnly)
+    ? [`:ro on docker.sock protects nothing, and ${spec.Name} can deploy anything; ${REMEDY}`]
+    : [];
+}

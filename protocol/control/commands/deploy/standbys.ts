@@ -1,0 +1,53 @@
+/** Says which of the standby copies that a deploy asks for the hosts cannot give it yet (rule F1). */
+
+import { chooseKeepers, whyTooFew } from '../../../auction/standby/choose.ts';
+import { askedVolumes, setsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
+import { momentNotes } from '../../../auction/standby/together.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import { failoverOf } from '../../../base/formats/standby.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { presentHosts } from '../../../membership/verdict/view.ts';
+import { isOperator } from '../../../model/objects/readers.ts';
+import { homeOf } from '../../../model/volumes/home.ts';
+import { planOf } from '../../../model/volumes/standbys.ts';
+
+/** Call this once the homes of a deploy are chosen. */
+export function addStandbyNotes(state: State, command: Command, results: unknown): void {
+  if (command.command !== 'deploy') return;
+  const told = new Set<string>();
+  for (const result of results as DeployResult[]) {
+    const service = result.result === 'removed' ? undefined : state.services.get(result.id);
+    const sets = service ? setsOf(state, askedVolumes(state, service)) : [];
+    const moments = sets.length > 0 ? momentNotes(state, service?.stack ?? null).map(({ text }) => text) : [];
+    const notes = [...sets.flatMap((set) => notesOf(state, set)), ...moments].filter(
+      (note) => !told.has(note),
+    );
+    for (const note of notes) told.add(note);
+    if (notes.length > 0) result.notes = [...(result.notes ?? []), ...notes];
+  }
+}
+
+function notesOf(state: State, set: VolumeSet): string[] {
+  const { volumes, fixed, settings } = set;
+  const [first = ''] = volumes;
+  const owner = homeOf(state, first);
+  if (!settings || owner === null) return [];
+  const keepers = chooseKeepers(state, set, settings, owner, planOf(state, first)?.keepers ?? []);
+  const isFew = presentHosts(state).length < 3;
+  const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
+  const failover = `\`failover: ${failoverOf(settings)}\``;
+  const manual = `only \`shoal volume use\` takes over${settings.isFenced ? ', and nothing is frozen' : ''}`;
+  return [
+    whyTooFew(state, set, settings, owner, keepers),
+    fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,
+    settings.isAuto && isFew && `${failover} needs three hosts: until then ${manual}`,
+    settings.isAuto &&
+      !isFew &&
+      !hasOperator &&
+      `${failover} needs a standby on an operator host, and none suits: ${manual}`,
+    settings.isAuto &&
+      !settings.isFenced &&
+      `with ${failover} an owner that is cut off goes on taking writes, which a takeover gives up: \`failover: fenced\` freezes it`,
+  ].flatMap((text) => (text ? `${volumes.join(', ')}: ${text}` : []));
+}

@@ -1,0 +1,125 @@
+/**
+ * Answers what a deploy would do, and does nothing: the command is carried out on a copy of the state. So the same code decides as in a
+ * real deploy.
+ */
+
+import { isLost } from '../../auction/claims/status.ts';
+import { reasonText } from '../../auction/claims/texts.ts';
+import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
+import { waitFor } from '../../auction/placement/order.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Command } from '../../base/input.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { differencesOf } from '../../model/services/differences.ts';
+import { isFailure } from '../../model/services/find.ts';
+import { groupSlots, leaderOf } from '../../model/services/groups.ts';
+import { nextReleaseOf } from '../../model/services/next-release.ts';
+import { readService, type Service } from '../../model/services/read.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import { withRunNote } from '../../views/queries/job-room.ts';
+import { whyNowhere } from '../../views/queries/open-task.ts';
+import { putInPlace } from '../change/release.ts';
+import { copyOf } from './copy-state.ts';
+import { carryOut } from './execute.ts';
+import { readOnlyRefusal } from './state.ts';
+
+export function planDeploy(
+  state: State,
+  command: Extract<Command, { command: 'deploy' }>,
+): DeployPlan[] | Failure {
+  if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
+  const after = copyOf(state);
+  const results = carryOut(after, command) as DeployResult[] | Failure;
+  if (isFailure(results)) return results;
+  const waits = new Map<string, string>();
+  for (const { id } of results) {
+    const next = nextReleaseOf(after.table, id);
+    const [first] = next?.spec ? next.awaits : [];
+    if (next) putInPlace(after, id, next);
+    if (first) waits.set(id, reasonText(state, waitFor(first)));
+    const service = readService(after.table, id);
+    if (service) after.services.set(id, service);
+    else after.services.delete(id);
+  }
+  after.groups = groupSlots(after.services);
+  // All hosts place services in the order of their ids, since each service counts as load for the next.
+  // Co-located tasks come after their leaders.
+  const rank = (id: string): string => `${isFollower(after, id) ? 1 : 0}${id}`;
+  const tasks = new Map(
+    results
+      .map(({ id }): [string, PlannedTask[]] => [id, []])
+      .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1)),
+  );
+  for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
+  const noted = results.map((result) => withRunNote(after, result));
+  return noted.map((result) => ({
+    ...result,
+    ...(waits.has(result.id) && {
+      notes: [...(result.notes ?? []), `the new release of ${result.service} ${waits.get(result.id)}`],
+    }),
+    differences: differencesOf(state.services.get(result.id)?.spec, after.services.get(result.id)?.spec),
+    tasks: tasks.get(result.id) ?? [],
+  }));
+}
+
+const isFollower = (state: State, id: string): boolean =>
+  state.services.get(id)?.slots.some((slot) => leaderOf(state, slot) !== slot) ?? false;
+
+function tasksAfter(before: State, after: State, id: string): PlannedTask[] {
+  const service = after.services.get(id);
+  const views = service ? desiredSlots(after, service).map((slot) => viewSlot(after, service, slot)) : [];
+  const open = views.filter(({ holder }) => holder === undefined).map(({ slot }) => slot);
+  const nominations = new Map(
+    service && open.length > 0
+      ? nominate(after, service, open, () => 1).map((one): [Slot, Nomination] => [one.slot, one])
+      : [],
+  );
+  for (const { slot, expected } of nominations.values())
+    after.openSlots.set(slot, { since: after.now, expected });
+  const wanted = views.map((view) => plannedTask(after, service!, view, nominations.get(view.slot)));
+  return [...wanted, ...endedTasks(before, id, new Set(views.map(({ slot }) => slot)))];
+}
+
+function plannedTask(
+  state: State,
+  service: Service,
+  { slot, holder, older, leaving }: SlotView,
+  nomination: Nomination | undefined,
+): PlannedTask {
+  const name = (host: HostId | null | undefined): string | null => (host ? hostName(state, host) : null);
+  const task = taskName(state, slot);
+  if (holder || !nomination)
+    return { task, action: 'keep', from: name(holder?.row.origin), to: name(holder?.row.origin), why: null };
+  const former = older[0] ?? leaving[0];
+  return {
+    task,
+    action: former ? 'replace' : 'create',
+    from: name(former?.row.origin),
+    to: name(nomination.expected),
+    why: whyNowhere(state, service, nomination),
+  };
+}
+
+/** Tasks that run now, and that the service would not want any more. */
+function endedTasks(state: State, id: string, wanted: ReadonlySet<Slot>): PlannedTask[] {
+  const claimed = entriesOfService(state.table, id).filter(({ row }) => row.kind === 'claim');
+  const slots = [...new Set(claimed.map(({ row }) => row.id))].filter((slot) => !wanted.has(slot));
+  return slots.flatMap((slot) =>
+    entriesOf(state.table, 'claim', slot)
+      .filter((entry) => entry.body.run >= RUN.started && !entry.body.finished && !isLost(state, entry))
+      .map(({ row }) => ({
+        task: taskName(state, slot),
+        action: 'end',
+        from: hostName(state, row.origin),
+        to: null,
+        why: null,
+      })),
+  );
+}

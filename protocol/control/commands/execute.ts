@@ -1,0 +1,306 @@
+/** Executes a command by writing rows. The answer waits for the disk, and briefly for neighbours (rule R9). */
+
+import { noteHeld } from '../../auction/standby/keeper.ts';
+import { noteSent } from '../../auction/standby/sender.ts';
+import { takeOver } from '../../auction/standby/take-over.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { DeployResult } from '../../base/contract/results.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { limited } from '../../base/formats/rights.ts';
+import type { Command, RequestId } from '../../base/input.ts';
+import { invariant } from '../../base/invariants.ts';
+import { emit, type State } from '../../base/state.ts';
+import { hlcTick, hlcWall } from '../../base/time.ts';
+import { clockOffsets } from '../../membership/verdict/clocks.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { publishHost } from '../../membership/verdict/self.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { isFailure } from '../../model/services/find.ts';
+import { beginCommand } from '../../model/services/write.ts';
+import { noteArrived } from '../../model/volumes/arrived.ts';
+import { noteAside } from '../../model/volumes/aside.ts';
+import { giveUpCopy, noteGone } from '../../model/volumes/home.ts';
+import { writeHostnames } from '../../model/volumes/hostnames.ts';
+import { chooseHomes } from '../change/homes.ts';
+import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts';
+import { refuseChanges } from '../users/changes.ts';
+import { awaitStored } from './ack.ts';
+import { copyOf } from './copy-state.ts';
+import { deploy } from './deploy/deploy.ts';
+import { editService } from './deploy/edit-service.ts';
+import { addDataNotes, formerNameNotes } from './deploy/empty-start.ts';
+import { volumeRecorder } from './deploy/expiry.ts';
+import { recordHandovers } from './deploy/handovers.ts';
+import { completeResults } from './deploy/renewal.ts';
+import { addStandbyNotes } from './deploy/standbys.ts';
+import { editHost, labelHost, setAvailability } from './hosts/host-settings.ts';
+import { leave } from './hosts/leave.ts';
+import { removeHosts } from './hosts/remove-host.ts';
+import { refuseBesideTooOld } from './hosts/too-old.ts';
+import { editCluster } from './objects/edit-cluster.ts';
+import { editFile } from './objects/edit-file.ts';
+import { removeFile, setFile } from './objects/files.ts';
+import { executeOnInvites } from './objects/invites.ts';
+import { dismissRisks, muteTroubles } from './objects/mutes.ts';
+import { createNetwork, removeNetwork } from './objects/networks.ts';
+import { putObject, removeObject } from './objects/objects.ts';
+import { addUser, removeUser } from './objects/users.ts';
+import { expose, unexpose } from './services/expose.ts';
+import { setGuest } from './services/guests.ts';
+import { removeServices, removeStack } from './services/remove.ts';
+import { restartTask } from './services/restart.ts';
+import { runJob } from './services/run-job.ts';
+import { deployRecorder, storeStackFile } from './services/stack-records.ts';
+import { rollbackStack } from './services/stack-rollback.ts';
+import { startServices, stopServices } from './services/stop.ts';
+import { rollbackService, scaleService, updateService } from './services/update.ts';
+import { acceptTakeover, revertTo } from './volumes/aside.ts';
+import { moveVolumes } from './volumes/move.ts';
+import { loseVolume, restoreSuccessions } from './volumes/restore.ts';
+import { forgetVolume, useVolume } from './volumes/volumes.ts';
+
+type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
+
+export function onCommand(state: State, request: RequestId, command: Command): void {
+  // Reports of passes write no row, so they need not wait for the disk.
+  if (command.command === 'standbyHeld' || command.command === 'standbySent') {
+    if (command.command === 'standbyHeld') noteHeld(state, command.copies);
+    else noteSent(state, command);
+    return emit(state, {
+      kind: 'reply',
+      request,
+      result: { ok: true, data: null, kept: { others: 0, of: 0, unchanged: true } },
+    });
+  }
+  const before = state.meta.seq;
+  state.out.caller = command.caller ?? undefined;
+  state.out.user = command.user?.name;
+  const result = carryOut(state, command);
+  if (isFailure(result)) {
+    invariant(state.meta.seq === before, 'a refused command writes nothing');
+    emit(state, { kind: 'reply', request, result: { ok: false, failure: result } });
+  } else awaitStored(state, request, result, before);
+}
+
+/** Writes the rows of a command and returns its answer, or refuses it and writes none. */
+export function carryOut(state: State, given: Decision): unknown | Failure {
+  const user = limited(given.user);
+  if (!user || given.command === 'recordRequest') return write(state, given);
+  const command =
+    given.command === 'deploy' ? withKeptDigests(state, user, withGrantedRule(state, user, given)) : given;
+  const trial = copyOf(state);
+  const tried = refuseAsked(state, user, command) ?? write(trial, command);
+  if (isFailure(tried)) return tried;
+  return (
+    refuseChanges(state, trial, user, 'volumes' in command ? command.volumes : undefined) ??
+    write(state, command)
+  );
+}
+
+function write(state: State, command: Decision): unknown | Failure {
+  const findings = 'volumes' in command ? command.volumes : undefined;
+  const refusal = refuseNow(state, command) ?? refuseBesideTooOld(state, command);
+  if (refusal) return refusal;
+  const former = formerNameNotes(state, command);
+  const recorders = [deployRecorder(state, command), volumeRecorder(state, command)];
+  const result = execute(state, command);
+  if (isFailure(result)) return result;
+  if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
+  if (command.command === 'deploy') recordHandovers(state, result as DeployResult[], command.handovers);
+  completeResults(state, command, result);
+  chooseHomes(state, findings?.found);
+  addDataNotes(state, command, result, former);
+  addStandbyNotes(state, command, result);
+  for (const record of recorders) record(result);
+  return result;
+}
+
+/**
+ * Refuses a command if this host is no operator or its clock is wrong. `read-only.ts` refuses commands while
+ * the store cannot be written.
+ */
+function refuseNow(state: State, { command }: Command): Failure | null {
+  if (changesOwnRowsOnly(command)) return null;
+  if (state.identity.role !== 'operator') {
+    return failure(
+      'NOT_ALLOWED',
+      'this host joined as a worker: give the command on a host that joined as operator',
+    );
+  }
+  return clockRefusal(state);
+}
+
+/** True for commands that only change the host's own rows. They need neither an operator nor a correct clock. */
+const changesOwnRowsOnly = (command: Command['command']): boolean =>
+  [
+    'leave',
+    'goodbye',
+    'restartTask',
+    'volumeGone',
+    'volumeArrived',
+    'volumeAside',
+    'nameTasks',
+    'setGuest',
+    'recordRequest',
+  ].includes(command);
+
+/** Refuses a command if neighbours would refuse its stamp, because the clock is off or was ahead lately (rule R13). */
+function clockRefusal(state: State): Failure | null {
+  const { maxClockSkewMs } = state.config.tunables;
+  const offsets = clockOffsets(state);
+  const aheadMs = hlcWall(hlcTick(state.meta.hlc, state.wall)) - state.wall;
+  const off = offsets.filter((offset) => Math.max(Math.abs(offset), aheadMs - offset) > maxClockSkewMs);
+  const [first] = off;
+  if (first === undefined || off.length * 2 <= offsets.length) return null;
+  const name = hostName(state, state.self);
+  const seconds = (ms: number): number => Math.round(ms / 1000);
+  if (Math.abs(first) > maxClockSkewMs) {
+    return failure(
+      'CLOCK_OFF',
+      `the clock of ${name} differs from its neighbours' by ${seconds(-first)} s: set it right first`,
+    );
+  }
+  const ahead = `the clock of ${name} was ahead, its stamps still are by ${seconds(aheadMs - first)} s`;
+  return failure(
+    'CLOCK_OFF',
+    `${ahead}: other hosts would not take them, so give the command on another host`,
+  );
+}
+
+function execute(state: State, command: Decision): unknown | Failure {
+  if (!changesOwnRowsOnly(command.command)) beginCommand(state);
+  switch (command.command) {
+    case 'setFile':
+      return setFile(state, command);
+    case 'removeFile':
+      return removeFile(state, command);
+    case 'editFile':
+      return editFile(state, command);
+    case 'createNetwork':
+      return createNetwork(state, command.network);
+    case 'removeNetwork':
+      return removeNetwork(state, command.name);
+    case 'putObject':
+      return putObject(state, command);
+    case 'removeObject':
+      return removeObject(state, command);
+    case 'mute':
+      return muteTroubles(state, command);
+    case 'dismiss':
+      return dismissRisks(state, command);
+    case 'setGuest':
+      return setGuest(state, command);
+    case 'editHost':
+      return editHost(state, command);
+    case 'editCluster':
+      return editCluster(state, command);
+    case 'recordInvite':
+    case 'removeInvites':
+      return executeOnInvites(state, command);
+    case 'addUser':
+      return addUser(state, command.added);
+    case 'removeUser':
+      return removeUser(state, command.name);
+    case 'recordRequest':
+      return happened(state, { ...command.event, by: state.self }) ?? null;
+    case 'expose':
+      return expose(state, command);
+    case 'unexpose':
+      return unexpose(state, command.routes);
+    case 'setAvailability':
+      return setAvailability(state, command);
+    case 'setHostLabels':
+      return labelHost(state, command.host, command.set, command.remove);
+    case 'removeHost':
+      return removeHosts(state, command);
+    case 'goodbye':
+      return sayGoodbye(state);
+    case 'leave':
+      return leave(state, command);
+    default:
+      return executeOnServices(state, command);
+  }
+}
+
+type Of<Name extends Command['command']> = Command & { command: Name };
+type OnVolume = Extract<Command, { volume: string } | { command: 'moveVolumes' }>;
+type OnServices = Of<
+  | 'deploy'
+  | 'scale'
+  | 'update'
+  | 'rollback'
+  | 'rollbackStack'
+  | 'storeStackFile'
+  | 'stop'
+  | 'start'
+  | 'restartTask'
+  | 'runJob'
+  | 'removeServices'
+  | 'removeStack'
+>;
+
+function executeOnServices(state: State, command: OnServices | OnVolume): unknown | Failure {
+  switch (command.command) {
+    case 'deploy':
+      return command.edit ? editService(state, command, command.edit) : deploy(state, command);
+    case 'scale':
+      return scaleService(state, command);
+    case 'update':
+      return updateService(state, command);
+    case 'rollback':
+      return rollbackService(state, command);
+    case 'rollbackStack':
+      return rollbackStack(state, command);
+    case 'storeStackFile':
+      return storeStackFile(state, command);
+    case 'stop':
+      return stopServices(state, command.names);
+    case 'start':
+      return startServices(state, command.names);
+    case 'restartTask':
+      return restartTask(state, command.slot);
+    case 'runJob':
+      return runJob(state, command.service);
+    case 'removeServices':
+      return removeServices(state, command.services);
+    case 'removeStack':
+      return removeStack(state, command.stack);
+    default:
+      return executeOnVolume(state, command);
+  }
+}
+
+function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
+  switch (command.command) {
+    case 'useVolume':
+      return useVolume(state, command);
+    case 'takeOver':
+      return takeOver(state, command);
+    case 'acceptTakeover':
+      return acceptTakeover(state, command.volume);
+    case 'revertVolume':
+      return revertTo(state, command.volume);
+    case 'volumeAside':
+      return noteAside(state, command.volume, { of: command.of, kind: 'restore', at: state.wall });
+    case 'nameTasks':
+      return writeHostnames(state, command.volume, command.hostnames);
+    case 'moveVolumes':
+      return moveVolumes(state, command.moved, command.host, command.by);
+    case 'forgetVolume':
+      return forgetVolume(state, command);
+    case 'loseVolume':
+      return loseVolume(state, command);
+    case 'endVolume':
+      return giveUpCopy(state, command.volume, command.host);
+    case 'volumeArrived':
+      return noteArrived(state, command.volume);
+    case 'volumeGone':
+      return noteGone(state, command.volume);
+  }
+}
+
+function sayGoodbye(state: State): null {
+  state.membership.isAway = true;
+  publishHost(state);
+  return null;
+}

@@ -1,0 +1,94 @@
+/** Removes hosts for good, and revokes their keys (rules T2, T8). */
+
+import { takeOverFinished } from '../../../auction/placement/finished.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { revoke } from '../../../gossip/revoke.ts';
+import { tooOldHosts, tooOldNotes } from '../../../membership/verdict/level.ts';
+import { hostName, hostState, knownHosts, liveHosts, sortedNames } from '../../../membership/verdict/view.ts';
+import { isOperator, secretsOf } from '../../../model/objects/readers.ts';
+import { findHost, isFailure } from '../../../model/services/find.ts';
+import { lostHomeNotes } from '../../../model/volumes/advice.ts';
+import { removalOf } from '../../../rows/records/node.ts';
+import { writeAt } from '../../../rows/records/write.ts';
+import { endInviteOf } from '../../invites/records.ts';
+import { freeRemoteVolumes, remoteVolumesAt } from '../volumes/volumes.ts';
+
+export function removeHosts(
+  state: State,
+  { host: first, others = [], force = false }: Extract<Command, { command: 'removeHost' }>,
+): { removed: string; hosts: string[]; secrets: string[]; notes?: string[] } | Failure {
+  const hosts: HostId[] = [];
+  for (const name of [first, ...others]) {
+    const host = findHost(state, name);
+    if (isFailure(host)) return host;
+    if (!hosts.includes(host)) hosts.push(host);
+  }
+  const refusal = refuseAlways(state, hosts) ?? (force ? null : refuseLive(state, hosts));
+  if (refusal) return refusal;
+  const names = hosts.map((host) => hostName(state, host));
+  const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
+  const tooOld = tooOldHosts(state).filter((host) => !hosts.includes(host));
+  const notes = [...missingNotes(state, hosts), ...tooOldNotes(state, tooOld)];
+  for (const host of hosts) notes.push(...removeOne(state, host));
+  return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
+}
+
+/** Returns the notes about the host's volumes. */
+function removeOne(state: State, host: HostId): string[] {
+  const name = hostName(state, host);
+  takeOverFinished(state, host);
+  // A live host may still write its volumes on file servers (rule D7).
+  if (!isLive(state, host)) freeRemoteVolumes(state, host);
+  const notes = [
+    ...lostHomeNotes(state, host),
+    ...remoteVolumesAt(state, host).map(
+      (volume) =>
+        `${name} may still write ${volume}: once it has stopped, \`shoal volume use ${volume} HOST\` lets another host take over`,
+    ),
+  ];
+  const invite = endInviteOf(state, host);
+  if (invite !== null) notes.push(`the invite ${invite}, by which ${name} joined, admits no more hosts`);
+  revoke(state, host);
+  // The host's own record goes, so this row keeps its name for messages about its volumes.
+  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name });
+  return notes;
+}
+
+const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
+
+function refuseAlways(state: State, hosts: HostId[]): Failure | null {
+  const self = hostName(state, state.self);
+  if (hosts.includes(state.self))
+    return failure('BAD_REQUEST', `${self} is this host: use \`shoal leave\` here`);
+  const isAlone = liveHosts(state).every((host) => host === state.self || hosts.includes(host));
+  if (state.gossip.synced || isAlone) return null;
+  return failure(
+    'BAD_REQUEST',
+    `${self} has just started and may not know all that was deployed: try again in a few seconds, or on another host`,
+  );
+}
+
+function refuseLive(state: State, hosts: HostId[]): Failure | null {
+  const live = hosts.find((host) => isLive(state, host));
+  if (live === undefined) return null;
+  return failure(
+    'BAD_REQUEST',
+    `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to put it out`,
+  );
+}
+
+/** Names the silent operator hosts, which may hold commands of `hosts` that this host lacks. */
+function missingNotes(state: State, hosts: HostId[]): string[] {
+  const missing = knownHosts(state)
+    .filter((host) => !hosts.includes(host) && isOperator(state, host))
+    .filter((host) => !isLive(state, host) && hostState(state, host) !== 'left');
+  if (missing.length === 0 || !hosts.some((host) => isOperator(state, host))) return [];
+  const silent = `${sortedNames(state, missing).join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer`;
+  return [
+    `${silent}, and changes by ${sortedNames(state, hosts).join(', ')} that are known only there will be dropped: repeat those that you need`,
+  ];
+}

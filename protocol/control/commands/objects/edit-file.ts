@@ -1,0 +1,38 @@
+/** Creates or changes a config or secret for a Docker client. New content goes to all services that use the file. */
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { sameValue } from '../../../base/wire/same.ts';
+import { changedAt, detailsOf, writeDetails } from '../../../model/objects/files/details.ts';
+import { newestOf } from '../../../model/objects/files/versions.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { rowSizeFault } from '../../../rows/records/write.ts';
+import { nameTaken, STALE } from '../../../views/swarm/objects.ts';
+import { setFile, tellFile } from './files.ts';
+
+export function editFile(
+  state: State,
+  { kind, name, bytes, labels, version }: Extract<Command, { command: 'editFile' }>,
+): Failure | null {
+  const { table } = state;
+  const held = newestOf(table, kind, name);
+  if (version === null && held) return nameTaken(kind, name);
+  if (version !== null && (!held || changedAt(table, held.id) !== version)) return STALE;
+  const misfit = rowSizeFault(state.config.tunables, 'Labels', {
+    writes: 1,
+    value: { labels, createdAt: state.wall },
+  });
+  if (misfit) return failure('BAD_REQUEST', `${kind} ${name}: ${misfit}`);
+  const result =
+    bytes &&
+    setFile(state, { command: 'setFile', file: { kind, name, bytes, isFolder: false }, stack: null });
+  if (isFailure(result)) return result;
+  const id = newestOf(table, kind, name)?.id;
+  if (id === undefined)
+    return failure('BAD_REQUEST', `${kind} ${name} is empty: give it Data of 1 byte or more`);
+  const details = detailsOf(table, id);
+  writeDetails(state, id, { ...details, labels });
+  if (id === held?.id && !sameValue(labels, details.labels)) tellFile(state, held, 'updated');
+  return null;
+}

@@ -1,0 +1,42 @@
+/** Turns encryption between hosts on or off. */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { isStarting } from '../../../membership/verdict/unproven.ts';
+import { put } from '../../../model/objects/store.ts';
+import { encryption } from '../../../model/objects/types/encryption.ts';
+import { changeoverOf, obstacleOf } from '../../../network/overlay/changeover.ts';
+import { isEncrypted } from '../../../network/overlay/encrypted.ts';
+import { networksNeedingEncryption } from '../../../network/overlay/needs-encryption.ts';
+
+/** `value` may come from a backup, so `put` checks its shape. */
+export function setEncryption(state: State, name: string, value: unknown): Failure | null {
+  const wasOn = isEncrypted(state);
+  const { isOn } = Object(value);
+  const refusal =
+    (isOn === true ? refuseOn(state) : wasOn ? refuseOff(state) : null) ??
+    put<unknown>(state, encryption, name, value);
+  if (!refusal && isOn !== wasOn)
+    happened(state, { kind: isOn ? 'encryption.on' : 'encryption.off', host: null, by: state.self });
+  return refusal;
+}
+
+function refuseOn(state: State): Failure | null {
+  // `shoal init --encrypt` gives the command before the network starts, and has looked for WireGuard itself.
+  if (changeoverOf(state).members.length === 1 && state.config.network && isStarting(state, state.self))
+    return null;
+  const obstacle = obstacleOf(state);
+  return obstacle === null ? null : failure('NOT_ALLOWED', obstacle);
+}
+
+function refuseOff(state: State): Failure | null {
+  const networks = networksNeedingEncryption(state);
+  if (networks.length === 0) return null;
+  return failure(
+    'BUSY',
+    `encryption stays on for the option \`encrypted\` of ${fewOf(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
+  );
+}

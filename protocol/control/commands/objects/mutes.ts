@@ -1,0 +1,64 @@
+/** Mutes present troubles for a time, and dismisses present risks (rule U9). */
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { hint } from '../../../base/text/nearest.ts';
+import { LAST_DATE_MS } from '../../../base/time.ts';
+import { mutesOf } from '../../../model/objects/mutes.ts';
+import { list, put, remove } from '../../../model/objects/store.ts';
+import { mute } from '../../../model/objects/types/mute.ts';
+import { listRisks } from '../../../views/risks/index.ts';
+import { listTroubles } from '../../../views/troubles/index.ts';
+
+type Result = { names: string[] } | Failure;
+
+const partsOf = (key: string): string[] => [
+  key,
+  key.slice(0, key.indexOf(':')),
+  key.slice(key.indexOf(':') + 1),
+];
+
+export function muteTroubles(state: State, { name, forMs }: Extract<Command, { command: 'mute' }>): Result {
+  const present = listTroubles(state).map(({ kind, subject }) => `${kind}:${subject.name}`);
+  if (forMs === 0) {
+    const muted = [...mutesOf(state)].flatMap(([key, until]) => (until < LAST_DATE_MS ? key : []));
+    return write(state, muted, name, null, 'muted trouble', 'shoal alerts');
+  }
+  return write(state, present, name, Math.floor(state.wall + forMs), 'trouble', 'shoal alerts');
+}
+
+export function dismissRisks(
+  state: State,
+  { name, stack, isDismissed }: Extract<Command, { command: 'dismiss' }>,
+): Result {
+  const present = listRisks(state, stack).flatMap(({ kind, subjects }) =>
+    subjects.map((subject) => `${kind}:${subject}`),
+  );
+  return write(state, present, name, isDismissed ? LAST_DATE_MS : null, 'risk', 'shoal status --all');
+}
+
+/** Writes or removes the mutes of those keys whose kind, subject or both are named. */
+function write(
+  state: State,
+  keys: string[],
+  name: string,
+  until: number | null,
+  noun: string,
+  lister: string,
+): Result {
+  const names = [...new Set(keys.filter((key) => partsOf(key).includes(name)))];
+  if (names.length === 0)
+    return failure(
+      'NOT_FOUND',
+      `no ${noun} is named ${name}${hint(name, keys.flatMap(partsOf)) || `: \`${lister}\` lists them`}`,
+    );
+  const lasting = mutesOf(state);
+  if (until !== null && new Set([...lasting.keys(), ...names]).size > (mute.most ?? 0))
+    return failure('BAD_REQUEST', `a mesh has at most ${mute.most} mutes and dismissed risks: end some`);
+  for (const held of list(state, mute)) if (!lasting.has(held.name)) remove(state, mute, held.name);
+  for (const key of names)
+    if (until === null) remove(state, mute, key);
+    else put(state, mute, key, { until });
+  return { names };
+}

@@ -1,0 +1,100 @@
+/** Checks the files of a command, and chooses the versions that they become. Nothing is written before the whole command is checked. */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { FileKind } from '../../../base/contract/files.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { MAX_BYTES, MAX_STACK_BYTES } from '../../../base/formats/files.ts';
+import type { State } from '../../../base/state.ts';
+import { sameValue } from '../../../base/wire/same.ts';
+import { type Content, readContent, writeVersion } from '../../../model/objects/files/content.ts';
+import { unneededVersions } from '../../../model/objects/files/needed.ts';
+import { newestOf, type Version, versions } from '../../../model/objects/files/versions.ts';
+import { FILE_TYPES } from '../../../model/objects/index.ts';
+import { newId, removeService } from '../../../model/services/write.ts';
+
+/**
+ * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
+ * (`config.ts`), so one host could write all files.
+ */
+const MAX_MESH_BYTES = 16 * 1024 * 1024;
+
+/** Versions for new content, which are not written yet. */
+export interface Prepared {
+  /** by kind and name */
+  ids: ReadonlyMap<string, string>;
+  has(kind: FileKind, name: string): boolean;
+  write(): void;
+}
+
+export const keyOf = ({ kind, name }: Pick<Version, 'kind' | 'name'>): string => `${kind} ${name}`;
+
+/** Checks files and chooses the ids of their versions. Content that is there already keeps its version. */
+export function prepareFiles(
+  state: State,
+  contents: readonly Content[],
+  stack: string | null,
+): Prepared | Failure {
+  const unneeded = new Set(unneededVersions(state));
+  const ids = new Map<string, string>();
+  const added: { id: string; content: Content }[] = [];
+  for (const content of contents) {
+    const fault = ids.has(keyOf(content)) ? `${keyOf(content)} is given twice` : faultOf(content);
+    if (fault !== null) return failure('BAD_REQUEST', fault);
+    const held = newestOf(state.table, content.kind, content.name);
+    const isKept = held && !unneeded.has(held) && isSame(state, held, content);
+    const id = isKept ? held.id : newId(state);
+    ids.set(keyOf(content), id);
+    if (!isKept) added.push({ id, content });
+  }
+  const ended = versionsInTheWay(state, unneeded, sizeOf(added.map(({ content }) => content.bytes)));
+  const full = ended === null ? MESH_FULL : stackFault(contents, stack);
+  if (full !== null) return failure('BAD_REQUEST', full);
+  return {
+    ids,
+    has: (kind, name) => ids.has(keyOf({ kind, name })),
+    write() {
+      for (const { id } of ended ?? []) removeService(state, id);
+      for (const { id, content } of added) writeVersion(state, id, content, stack);
+    },
+  };
+}
+
+const MESH_FULL = `configs and secrets of all stacks together have ${inMb(MAX_MESH_BYTES)} at most: remove some, or put large files into an image or a volume`;
+
+const sizeOf = (all: readonly { length: number }[]): number =>
+  all.reduce((sum, { length }) => sum + length, 0);
+
+function faultOf({ kind, name, bytes }: Content): string | null {
+  const { pattern, advice: rule } = FILE_TYPES[kind].names;
+  if (!pattern.test(name)) return `'${name}' is no name of a ${kind}: ${rule}`;
+  if (bytes.length <= MAX_BYTES[kind]) return null;
+  const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
+  return `${kind} ${name} has ${bytes.length} bytes, at most ${MAX_BYTES[kind]} are possible: ${advice}`;
+}
+
+/**
+ * Returns the unneeded versions that must be removed to make space for the new ones; null if even that is not
+ * enough.
+ */
+function versionsInTheWay({ table }: State, unneeded: ReadonlySet<Version>, added: number): Version[] | null {
+  const total = (found: readonly Version[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
+  const all = total(versions(table)) + added;
+  if (all <= MAX_MESH_BYTES) return [];
+  return all - total([...unneeded]) <= MAX_MESH_BYTES ? [...unneeded] : null;
+}
+
+/** Returns why the files that a stack is deployed with are too large together, or null. */
+function stackFault(contents: readonly Content[], stack: string | null): string | null {
+  const total = sizeOf(contents.map(({ bytes }) => bytes));
+  if (stack === null || total <= MAX_STACK_BYTES) return null;
+  return `the files of stack ${stack} have ${total} bytes together, at most ${MAX_STACK_BYTES} are possible: put large ones into an image or a volume`;
+}
+
+function inMb(bytes: number): string {
+  return `${Math.round(bytes / 1024 / 1024)} MB`;
+}
+
+function isSame(state: State, { id }: Version, { bytes, isFolder }: Content): boolean {
+  const held = readContent(state, id);
+  return held !== null && held.isFolder === isFolder && sameValue(held.bytes, bytes);
+}

@@ -1,0 +1,137 @@
+/** Adds and removes users (rule A6). */
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { User } from '../../../base/contract/rights.ts';
+import type { NewUser } from '../../../base/contract/users.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { cleanPath, isBelow } from '../../../base/formats/folder.ts';
+import { hasStack } from '../../../base/formats/rights.ts';
+import { cleanName, isWildcard, nameFault } from '../../../base/formats/route.ts';
+import { readKeys } from '../../../base/formats/ssh-keys.ts';
+import { stackFault } from '../../../base/formats/stack-name.ts';
+import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { list, put, remove } from '../../../model/objects/store.ts';
+import { removedUser, user as userType } from '../../../model/objects/types/user.ts';
+import { knownUsers } from '../../../model/objects/users.ts';
+import { jobTime } from '../../../model/schedules/ticks.ts';
+import { notFound } from '../../../model/services/find.ts';
+import { allMountsIn, folderOf } from '../../../model/services/options/mounts.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { sourcesOf } from '../../../model/volumes/of-slot.ts';
+import { findRule } from '../../../network/domains/access/rules.ts';
+import { zoneOf } from '../../../network/domains/zones/zone.ts';
+import { networksOf } from '../../../network/overlay/circles.ts';
+import { nestedWith, whyBarred } from '../../users/host-access.ts';
+
+/** Folders at the top, homes and their hidden folders, and those from which the system, Docker or shoal run anything. */
+const OF_SYSTEM =
+  /^\/[^/]*$|^\/(?:s?bin|boot|dev|etc|lib\w*|nix|proc|root|run|snap|sys|usr|var\/(?!www\/)[^/]+|opt\/(?:shoal|containerd|cni))(?:\/|$)|^\/home\/[^/]+(?:$|\/\.)/;
+const REMOVALS_KEPT = 100;
+
+function mountFault(state: State, path: string, all: readonly string[]): string | null {
+  if (!path.startsWith('/') || /[{\p{Cc}]/u.test(path))
+    return 'write a path that begins with /, without a template';
+  if (OF_SYSTEM.test(path)) return 'this folder may give root: choose one such as /srv/shop/uploads';
+  const other = nestedWith(state, path) ?? all.find((one) => one !== path && isBelow(path, one));
+  return other
+    ? `${other} is mounted too, and a symbolic link in one could replace the other: choose a folder of its own`
+    : null;
+}
+
+function faultOf(state: State, { role, stacks, domains, access, mounts }: User): string | null {
+  if (role === 'admin' && stacks.length > 0)
+    return 'an admin has all stacks: leave out --stack, or give --role deploy';
+  if (role === 'deploy' && stacks.length === 0) return 'a deployer needs its stacks: name each with --stack';
+  if (role !== 'deploy' && domains.length + mounts.length > 0)
+    return '--domain and --mount are for --role deploy';
+  if (access !== null && domains.length === 0)
+    return '--access is the rule for the names of --domain: give that too';
+  const rule = access === null ? null : findRule(state, access);
+  const faults = (flag: string, all: string[], fault: (one: string) => string | null | undefined) =>
+    all.flatMap((one) => (fault(one) ? `${flag} ${one}: ${fault(one)}` : []));
+  const patternFault = (one: string) =>
+    one === '*'
+      ? 'that would be every stack: name them, or give --role admin'
+      : stackFault(one.replace(/\*$/, 'x'));
+  return (
+    [
+      ...faults('--stack', stacks, patternFault),
+      ...faults('--domain', domains, nameFault),
+      ...faults('--mount', mounts, (path) => mountFault(state, path, mounts)),
+    ][0] ?? (typeof rule === 'string' ? rule : null)
+  );
+}
+
+/** Names the services that a deployer cannot change, and what its own services share with those. */
+function notesOn(state: State, user: User): string[] {
+  const all = [...state.services.values()];
+  const own = all.filter((one) => whyBarred(state, user, one) === null);
+  const thingsOf = (one: Service): string[] => [
+    ...[
+      ...sourcesOf(one.spec),
+      ...allMountsIn(one.spec.TaskTemplate).flatMap((mount) => folderOf(mount) ?? []),
+    ],
+    ...networksOf(one).map((name) => `the network ${name}`),
+  ];
+  const reached = [...user.mounts, ...own.flatMap(thingsOf)].filter((one) => !one.startsWith('/etc/'));
+  const others = all.filter((one) => !own.includes(one));
+  return [
+    ...others.flatMap((one) =>
+      hasStack(user, one.stack)
+        ? `${user.name} cannot change ${one.name}, since it ${whyBarred(state, user, one)}`
+        : [],
+    ),
+    ...others.flatMap((one) => {
+      const shared = [...new Set(thingsOf(one).filter((thing) => reached.includes(thing)))];
+      return shared.length > 0
+        ? `${user.name} reaches ${one.name} by ${fewOf(shared, 3)}, and may gain what that service may do`
+        : [];
+    }),
+    ...user.mounts.map((path) => `${path} now belongs to ${user.name} on all hosts: run nothing from it`),
+  ];
+}
+
+export function addUser(state: State, given: NewUser): { isNew: boolean; notes: string[] } | Failure {
+  const { name, role, stacks = [], access = null, expiresMs } = given;
+  const domains = (given.domains ?? []).map(cleanName);
+  const mounts = (given.mounts ?? []).map((path) => (path.startsWith('/') ? cleanPath(path) : path));
+  const user = { name, role, stacks, domains, access, mounts };
+  const keys = readKeys(given.keys.join('\n'));
+  if ('why' in keys) return failure('BAD_REQUEST', `keys: ${keys.why}`);
+  const known = knownUsers(state);
+  const owner = known.find((one) => one.name !== name && one.keys.some((key) => keys.includes(key)));
+  const fault = owner
+    ? `the user ${owner.name} has this key: give ${name} a key of its own`
+    : faultOf(state, user);
+  if (fault !== null) return failure('BAD_REQUEST', fault);
+  const wildcards = domains.filter(isWildcard);
+  const until = expiresMs === undefined ? null : jobTime(state) + expiresMs;
+  const { name: _, ...rights } = user;
+  const refusal = put(state, userType, name, { ...rights, keys, until });
+  if (refusal) return refusal;
+  const cause = `${role} ${fewOf(stacks)}`.trim();
+  happened(state, { kind: 'user.added', detail: name, cause: cause, host: null, by: state.self });
+  const notes = [
+    ...(role === 'deploy' ? notesOn(state, user) : []),
+    ...wildcards.flatMap((one) =>
+      zoneOf(state, one)
+        ? []
+        : `${one} is in no DNS zone of the mesh: point it to the hosts yourself; each name then orders a certificate of its own`,
+    ),
+  ];
+  return { isNew: !known.some((one) => one.name === name), notes };
+}
+
+export function removeUser(state: State, name: string): Failure | null {
+  if (!remove(state, userType, name))
+    return notFound(
+      'user',
+      name,
+      knownUsers(state).map((one) => one.name),
+    );
+  for (const old of list(state, removedUser).slice(REMOVALS_KEPT)) remove(state, removedUser, old.name);
+  put(state, removedUser, name, { at: Math.floor(state.wall) });
+  happened(state, { kind: 'user.removed', detail: name, host: null, by: state.self });
+  return null;
+}

@@ -1,0 +1,114 @@
+/** Takes an automatic update back as a whole once one of its services has failed (rule I3). */
+
+import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
+import { obstacleToReturn } from '../../../auction/placement/return.ts';
+import {
+  isStopped,
+  keepsData,
+  updateFailures,
+  wantedClaims,
+} from '../../../auction/placement/rollout-rows.ts';
+import { desiredSlots } from '../../../auction/placement/slots.ts';
+import { pinnedText } from '../../../base/formats/image-name.ts';
+import type { State } from '../../../base/state.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+import { stampedAt } from '../../../base/time.ts';
+import { imageOf, runsToEnd } from '../../../model/autoupdate/sets.ts';
+import { isSameRelease, keptDespite } from '../../../model/services/auto-release.ts';
+import { keptGenerations } from '../../../model/services/history.ts';
+import { droppedImage } from '../../../model/services/next-release.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { updatePolicyOf } from '../../../model/services/update-policy.ts';
+import { isOfRequests } from '../../../network/domains/requests.ts';
+import { writeReturn } from '../../../reconcile/containers/rollout.ts';
+import { MAX_LINE } from '../../../rows/records/claim.ts';
+import { currentGeneration, type Generation } from '../../../rows/records/generation.ts';
+import { isComplete } from '../../../rows/records/rollout.ts';
+import { tasksOfSlot } from '../../../views/queries/tasks.ts';
+import { applyChange } from '../../change/apply.ts';
+import type { Step } from '../../guards/change.ts';
+import { lastStamp } from './auto-release.ts';
+
+const isInPlace = ({ table }: State, { id, auto }: Service): boolean =>
+  auto?.stamp === stampedAt(currentGeneration(table, id));
+
+const isWaiting = ({ auto, next }: Service): boolean =>
+  next?.spec !== undefined && next.stamp === auto?.stamp;
+
+/** True if the last automatic update of a service waits, or has made its present version. */
+export const mayBeTakenBack = (state: State, service: Service): boolean =>
+  service.auto !== undefined && (isWaiting(service) || (isInPlace(state, service) && !service.back));
+
+/** Ends this service's part of an automatic update, if the update has failed or an operator has objected. */
+export function reviewRelease(state: State, service: Service): void {
+  const { id, auto } = service;
+  if (!auto) return;
+  const all = [...state.services.values()].filter(
+    (one) => one.stack === service.stack && isSameRelease(auto, one.auto),
+  );
+  const [failure] = all.flatMap((one) => failureOf(state, one, all) ?? []);
+  if (isWaiting(service)) {
+    const isOver = all.some((one) => (isInPlace(state, one) && one.back) || isWithdrawn(state, one));
+    const drop: Step = {
+      held: service,
+      spec: service.spec,
+      part: 'drop',
+      stamp: lastStamp(state, service) + 1,
+    };
+    if (isOver) applyChange(state, { origin: 'automatic', services: [drop] });
+    return;
+  }
+  // A migration must not be interrupted, and the former one must not run on the new data.
+  if (runsToEnd(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
+  const kept = keptDespite(state.table, id, auto);
+  const former = keptGenerations(state.table, id).at(-1);
+  if (kept !== undefined && stampedAt(kept) < auto.stamp)
+    goBack(state, service, kept, 'an operator has ended its automatic updates at the same time');
+  else if (droppedImage(state.table, id) === auto.image)
+    goBack(state, service, former, 'the release was dropped on the other side of a partition');
+  else if (failure !== undefined && !all.some((one) => obstacleToReturn(state, one)))
+    goBack(state, service, former, failure);
+}
+
+/** Returns why a service has failed with the image of its automatic update, or null. */
+function failureOf(state: State, service: Service, all: readonly Service[]): string | null {
+  const { auto, back } = service;
+  if (!auto || !isInPlace(state, service)) return null;
+  if (back) return back.why;
+  if (service.schedule || imageOf(service) !== auto.image) return null;
+  const why = (runsToEnd(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
+  return why && `the new image ${pinnedText(auto.image)} has failed: ${why}`;
+}
+
+/** The update of a job is complete once its task has ended, with whatever exit code. */
+function failedRun(state: State, service: Service): string | null {
+  const slot = desiredSlots(state, service).find((one) =>
+    wantedClaims(state, service, one).some(({ body }) => hasEndedBadly(body)),
+  );
+  const task = slot && tasksOfSlot(state, service, slot, true).find((one) => one.state === 'failed');
+  return task ? `${task.name}: ${task.message ?? 'failed'}` : null;
+}
+
+function failedUpdate(state: State, service: Service): string | null {
+  if (isComplete(state.table, service.id, service.generation)) return null;
+  const { slots, why } = updateFailures(state, service);
+  if (isOfRequests(why ?? '')) return why;
+  const tolerated = updatePolicyOf(service).maxFailureRatio * desiredSlots(state, service).length;
+  if (slots.size <= tolerated && !isStopped(state, service)) return null;
+  return why ?? `${service.name} did not get healthy`;
+}
+
+/** True if an operator's later command has left a service without the image that the update was to give it. */
+function isWithdrawn(state: State, service: Service): boolean {
+  const { auto, next, spec } = service;
+  if (!auto?.tried.some((digest) => auto.image.endsWith(digest))) return false;
+  return lastStamp(state, service) > auto.stamp && imageOf({ spec: next?.spec ?? spec }) !== auto.image;
+}
+
+function goBack(state: State, service: Service, to: Generation | undefined, why: string): void {
+  // A service that was only restarted has no other version.
+  if (imageOf(service) !== service.auto?.image) return;
+  if (isOfRequests(why) && keepsData(state, service)) return;
+  if (to !== undefined && keptGenerations(state.table, service.id).includes(to))
+    writeReturn(state, service, to, shorten(why, MAX_LINE));
+}

@@ -1,0 +1,128 @@
+/** Adds domains to services and removes them. */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { readOptions, unlessPublic, writtenLabel } from '../../../base/formats/access.ts';
+import {
+  ACCESS_LABEL,
+  DEFAULT_PORT_LABEL,
+  DOMAINS_LABEL,
+  EXPOSED_LABEL,
+  EXPOSED_OPTIONS_LABEL,
+  LOCK_LABEL,
+} from '../../../base/formats/labels.ts';
+import { type Route, routeKey, routeText } from '../../../base/formats/route.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { findService, isFailure, notFound } from '../../../model/services/find.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { withLabels } from '../../../model/services/write.ts';
+import {
+  defaultPort,
+  domainsOf,
+  exposedRoutes,
+  givenRoutes,
+  routesOf,
+  writtenRoutes,
+} from '../../../network/domains/routes.ts';
+import { applyChange } from '../../change/apply.ts';
+import { withDefaultPort } from '../deploy/default-port.ts';
+
+/** Replaces the routes of `shoal expose` that `isGone` names by `added`, with these options. */
+function withRoutes(
+  spec: ServiceSpec,
+  isGone: (route: Route) => boolean,
+  added: Route[] = [],
+  options: string[] = [],
+): ServiceSpec {
+  const kept = exposedRoutes(spec).filter((route) => !isGone(route));
+  const all = [
+    ...readOptions(spec.Labels?.[EXPOSED_OPTIONS_LABEL]).filter(({ route }) =>
+      kept.some((one) => routeKey(one) === route),
+    ),
+    ...added.flatMap((one) =>
+      one.redirect ? [] : options.map((option) => ({ option, route: routeKey(one) })),
+    ),
+  ];
+  return withLabels(spec, {
+    [EXPOSED_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
+    [EXPOSED_OPTIONS_LABEL]: all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined,
+  });
+}
+
+/** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
+export function routeNotes(held: ServiceSpec, spec: ServiceSpec): string[] {
+  const [before, port] = [defaultPort(held), defaultPort(spec)];
+  const keys = new Set(routesOf(held).flatMap((route) => (route.port === before ? routeKey(route) : [])));
+  const moved = givenRoutes(spec).find(
+    (one) => one.port === null && !one.redirect && keys.has(routeKey(one)),
+  );
+  if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
+  const kept = routeText({ ...moved, port: before });
+  return [
+    `${routeKey(moved)} now leads to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
+  ];
+}
+
+const inFile = (route: Route, { name }: Service): Failure =>
+  failure(
+    'BAD_REQUEST',
+    `${route.name}${route.path} stands in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
+  );
+
+export function expose(
+  state: State,
+  { service: name, routes, access, options }: Extract<Command, { command: 'expose' }>,
+): { service: string; routes: string[]; notes?: string[] } | Failure {
+  const service = findService(state, name);
+  if (isFailure(service)) return service;
+  const keys = new Set(routes.map(routeKey));
+  const written = writtenRoutes(service.spec).find((route) => keys.has(routeKey(route)));
+  if (written) return inFile(written, service);
+  const isInFile =
+    writtenLabel(service.spec, ACCESS_LABEL) ??
+    service.spec.TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL];
+  if (access !== undefined && isInFile !== undefined)
+    return failure(
+      'BAD_REQUEST',
+      `the compose file decides who reaches ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there, and deploy again`,
+    );
+  const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
+  const spec = withDefaultPort(
+    service.spec,
+    access === undefined ? routed : withLabels(routed, { [LOCK_LABEL]: unlessPublic(access) }),
+  );
+  const applied = applyChange(state, {
+    origin: 'label',
+    services: [{ held: service, spec, part: 'labels' }],
+  });
+  if (isFailure(applied)) return applied;
+  const note = `the compose file has a domain of ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or a deploy after \`shoal rm\` leaves it open`;
+  const isOfFile = unlessPublic(access) !== undefined && writtenRoutes(spec).length > 0;
+  return { service: service.name, routes: routes.map(routeText), ...(isOfFile && { notes: [note] }) };
+}
+
+/** A domain without a path stands for all its paths, and for the redirects to it. */
+const covers = (named: Route, route: Route): boolean =>
+  named.path === '' ? [route.name, route.redirect].includes(named.name) : routeKey(named) === routeKey(route);
+
+export function unexpose(state: State, named: Route[]): { removed: string[] } | Failure {
+  const services = [...state.services.values()];
+  for (const one of named) {
+    const isCovered = (route: Route): boolean => covers(one, route);
+    if (services.some(({ spec }) => exposedRoutes(spec).some(isCovered))) continue;
+    const holder = services.find(({ spec }) => writtenRoutes(spec).some(isCovered));
+    if (holder) return inFile(one, holder);
+    const known = domainsOf(state).flatMap(({ routes }) => routes.map(routeKey));
+    return notFound('domain', routeKey(one), new Set(known));
+  }
+  const isGone = (route: Route): boolean => named.some((one) => covers(one, route));
+  const holders = services.filter(({ spec }) => exposedRoutes(spec).some(isGone));
+  const applied = applyChange(state, {
+    origin: 'label',
+    services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
+  });
+  if (isFailure(applied)) return applied;
+  return { removed: holders.flatMap(({ spec }) => exposedRoutes(spec).filter(isGone).map(routeText)) };
+}

@@ -1,0 +1,111 @@
+/** Keeps the deploys and the compose file of a stack, for as long as it has services (rule C51). */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import { limited } from '../../../base/formats/rights.ts';
+import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
+import type { Command } from '../../../base/input.ts';
+import { hashText } from '../../../base/random.ts';
+import type { State } from '../../../base/state.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
+import { put, read, remove } from '../../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
+import { stackFile } from '../../../model/objects/types/stack-file.ts';
+import { changesOf, type Made } from '../../../model/services/changes.ts';
+import { findStack, isFailure } from '../../../model/services/find.ts';
+import { isOnlyForced, versionsOf } from '../../../model/services/history.ts';
+import { isObject } from '../../../model/services/parts.ts';
+import { hostPortsOf, readService, type Service } from '../../../model/services/read.ts';
+import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
+
+const KEPT = 10;
+
+const numberOf = (state: State, id: string): number => versionsOf(state, id).at(-1)?.number ?? 0;
+
+/** Call this before a command. Returns the function that records it afterwards, if it is the deploy of a stack. */
+export function deployRecorder(state: State, command: Command): (answer: unknown) => void {
+  if (command.command !== 'deploy' || command.stack === null || command.exact) return () => undefined;
+  const { stack, caller = null } = command;
+  const former = new Map(
+    membersOf(state, stack).map((held) => [held.id, { held, number: numberOf(state, held.id) }]),
+  );
+  return (answer) => {
+    const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
+    // A deploy that only starts the stack must not hide the one before from a rollback.
+    if (services.every(({ changes }) => changes.join() === 'started')) return;
+    const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
+    const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller };
+    const sum = sumOf(state, answer as DeployResult[]);
+    const all = [...before, { number: (before.at(-1)?.number ?? 0) + 1, ...about, sum, services }].slice(
+      -KEPT,
+    );
+    while (all.length > 0 && put(state, stackDeploys, stack, all)) all.shift();
+    if (all.length === 0) remove(state, stackDeploys, stack);
+  };
+}
+
+/** Equal for deploys that ask for the same containers, with the digests of their images and the versions of their files. */
+function sumOf({ table }: State, results: readonly DeployResult[]): string {
+  const made = results.flatMap(({ id }) => {
+    const service = readService(table, id);
+    const spec = service && (service.next?.spec ?? service.spec);
+    return spec ? [[id, { ...spec.TaskTemplate, ForceUpdate: undefined }, hostPortsOf(spec)]] : [];
+  });
+  const inOrder = (_: string, value: unknown): unknown =>
+    isObject(value)
+      ? Object.entries(value)
+          .filter(([, one]) => one !== undefined)
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+      : value;
+  return hashText(JSON.stringify(made, inOrder), 16);
+}
+
+const madeBy = (spec: Service['spec']): Made => ({ task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
+const inBrief = (changes: readonly string[]): string[] =>
+  changes.slice(0, 12).map((one) => shorten(one, 200));
+
+function entryOf(
+  state: State,
+  { id, service, result, changes = [] }: DeployResult,
+  former: { held: Service; number: number } | undefined,
+): StoredDeploy['services'] {
+  if (result === 'unchanged') return [];
+  const entry = { id, service, result, changes: inBrief(changes), rest: [], versions: undefined };
+  const after = readService(state.table, id);
+  if (!former || !after) return [entry];
+  const { held, number } = former;
+  const wanted = after.next?.spec ?? after.spec;
+  const isRenewed = !isOnlyForced(madeBy(held.spec), madeBy(wanted));
+  const image = held.spec.Labels?.[IMAGE_LABEL];
+  const Labels = { ...wanted.Labels, ...(image !== undefined && { [IMAGE_LABEL]: image }) };
+  const rest = changesOf(held.spec, { ...wanted, Labels, TaskTemplate: held.spec.TaskTemplate });
+  const versions = [number, after.next?.spec ? number + 1 : numberOf(state, id)];
+  return [{ ...entry, rest: inBrief(rest), versions: isRenewed ? versions : undefined }];
+}
+
+export function storeStackFile(
+  state: State,
+  { stack, text, user }: Extract<Command, { command: 'storeStackFile' }>,
+): { notes: string[] } | Failure {
+  const found = findStack(state, stack);
+  if (isFailure(found)) return found;
+  const held = stackConfig(state, stack);
+  if (held.text === text && held.changed.length === 0) return { notes: [] };
+  const services = membersOf(state, stack).map(({ name }) => name);
+  const fault =
+    text !== null &&
+    put(state, stackFile, stack, { text, stamp: state.meta.hlc, services, deployer: limited(user)?.name });
+  if (text === null || fault) remove(state, stackFile, stack);
+  const most = Math.floor(state.config.tunables.maxBodyBytes / 1024);
+  return {
+    notes: fault ? [`\`shoal stack config\` cannot show this file, since it has over ${most} KB`] : [],
+  };
+}
+
+/** Removes the records of the stacks that lose their last service. */
+export function forgetStacks(state: State, removed: readonly Service[]): void {
+  for (const stack of new Set(removed.flatMap((one) => one.stack ?? [])))
+    if (membersOf(state, stack).every((one) => removed.includes(one)))
+      for (const type of [stackDeploys, stackFile]) remove(state, type, stack);
+}

@@ -1,0 +1,117 @@
+/** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
+
+import { isOneOff } from '../../../auction/placement/one-off.ts';
+import { dataOf } from '../../../auction/placement/stopped-data.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { Wanted } from '../../../base/contract/results.ts';
+import { isFolder } from '../../../base/formats/folder.ts';
+import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
+import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
+import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
+import { findServices, isFailure } from '../../../model/services/find.ts';
+import { idOfName, isAtStop, releaseOf, type Service, STOPPED_GROUP } from '../../../model/services/read.ts';
+import { withLabels } from '../../../model/services/write.ts';
+import { holdersOf } from '../../../model/volumes/home.ts';
+import { madeOf, usersOf } from '../../../model/volumes/of-slot.ts';
+import { serviceInfo } from '../../../views/queries/services.ts';
+import { applyChange } from '../../change/apply.ts';
+
+/** A command of `shoal run` goes on. */
+function chosen(state: State, names: readonly string[]): Service[] | Failure {
+  const found = names.map((name) => findServices(state, name));
+  const services = found.flatMap((one) => (isFailure(one) ? [] : one));
+  return found.find(isFailure) ?? [...new Set(services)].filter((one) => !isOneOff(one));
+}
+
+export function stopServices(state: State, names: readonly string[]): Wanted[] | Failure {
+  const services = chosen(state, names);
+  if (isFailure(services)) return services;
+  const notes = [
+    ...namesakeNotes(state, names, services),
+    ...dependantNotes(state, services),
+    ...updateNotes(state, services),
+    ...pruneNotes(state, services),
+  ];
+  return setStopped(state, services, true, notes);
+}
+
+/** Also starts the stopped services that these depend on, for which they would wait. */
+export function startServices(state: State, names: readonly string[]): Wanted[] | Failure {
+  const services = chosen(state, names);
+  if (isFailure(services)) return services;
+  const all = new Set(services);
+  for (const { dependsOn } of all)
+    for (const { service: name } of dependsOn) {
+      const other = state.services.get(idOfName(state.table, name) ?? '');
+      if (other && isAtStop(other)) all.add(other);
+    }
+  const notes = namesakeNotes(state, names, [...all]);
+  return setStopped(state, [...all], false, notes);
+}
+
+function setStopped(state: State, services: Service[], isStop: boolean, notes: string[]): Wanted[] | Failure {
+  const isChanged = (service: Service): boolean => isAtStop(service) !== isStop;
+  // While a host is away, the label is written even if it is so already. That host may have taken the opposite command, which would win.
+  const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
+  const labels = { [STOPPED_LABEL]: isStop ? 'true' : undefined };
+  const applied = applyChange(state, {
+    origin: 'label',
+    services: written.map((held) => ({ held, spec: withLabels(held.spec, labels), part: 'stop' })),
+  });
+  if (isFailure(applied)) return applied;
+  return services.map((service, at) => {
+    const { id, name, spec } = service;
+    const outcome = isChanged(service)
+      ? { result: 'updated' as const, changed: [STOPPED_GROUP], changes: [isStop ? 'stopped' : 'started'] }
+      : { result: 'unchanged' as const, changed: [], changes: [] };
+    return {
+      spec,
+      result: { service: name, id, notes: at === 0 ? notes : [], release: releaseOf(service), ...outcome },
+    };
+  });
+}
+
+const isEverybodyAlive = (state: State): boolean =>
+  presentHosts(state).every((host) => hostState(state, host) === 'alive');
+
+const namesakeNotes = ({ services: all }: State, names: readonly string[], services: Service[]): string[] =>
+  names
+    .filter((name) =>
+      [...all.values()].some((one) => one.stack === name && !isOneOff(one) && !services.includes(one)),
+    )
+    .map((name) => `${name} is the full name of a service: write stack:${name} for the whole stack`);
+
+function dependantNotes({ order, services: all }: State, services: readonly Service[]): string[] {
+  const others = services
+    .flatMap(({ ownName }) => [...(order.dependants.get(ownName) ?? [])])
+    .flatMap((id) => all.get(id) ?? [])
+    .filter((one) => !services.includes(one) && !isAtStop(one));
+  const names = [...new Set(others.map(({ name }) => name))];
+  return names.length === 0 ? [] : [`running services depend on what is stopped: ${fewOf(names, 5)}`];
+}
+
+const updateNotes = (state: State, services: readonly Service[]): string[] =>
+  services
+    .filter((one) => !one.next?.spec && serviceInfo(state, one).update !== null)
+    .map(
+      ({ name }) =>
+        `the update of ${name} is not complete, and a start runs only the new release: \`shoal rollback ${name}\` takes it back`,
+    );
+
+/** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */
+function pruneNotes(state: State, services: readonly Service[]): string[] {
+  const made = services.flatMap(({ spec }) => madeOf(spec).flatMap(([name, how]) => (how ? name : [])));
+  const volumes = [...new Set(services.flatMap((one) => dataOf(state, one)))].filter(
+    (name) =>
+      !isFolder(name) &&
+      !made.includes(name) &&
+      holdersOf(state, name).length > 0 &&
+      usersOf(state, name).every((user) => services.includes(user) || isAtStop(user)),
+  );
+  if (volumes.length === 0) return [];
+  const hosts = sortedNames(state, [...new Set(volumes.flatMap((name) => holdersOf(state, name)))]);
+  return [
+    `Docker's prune of volumes on ${fewOf(hosts, 5)} could now delete ${fewOf(volumes, 5)}: run none there until the start`,
+  ];
+}

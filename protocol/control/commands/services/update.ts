@@ -1,0 +1,174 @@
+/** Updates and scales one service, and rolls its containers back to an earlier version. */
+
+import type { DeployResult } from '../../../base/contract/api.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type {
+  ContainerTemplate,
+  ServiceChange,
+  ServiceSpec,
+  TaskTemplate,
+} from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { findService, isFailure } from '../../../model/services/find.ts';
+import { historyOf, previousVersion, versionNumbered, withMade } from '../../../model/services/history.ts';
+import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
+import { replicaNotes } from '../../../model/volumes/replicas.ts';
+import { silenceNotes } from '../../../model/volumes/search.ts';
+import { serviceInfo } from '../../../views/queries/services.ts';
+import { tagUsesIn } from '../../../views/queries/tags.ts';
+import type { Applied } from '../../change/apply.ts';
+import { applyChange } from '../../change/apply.ts';
+import { swapNotes } from '../deploy/empty-start.ts';
+import { settleTag } from '../deploy/pin.ts';
+import { storePlatforms } from '../deploy/platforms.ts';
+
+export function updateService(
+  state: State,
+  command: Extract<Command, { command: 'update' }>,
+): DeployResult | Failure {
+  const { change, tags = {}, platforms, volumes } = command;
+  const held = findService(state, command.service);
+  if (isFailure(held)) return held;
+  const refusal =
+    staleRefusal(held, change.version) ?? (change.replicas === undefined ? null : scalingRefusal(held));
+  if (refusal) return refusal;
+  const given = changedSpec(held.spec, change);
+  const hasImage = change.image !== undefined;
+  const { spec, pin, note } = hasImage
+    ? settleTag(state, held, given, tags)
+    : { spec: given, pin: null, note: null };
+  const step = { held, spec, pin };
+  const findings = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
+  const applied = applyChange(state, { origin: 'update', services: [step], findings });
+  if (isFailure(applied)) return applied;
+  return resultOf(applied, [
+    ...(note === null ? [] : [note]),
+    ...silenceNotes(state, spec, volumes),
+    ...replicaNotes(state, held.spec, spec),
+    ...(hasImage ? storePlatforms(state, held.id, step, platforms) : []),
+  ]);
+}
+
+export function scaleService(
+  state: State,
+  { service: name, replicas, version, volumes }: Extract<Command, { command: 'scale' }>,
+): unknown | Failure {
+  const held = findService(state, name);
+  if (isFailure(held)) return held;
+  const refusal = staleRefusal(held, version) ?? scalingRefusal(held);
+  if (refusal) return refusal;
+  const spec: ServiceSpec = { ...held.spec, Mode: scaledTo(held.spec, replicas) };
+  const applied = applyChange(state, {
+    origin: 'scale',
+    services: [{ held, spec, part: 'replicas' }],
+    findings: { volumes },
+  });
+  if (isFailure(applied)) return applied;
+  const { notes } = resultOf(applied, [
+    ...silenceNotes(state, spec, volumes),
+    ...replicaNotes(state, held.spec, spec),
+  ]);
+  const after = readService(state.table, held.id);
+  return after ? { ...serviceInfo(state, after), notes } : failure('NOT_FOUND', `no such service: ${name}`);
+}
+
+/** Returns the result of a change to one service, with more notes. The last one names the restarted dependants. */
+function resultOf({ results, restarted }: Applied, more: string[] = []): DeployResult {
+  const result = results[0]!;
+  const notes = [...(result.notes ?? []), ...more];
+  const names = restarted.map(({ service }) => service);
+  if (names.length > 0)
+    notes.push(`${names.join(', ')} restart${names.length === 1 ? 's' : ''} after ${result.service}`);
+  return { ...result, notes };
+}
+
+/** Refuses a change by a client that has read another version than the present one (rule R4). */
+const staleRefusal = ({ name, version }: Service, read: number | undefined): Failure | null =>
+  read === undefined || read === version
+    ? null
+    : failure(
+        'STALE_VERSION',
+        `${name} is no longer at version ${read}, it is ${version} now: read it again, then change it`,
+      );
+
+const scalingRefusal = (service: Service): Failure | null =>
+  isGlobal(service.spec)
+    ? failure('BAD_REQUEST', `${service.name} runs once on every host (mode global): it cannot be scaled`)
+    : null;
+
+/**
+ * Returns a service to the version before its last change, or to version `to` of its history. A second rollback undoes the
+ * first one, which is then the last change.
+ */
+export function rollbackService(
+  state: State,
+  { service: name, to, version }: Extract<Command, { command: 'rollback' }>,
+): DeployResult | Failure {
+  const service = findService(state, name);
+  if (isFailure(service)) return service;
+  const stale = staleRefusal(service, version);
+  if (stale) return stale;
+  // The last change is the release that still waits.
+  if (to === undefined && service.next?.spec) {
+    const dropped = applyChange(state, {
+      origin: 'rollback',
+      services: [{ held: service, spec: service.spec, part: 'drop' }],
+    });
+    return isFailure(dropped) ? dropped : resultOf(dropped);
+  }
+  const made =
+    to === undefined ? previousVersion(state.table, service.id) : versionNumbered(state, service.id, to);
+  if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
+  const spec = withMade(service.spec, made);
+  const applied = applyChange(state, { origin: 'rollback', services: [{ held: service, spec }] });
+  if (isFailure(applied)) return applied;
+  const result = resultOf(applied, swapNotes(state, service.spec, spec));
+  if (result.result !== 'unchanged') tellRollback(state, result);
+  return result;
+}
+
+export function tellRollback(state: State, { service, id, changes }: DeployResult): void {
+  const cause = changes?.join(', ') || null;
+  happened(state, { kind: 'service.rolled-back', service, serviceId: id, host: null, by: state.self, cause });
+}
+
+function missing(state: State, { id }: Service, to: number | undefined): string {
+  if (to === undefined)
+    return 'earlier version: its image and container settings have not changed since it was created';
+  const numbers = historyOf(state, id).map(({ number }) => number);
+  return `version ${to}: its history has ${numbers.join(', ')}`;
+}
+
+function changedSpec(spec: ServiceSpec, change: ServiceChange): ServiceSpec {
+  const { TaskTemplate: task } = spec;
+  const container = { ...task.ContainerSpec };
+  if (change.image !== undefined) Object.assign(container, withImage(container, change.image));
+  const env = changedEnv(container.Env ?? [], change);
+  if (env.length > 0) container.Env = env;
+  else delete container.Env;
+  const template: TaskTemplate = { ...task, ContainerSpec: container };
+  if (change.force) template.ForceUpdate = (task.ForceUpdate ?? 0) + 1;
+  const Mode = change.replicas === undefined ? spec.Mode : scaledTo(spec, change.replicas);
+  return { ...spec, TaskTemplate: template, ...(Mode === undefined ? {} : { Mode }) };
+}
+
+/** Sets the image, and drops the label of a built image: a new image comes from a registry. */
+function withImage({ Image, Labels }: ContainerTemplate, image: string): Partial<ContainerTemplate> {
+  const { [BUILT_ID_LABEL]: _built, ...labels } = Labels ?? {};
+  return image === Image || !Labels ? { Image: image } : { Image: image, Labels: labels };
+}
+
+const nameOf = (variable: string): string => variable.split('=', 1)[0] ?? '';
+
+function changedEnv(env: string[], { envAdd = [], envRemove = [] }: ServiceChange): string[] {
+  const added = new Map(envAdd.map((variable) => [nameOf(variable), variable]));
+  const kept = env
+    .filter((variable) => !envRemove.includes(nameOf(variable)))
+    .map((variable) => added.get(nameOf(variable)) ?? variable);
+  const names = new Set(kept.map(nameOf));
+  return [...kept, ...[...added].filter(([name]) => !names.has(name)).map(([, variable]) => variable)];
+}

@@ -1,0 +1,119 @@
+/** Carries out the decisions about data that a takeover or a restore has given up: to accept that, or to go back to it (rule F10). */
+
+import { whyNoRoom } from '../../../auction/placement/volume-users.ts';
+import { setOf } from '../../../auction/standby/sets.ts';
+import { takeOverAndTell } from '../../../auction/standby/take-over.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { State } from '../../../base/state.ts';
+import { secondText } from '../../../base/words/volume-info.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { hostName, hostState, hostWord } from '../../../membership/verdict/view.ts';
+import {
+  allAside,
+  asideOf,
+  copyBack,
+  openTakeovers,
+  recordTakeover,
+  type SetAside,
+} from '../../../model/volumes/aside.ts';
+import { homeOf, isCreated, isSuperseded } from '../../../model/volumes/home.ts';
+import { isOnEachHost } from '../../../model/volumes/known.ts';
+import { usersOf } from '../../../model/volumes/of-slot.ts';
+import { standbyRow } from '../../../model/volumes/standbys.ts';
+import { mustInstall } from '../../../model/volumes/takeover.ts';
+import { volumeId } from '../../../rows/records/volume.ts';
+import { writeRow } from '../../../rows/records/write.ts';
+
+/** `name`: a volume that was taken over, or the set-aside volume of its former owner. */
+export function acceptTakeover(state: State, name: string): { notes: string[] } | Failure {
+  const open = openTakeovers(state).filter(({ volume, aside }) => [volume, aside?.name].includes(name));
+  if (open.length === 0)
+    return failure(
+      'NOT_FOUND',
+      `${name} has no takeover to accept: \`shoal alerts\` lists those that are open`,
+    );
+  for (const { aside, ...one } of open)
+    recordTakeover(state, { ...one, isLossAccepted: true, isDataAccepted: !!aside });
+  const notes = open.map(({ aside, from }) =>
+    aside
+      ? `${aside.name} takes room on ${from} until \`shoal volume rm ${aside.name}\` deletes it`
+      : `if ${from} returns, its data is set aside, and that is told`,
+  );
+  return { notes };
+}
+
+/** Volumes that one takeover has given up are of one moment, so they go back together. */
+const asideWith = (state: State, first: SetAside): SetAside[] =>
+  first.takeover === undefined
+    ? [first]
+    : allAside(state).filter(
+        (one) => !one.isGone && one.takeover === first.takeover && one.host === first.host,
+      );
+
+function whyNoWayBack(state: State, all: readonly SetAside[], { name, of, host }: SetAside): string | null {
+  const there = hostName(state, host);
+  if (hostState(state, host) !== 'alive') return `${there}, which has ${name}, is ${hostState(state, host)}`;
+  const [user] = usersOf(state, name);
+  if (user) return `${user.name} uses ${name}: remove that service first`;
+  if (isOnEachHost(state, of)) return `each host has its own ${of}: ${copyBack(name, of, there)}`;
+  const home = homeOf(state, of);
+  if (isSuperseded(state, of, host) || (home !== null && mustInstall(state, of, home)))
+    return `the takeover of ${of} is not complete on both hosts: try again in a moment`;
+  const { volumes, fixed, users } = setOf(state, of);
+  const apart = [...volumes, ...fixed].find(
+    (one) => !all.some((aside) => aside.of === one) && isCreated(state, one) && homeOf(state, one) !== host,
+  );
+  if (apart !== undefined)
+    return `the tasks of ${of} also need ${apart}: run \`shoal volume move ${apart} --to ${hostWord(state, host)}\` first`;
+  return whyNoRoom(state, host, users);
+}
+
+/** Makes a set-aside volume the data of its original again, by a takeover. So the present data is set aside in turn. */
+export function revertTo(
+  state: State,
+  name: string,
+): { volumes: string[]; host: string; notes: string[] } | Failure {
+  const first = asideOf(state, name);
+  if (!first || first.isGone) {
+    const [own] = allAside(state)
+      .filter(({ of, isGone }) => of === name && !isGone)
+      .reverse();
+    const advice = own
+      ? `name one, such as ${own.name}`
+      : `\`shoal volume backup ${name}\` and \`shoal volume restore\` copy its files`;
+    return failure('NOT_FOUND', `${name} is no volume that this version has set aside: ${advice}`);
+  }
+  const all = asideWith(state, first);
+  const [why] = all.flatMap((one) => whyNoWayBack(state, all, one) ?? []);
+  if (why !== undefined) return failure('BUSY', why);
+  const { host } = first;
+  for (const { name: fromAside, of } of all) {
+    const from = hostName(state, homeOf(state, of) ?? host);
+    // Hosts look at the takeovers of those volumes that have such a row.
+    if (!standbyRow(state, of, state.self))
+      writeRow(state, 'standby', volumeId(of), state.self, { plan: null, accepts: null, held: null });
+    happened(state, {
+      kind: 'volume.reverted',
+      host,
+      from,
+      detail: of,
+      cause: `it was the volume ${fromAside}`,
+      by: state.self,
+    });
+  }
+  takeOverAndTell(
+    state,
+    host,
+    all.map(({ name: fromAside, of, at }) => ({
+      volume: of,
+      since: at,
+      until: state.wall,
+      how: { fromAside },
+    })),
+  );
+  const notes = [
+    `the writes since ${secondText(first.at)} are set aside in turn, which \`shoal alerts\` tells`,
+  ];
+  return { volumes: all.map(({ of }) => of).sort(), host: hostName(state, host), notes };
+}

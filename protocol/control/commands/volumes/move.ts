@@ -1,0 +1,102 @@
+/** Moves the home of volumes to a host that has just got a copy of their files. */
+
+import { bareCandidate, candidatesOf, itemOf } from '../../../auction/placement/candidates.ts';
+import type { Candidate } from '../../../auction/placement/constraints/filter.ts';
+import { scoreOf } from '../../../auction/placement/score.ts';
+import { usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
+import { whyNoLease } from '../../../auction/standby/fence.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { isFolder } from '../../../base/formats/folder.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { State } from '../../../base/state.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
+import { mustInstall } from '../../../model/volumes/takeover.ts';
+import { databasesOf } from '../../../model/volumes/unnamed.ts';
+import { refuseUnnamed } from './volumes.ts';
+
+/** Volumes that move together, since their tasks need all of them. */
+export interface Move {
+  volumes: string[];
+  /** the volumes that have files to copy */
+  filled: string[];
+}
+
+/** Most hosts whose reasons one error names. */
+const MAX_REASONS = 3;
+
+/** Says what has to be copied from this host, or why the tasks could not run on the other one. */
+export function planMove(state: State, volume: string, to: HostId): Move | Failure {
+  const { self } = state;
+  const target = hostName(state, to);
+  if (state.identity.role !== 'operator')
+    return failure('NOT_ALLOWED', `${hostName(state, self)} joined as a worker, so it cannot give data away`);
+  if (to === self) return failure('BAD_REQUEST', `${volume} is on ${target} already`);
+  if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
+  const unnamed = refuseUnnamed(state, volume);
+  if (unnamed) return unnamed;
+  const users = usersWith(state, volume);
+  const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
+  const [database] = users.flatMap(({ slot }) => databasesOf(state, slot));
+  const unmovable = database && refuseUnnamed(state, database.volume);
+  if (unmovable) return unmovable;
+  const folder = volumes.find(isFolder);
+  if (folder !== undefined)
+    return failure('BAD_REQUEST', `${volume} cannot move: bind mount ${folder} belongs to its host`);
+  const stray = volumes.find((name) => homeOf(state, name) !== self);
+  if (stray !== undefined)
+    return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
+  const unsettled = volumes.find((name) => mustInstall(state, name) || isSuperseded(state, name, to));
+  if (unsettled !== undefined)
+    return failure(
+      'BUSY',
+      `the takeover of ${unsettled} is not complete on both hosts: try again in a moment`,
+    );
+  const unleased = whyNoLease(state, volumes);
+  if (unleased !== null) return failure('BUSY', unleased);
+  const candidate = bareCandidate(state, to);
+  if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
+  if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
+  const why = whyNoRoom(state, to, users);
+  if (why !== null) return failure('BAD_REQUEST', why);
+  return { volumes, filled: volumes.filter((name) => isCreated(state, name)) };
+}
+
+/** The host that suits the tasks of this volume best. */
+export function bestHostFor(state: State, volume: string): HostId | Failure {
+  const [user] = usersWith(state, volume);
+  const able = candidatesOf(state).filter(({ host }) => !isFailure(planMove(state, volume, host)));
+  const score = (candidate: Candidate): number =>
+    user ? scoreOf(candidate, itemOf(user.service, user.slot)) : 0;
+  const [best] = able.toSorted((a, b) => score(b) - score(a));
+  if (best) return best.host;
+  const others = liveHosts(state).filter((host) => host !== state.self);
+  const refusals = others.map((host) => planMove(state, volume, host)).filter(isFailure);
+  const [first] = refusals;
+  if (!first) return failure('UNREACHABLE', `there is no other host for ${volume}`);
+  const reasons = [...new Set(refusals.map(({ message }) => message))].slice(0, MAX_REASONS);
+  return failure(first.code, `no other host can take ${volume}, so it stays: ${reasons.join('; ')}`);
+}
+
+/**
+ * The host with the data alone decides on the move, after its tasks have ended and the target has all files. So the home is always
+ * a complete copy, even if the move is interrupted (rule D14). `by`: the host that took the command.
+ */
+export function moveVolumes(
+  state: State,
+  volumes: readonly string[],
+  to: HostId,
+  by = state.self,
+): Failure | null {
+  const stray = volumes.find((name) => homeOf(state, name) !== state.self);
+  if (stray !== undefined) return failure('BAD_REQUEST', `the data of ${stray} was moved meanwhile`);
+  const from = hostName(state, state.self);
+  for (const name of volumes) {
+    writeHome(state, name, to, isCreated(state, name), { movedFrom: state.self });
+    happened(state, { kind: 'volume.moved', host: to, from, detail: name, by, caller: state.out.caller });
+  }
+  return null;
+}

@@ -1,0 +1,136 @@
+/** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
+
+import { hostForLost, hostsFor } from '../../../auction/placement/lost-data.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { State } from '../../../base/state.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { groupSlots } from '../../../model/services/groups.ts';
+import { readService } from '../../../model/services/read.ts';
+import { beginCommand } from '../../../model/services/write.ts';
+import { homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
+import { isOnEachHost } from '../../../model/volumes/known.ts';
+import { isLostHome } from '../../../model/volumes/lost.ts';
+import { usersOf } from '../../../model/volumes/of-slot.ts';
+import { isLostHost, takeoverAdvice } from '../../../model/volumes/standbys.ts';
+import { copyOf } from '../copy-state.ts';
+import { carryOut } from '../execute.ts';
+import { loseVolume } from './restore.ts';
+
+export interface SavedData {
+  name: string;
+  /** name of the host that had it, or of that host's successor */
+  hostName: string;
+  isShared?: boolean;
+}
+
+/** The hosts' answers just before a restore. */
+export interface DataFindings {
+  /** hosts on which the volume has data, by its name */
+  filled: Record<string, HostId[]>;
+  /** hosts that have answered */
+  heard: HostId[];
+  /** those of them that can read the backup */
+  able: HostId[];
+}
+
+/** `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. */
+export type Refill =
+  | { action: 'fill'; host: HostId; former?: HostId }
+  | { action: 'keep'; host: HostId; isSeen: boolean }
+  | { action: 'refuse'; why: string };
+
+/** Plans on a copy of the state, which has the services of `specs` too. Returns one decision for each volume. */
+export function planRefill(
+  state: State,
+  specs: ServiceSpec[],
+  volumes: readonly SavedData[],
+  findings: DataFindings,
+): Refill[] | Failure {
+  const after = copyOf(state);
+  beginCommand(after);
+  const plan = volumes.map((volume) => presentOf(state, volume.name, findings));
+  for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
+    loseVolume(after, { command: 'loseVolume', volume, hostName: former, isShared });
+    const present = plan[at];
+    if (present && present.action !== 'refuse') writeHome(after, volume, present.host, true);
+  }
+  const refusal = addServices(after, specs);
+  if (refusal) return refusal;
+  const everywhere = volumes.find(({ name }) => isOnEachHost(after, name))?.name;
+  if (everywhere !== undefined)
+    return failure(
+      'BAD_REQUEST',
+      `each host has its own ${everywhere} now: restore it under another name, with \`shoal volume restore ${everywhere} --at TIME --as NAME\``,
+    );
+  const choices = (at: number): number => hostsFor(after, volumes[at]!.name).length;
+  // The volume with the fewest hosts comes first. Otherwise two volumes that a third ties together could get different hosts.
+  for (let open = openOf(plan); open.length > 0; open = openOf(plan)) {
+    const [at = 0] = open.toSorted((a, b) => choices(a) - choices(b));
+    plan[at] = place(state, after, volumes[at]!.name, findings);
+  }
+  return plan as Refill[];
+}
+
+const openOf = (plan: readonly (Refill | null)[]): number[] => [...plan.keys()].filter((at) => !plan[at]);
+
+function addServices(after: State, services: ServiceSpec[]): Failure | null {
+  if (services.length === 0) return null;
+  const command = { command: 'deploy', stack: null, services, exact: true } as const;
+  const results = carryOut(after, command) as DeployResult[] | Failure;
+  if (isFailure(results)) return results;
+  for (const service of results.flatMap(({ id }) => readService(after.table, id) ?? []))
+    after.services.set(service.id, service);
+  after.groups = groupSlots(after.services);
+  return null;
+}
+
+function homeWithData(state: State, volume: string): HostId | null {
+  const home = isCreated(state, volume) ? homeOf(state, volume) : null;
+  return home === null || isLostHome(home) ? null : home;
+}
+
+/** Decides by the data that the mesh has. Null: it has none, so the volume needs a host. */
+function presentOf(state: State, volume: string, { filled, heard }: DataFindings): Refill | null {
+  const home = homeWithData(state, volume);
+  const [first, ...others] = filled[volume] ?? [];
+  if (home !== null) {
+    const [isLost, isSeen] = [isLostHost(state, home), heard.includes(home)];
+    if (!isLost && (!isSeen || filled[volume]?.includes(home))) return { action: 'keep', host: home, isSeen };
+    const advice = takeoverAdvice(state, volume);
+    if (advice !== null)
+      return {
+        action: 'refuse',
+        why: `${volume} may need no backup: ${advice}. To go back to the backup anyway, run \`shoal volume restore ${volume} --at TIME --host HOST\``,
+      };
+    return isLost ? null : { action: 'fill', host: home };
+  }
+  if (first === undefined) return null;
+  if (others.length === 0) return { action: 'keep', host: first, isSeen: true };
+  const names = [first, ...others].map((host) => hostName(state, host)).sort();
+  const why = `${volume} has data on each of ${names.join(', ')}: choose one with \`shoal volume use ${volume} HOST\``;
+  return { action: 'refuse', why };
+}
+
+function place(state: State, after: State, volume: string, { filled, able }: DataFindings): Refill {
+  const host = hostForLost(after, volume, (one) => able.includes(one) && !filled[volume]?.includes(one));
+  if (host === null) return { action: 'refuse', why: whyNowhere(after, volume) };
+  writeHome(after, volume, host, true);
+  const former = homeWithData(state, volume);
+  return { action: 'fill', host, ...(former !== null && { former }) };
+}
+
+function whyNowhere(state: State, volume: string): string {
+  const suiting = hostsFor(state, volume).map((host) => hostName(state, host));
+  if (suiting.length > 0)
+    return `${volume} must go to ${suiting.sort().join(' or ')}, which cannot read the backup, or has an older copy that \`shoal volume rm ${volume} --host HOST\` deletes`;
+  const constraints = usersOf(state, volume).flatMap(
+    ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
+  );
+  const wanted = constraints.length > 0 ? `, meets ${[...new Set(constraints)].join(', ')},` : '';
+  return `${volume} needs a host that takes tasks${wanted} and has the other volumes of its tasks: add or label one`;
+}

@@ -1,0 +1,127 @@
+/** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { hostName, hostState } from '../../../membership/verdict/view.ts';
+import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
+import { isOut } from '../../../model/volumes/advice.ts';
+import {
+  copiesOf,
+  filledHome,
+  giveUpCopy,
+  homeOf,
+  writeHome,
+  writeSharing,
+} from '../../../model/volumes/home.ts';
+import { giveUpLost, lostOn } from '../../../model/volumes/lost.ts';
+import { isRemoteVolume, unnamedUseOf } from '../../../model/volumes/of-slot.ts';
+import { takeoverAdvice } from '../../../model/volumes/standbys.ts';
+import { isTakingOver } from '../../../model/volumes/takeover.ts';
+import { isRemovedHost } from '../../../rows/records/merge.ts';
+import { idsOf } from '../../../rows/records/table.ts';
+import { isVolumeName, volumeOfId } from '../../../rows/records/volume.ts';
+
+type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
+
+/** Tasks do not follow a volume without a name to another host, nor return to a former one (rule D19). */
+export function refuseUnnamed(state: State, volume: string): Failure | null {
+  const use = unnamedUseOf(state, volume);
+  if (!use) return null;
+  const advice = `mount it by \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under volumes of the file`;
+  return failure(
+    'BAD_REQUEST',
+    `tasks do not follow a volume without a name, such as ${use.path} of ${use.task}: ${advice}`,
+  );
+}
+
+/** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
+export function useVolume(
+  state: State,
+  { volume, host: name, isThere, isShared }: CommandOf<'useVolume'>,
+): Failure | null {
+  const host = findHost(state, name);
+  if (isFailure(host)) return host;
+  if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is no name of a volume`);
+  const isRejoined = isThere && holders(state, volume).every((one) => isOut(state, one));
+  const unnamed = isRejoined ? null : refuseUnnamed(state, volume);
+  if (unnamed) return unnamed;
+  // A repeated command would end the takeover, and start the task on an older copy or an empty volume there.
+  if (isTakingOver(state, volume, host))
+    return failure(
+      'BUSY',
+      `${hostName(state, host)} is taking ${volume} over already: \`shoal ps\` shows what its task waits for`,
+    );
+  const isReached = isRemoteVolume(state, volume) && hostState(state, host) === 'alive';
+  if (!isThere && !isReached && !holders(state, volume).includes(host))
+    return failure(
+      'UNREACHABLE',
+      `${hostName(state, host)} does not answer, and no record says that it has ${volume}`,
+    );
+  writeHome(state, volume, host, true);
+  if (isShared !== undefined) writeSharing(state, volume, isShared);
+  return null;
+}
+
+/** Gives up the copy of a lost host. Refused while that host is heard: its task may still write. */
+export function forgetVolume(
+  state: State,
+  { volume, host: name }: CommandOf<'forgetVolume'>,
+): Failure | null {
+  const former = lostOn(state, volume);
+  if (former !== null && (name ?? former) === former) return giveUpLost(state, volume);
+  if (former !== null)
+    return failure('BAD_REQUEST', `no host has ${volume}: leave out --host to start empty`);
+  if (name === undefined)
+    return failure('BAD_REQUEST', `${volume} waits for no restore: name the lost host with --host`);
+  const host = findHolder(state, volume, name);
+  if (isFailure(host)) return host;
+  const standing = hostState(state, host);
+  if (!isRemovedHost(state.table, host) && standing !== 'failed' && standing !== 'left') {
+    const known = hostName(state, host);
+    return failure(
+      'BAD_REQUEST',
+      `${known} is ${standing}, so its copy is not lost: \`shoal volume rm ${volume} --host ${known}\` deletes it`,
+    );
+  }
+  const advice = host === homeOf(state, volume) ? takeoverAdvice(state, volume) : null;
+  if (advice !== null) return failure('BUSY', `${volume} need not begin anew: ${advice}`);
+  giveUpCopy(state, volume, host);
+  return null;
+}
+
+/**
+ * Frees the volumes on file servers whose home was the removed host. The operator has confirmed that it is
+ * off, so other hosts may write them (rule D7).
+ */
+export function freeRemoteVolumes(state: State, lost: HostId): void {
+  for (const name of remoteVolumesAt(state, lost)) writeHome(state, name, null, false);
+}
+
+/** Lists the volumes on file servers that only this host may write. */
+export const remoteVolumesAt = (state: State, host: HostId): string[] =>
+  idsOf(state.table, 'volume')
+    .map(volumeOfId)
+    .filter((name) => homeOf(state, name) === host && isRemoteVolume(state, name));
+
+/** Hosts that have a copy, including removed hosts. */
+const holders = (state: State, volume: string): HostId[] => {
+  const home = filledHome(state, volume);
+  const copies = copiesOf(state, volume).map(({ row }) => row.group);
+  return [...new Set([...copies, ...(home === null ? [] : [home])])];
+};
+
+function findHolder(state: State, volume: string, name: string): HostId | Failure {
+  const known = holders(state, volume);
+  const found = known.filter((host) => host === name || hostName(state, host) === name);
+  if (found.length === 1 && found[0]) return found[0];
+  if (found.length > 1)
+    return failure('BAD_REQUEST', `several hosts are named ${name}: use an id, ${found.join(' or ')}`);
+  return notFound(
+    `copy of ${volume}`,
+    name,
+    known.map((host) => hostName(state, host)),
+  );
+}

@@ -1,0 +1,118 @@
+/** The memory of alerts: the incidents, and the last messages about them. Each target works through these messages by itself. */
+import type { Trouble, TroubleKind } from '../../../base/contract/troubles.ts';
+import { LAST_DATE_MS } from '../../../base/time.ts';
+import { encode } from '../../../base/wire/codec.ts';
+import {
+  type Check,
+  flag,
+  integer,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  text,
+} from '../../../base/wire/shape.ts';
+import type { Remembered } from '../../../rows/records/duty.ts';
+
+export const LINE_LENGTH = 400;
+/** The incidents and the messages each get this much of the row's 64 KB. */
+export const PART_BYTES = 26_000;
+
+const time = integer(0, LAST_DATE_MS);
+/** Later versions may add kinds of troubles and types of subjects. */
+const about = {
+  key: text(400),
+  kind: text(40) as Check<TroubleKind>,
+  severity: oneOf('critical', 'warning'),
+  subject: object({ type: text(40) as Check<Trouble['subject']['type']>, name: text(LINE_LENGTH) }),
+  text: text(LINE_LENGTH),
+  command: text(LINE_LENGTH),
+};
+
+/** `isCause`: false for a trouble that a cause has brought about; `by`: the host that has told it */
+const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
+export type Member = ReturnType<typeof member>;
+
+const incident = object({
+  id: text(40),
+  /** the number of its last message */
+  number: integer(),
+  /** Unix ms; null: it lasts */
+  endedAt: nullable(time),
+  isFlapping: flag,
+  /** A minority of the hosts has told that hosts are away. */
+  isOfMinority: flag,
+  /** a hash of what was told about the tasks of its lost hosts; empty once they have settled */
+  toldTasks: optional(text(40)),
+  members: list(member, 10_000),
+});
+export type Incident = ReturnType<typeof incident>;
+
+const message = object({
+  incident: text(40),
+  number: integer(),
+  state: oneOf('firing', 'resolved'),
+  at: time,
+  from: text(LINE_LENGTH),
+  troubles: list(
+    object({ ...about, cause: nullable(text(LINE_LENGTH)), done: nullable(text(LINE_LENGTH)) }),
+    100,
+  ),
+});
+export type Told = ReturnType<typeof message>;
+
+const shape = object({ incidents: list(incident, 10_000), messages: list(message, 10_000) });
+export type Journal = ReturnType<typeof shape>;
+
+export const messageId = ({ incident, number }: Told): string => `${incident}-${number}`;
+
+/**
+ * Joins the journals of both sides of a partition (rule U8). The side that was cut off has missed the others, which were well. So
+ * its messages about that are dropped, unless they are sent already. The incident stays, and its end goes to those who got them.
+ */
+function unite(later: Journal, other: Journal): Journal {
+  const incidents = new Map<string, Incident>();
+  for (const one of [...later.incidents, ...other.incidents])
+    if (one.number > (incidents.get(one.id)?.number ?? -1)) incidents.set(one.id, one);
+  const isOneSided = (id: string): boolean =>
+    [later, other].some((side) => !side.incidents.some((one) => one.id === id));
+  const isRefuted = ({ incident: id, state }: Told): boolean =>
+    state === 'firing' && incidents.get(id)?.isOfMinority === true && isOneSided(id);
+  const messages = new Map([...other.messages, ...later.messages].map((one) => [messageId(one), one]));
+  return fitted({
+    incidents: [...incidents.values()],
+    messages: [...messages.values()].filter((one) => !isRefuted(one)).sort((a, b) => a.at - b.at),
+  });
+}
+
+export const JOURNAL: Remembered<Journal> = { type: 'alerts', shape, unite };
+
+export const bytesOf = (value: unknown): number => encode(value).length;
+
+/** Drops what does not fit into the row: first the oldest of what is over, then the oldest messages and the newest incidents. */
+export function fitted({ incidents, messages }: Journal): Journal {
+  const open = new Set(incidents.flatMap(({ id, endedAt }) => (endedAt === null ? id : [])));
+  const [overMessages, openMessages] = split(messages, ({ incident: id }) => open.has(id));
+  const [overIncidents, openIncidents] = split(incidents, ({ id }) => open.has(id));
+  return {
+    incidents: within(incidents, [...overIncidents, ...openIncidents.reverse()]),
+    messages: within(messages, [...overMessages, ...openMessages]),
+  };
+}
+
+const split = <T>(all: T[], isOpen: (one: T) => boolean): [T[], T[]] => [
+  all.filter((one) => !isOpen(one)),
+  all.filter(isOpen),
+];
+
+function within<T>(all: T[], leastNeededFirst: T[]): T[] {
+  let excess = bytesOf(all) - PART_BYTES;
+  const dropped = new Set<T>();
+  for (const one of leastNeededFirst) {
+    if (excess <= 0) break;
+    dropped.add(one);
+    excess -= bytesOf(one);
+  }
+  return all.filter((one) => !dropped.has(one));
+}

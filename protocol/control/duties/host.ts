@@ -1,0 +1,33 @@
+/** Chooses the host that has a duty (rule U2). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { isTooOld } from '../../membership/verdict/level.ts';
+import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { dutyId, type Subject, turnsOf } from '../../rows/records/duty.ts';
+import type { AnyDuty } from './duty.ts';
+
+/** Failed actions go round this many hosts, since each of them leaves a row. */
+const HOSTS_TRIED = 5;
+
+export const doesDuties = (state: State, host: HostId): boolean =>
+  isOperator(state, host) && !isTooOld(state, host);
+
+/**
+ * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed action the next host tries,
+ * since one host may be unable to reach the outside.
+ */
+export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {
+  const able = liveHosts(state).filter(
+    (host) => doesDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true),
+  );
+  const [last] = turnsOf(state.table, duty.type, subject);
+  const failure = last?.body.failure;
+  return responsibleFor(
+    dutyId(duty.type, subject),
+    able,
+    failure ? { turn: failure.tries % HOSTS_TRIED } : { isPreferred: (host) => host === last?.row.origin },
+  );
+}

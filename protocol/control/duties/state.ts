@@ -1,0 +1,27 @@
+/** The duties that this host has at present. Nothing of this is stored. */
+
+import type { Millis } from '../../base/time.ts';
+import type { Subject } from '../../rows/records/duty.ts';
+import type { AnyDuty } from './duty.ts';
+
+export interface Held {
+  duty: AnyDuty;
+  subject: Subject;
+  notes: unknown;
+  /** the action that the agent is doing */
+  running: { token: number; action: unknown } | null;
+}
+
+export interface DutiesState {
+  /** by type and id of the subject */
+  held: Map<string, Held>;
+  /** time of the last look at the duties, and of the first one after a start or a standstill */
+  lookedAt: Millis;
+  awakeSince: Millis;
+}
+
+export const createDuties = (): DutiesState => ({
+  held: new Map(),
+  lookedAt: Number.NEGATIVE_INFINITY,
+  awakeSince: 0,
+});

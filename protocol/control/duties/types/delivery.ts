@@ -1,0 +1,147 @@
+/** Sends the messages of alerts to one target, in order, or calls a watcher. Each target has a duty of its own (rule U7). */
+import type { AlertMessage } from '../../../base/contract/notify.ts';
+import { hashText } from '../../../base/random.ts';
+import type { State } from '../../../base/state.ts';
+import { type Hlc, hlcWall, LAST_DATE_MS, type Millis } from '../../../base/time.ts';
+import { flag, integer, list, object, text } from '../../../base/wire/shape.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
+import { hasKey } from '../../../model/objects/keys.ts';
+import { pausedUntil, pauseEndOf } from '../../../model/objects/pauses.ts';
+import { list as listObjects } from '../../../model/objects/store.ts';
+import type { ValueOf } from '../../../model/objects/type.ts';
+import { target } from '../../../model/objects/types/target.ts';
+import { readDuty, type Subject } from '../../../rows/records/duty.ts';
+import { listTroubles } from '../../../views/troubles/index.ts';
+import { DELIVERY, MESH } from '../../../views/troubles/targets.ts';
+import { JOURNAL, type Journal, messageId, type Told } from '../alerts/journal.ts';
+import type { Duty } from '../duty.ts';
+
+type Target = ValueOf<typeof target>;
+
+interface Receiver extends Subject {
+  stamp: Hlc;
+  value: Target | null;
+}
+
+export interface Parcel {
+  target: Target;
+  message: AlertMessage;
+  /** one for each incident in the message; none for the call to a watcher */
+  receipts: Receipt[];
+}
+
+/** the last message of an incident that the target has got */
+const receipt = object({ incident: text(40), number: integer(), isFiring: flag });
+type Receipt = ReturnType<typeof receipt>;
+const shape = object({ receipts: list(receipt, 10_000), sentAt: integer(0, LAST_DATE_MS) });
+type Sent = ReturnType<typeof shape>;
+
+/** This many receipts outlast their incidents, which the other side of a partition may bring back. */
+const RECEIPTS_KEPT = 50;
+const USUAL_EVERY_MS = 60_000;
+
+export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis | null }> = {
+  type: DELIVERY,
+  shape,
+  unite: (later, other) => ({
+    receipts: newest([...other.receipts, ...later.receipts]),
+    sentAt: Math.max(later.sentAt, other.sentAt),
+  }),
+  timeoutMs: 100_000,
+  longestPauseMs: 60_000,
+  subjects: (state) => listObjects(state, target),
+  isAble: (state, { id }, host) => hasKey(state, id, host),
+  newNotes: () => ({ calledAt: null }),
+  look(state, { subject, memory, notes: { calledAt } }) {
+    const { value } = subject;
+    if (!value) return null;
+    if (value.kind === 'watcher') {
+      if (calledAt !== null && state.now - calledAt < (value.everyMs ?? USUAL_EVERY_MS)) return null;
+      return { action: { target: value, message: signOfLife(state), receipts: [] } };
+    }
+    const waiting = pausedUntil(state, subject.name) === null ? waitingFor(state, subject, memory) : [];
+    const [next] = waiting;
+    if (!next) return null;
+    const together = waiting.filter(
+      ({ at, from, state: is }) => at === next.at && from === next.from && is === next.state,
+    );
+    const items = together
+      .toSorted((a, b) => Number(isCritical(b)) - Number(isCritical(a)))
+      .flatMap(({ troubles }) => troubles.map((trouble) => ({ ...trouble, state: next.state })));
+    const message = { id: messageId(next), at: next.at, from: next.from, items };
+    return { action: { target: value, message, receipts: together.map(receiptOf) } };
+  },
+  finish(state, { memory, notes }, parcel) {
+    notes.calledAt = state.now;
+    if (parcel.receipts.length === 0) return null;
+    const { incidents, messages } = journalOf(state);
+    const known = new Set([...incidents.map(({ id }) => id), ...messages.map(({ incident }) => incident)]);
+    const receipts = newest([...(memory?.receipts ?? []), ...parcel.receipts]).filter(
+      ({ incident }, at, all) => known.has(incident) || at >= all.length - RECEIPTS_KEPT,
+    );
+    return { receipts, sentAt: Math.max(0, Math.floor(state.wall)) };
+  },
+};
+
+const isCritical = ({ troubles }: Told): boolean => troubles[0]?.severity === 'critical';
+
+const receiptOf = ({ incident, number, state }: Told): Receipt => ({
+  incident,
+  number,
+  isFiring: state === 'firing',
+});
+
+/** Keeps the last receipt of each incident. */
+function newest(receipts: Receipt[]): Receipt[] {
+  const found = new Map<string, Receipt>();
+  for (const one of receipts)
+    if (one.number > (found.get(one.incident)?.number ?? -1)) found.set(one.incident, one);
+  return [...found.values()];
+}
+
+const journalOf = ({ table }: State): Journal =>
+  readDuty(table, JOURNAL, MESH)?.memory ?? { incidents: [], messages: [] };
+
+const signOfLife = (state: State): AlertMessage => ({
+  id: hashText(`${state.self} ${state.wall}`, 12),
+  at: Math.floor(state.wall),
+  from: hostName(state, state.self),
+  items: [],
+});
+
+/**
+ * Lists the messages that a target has still to get. From before it was added, or its pause has ended, it gets only what is still
+ * wrong. It gets the end of an incident only after its beginning, and nothing about its own failures.
+ */
+function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): Told[] {
+  const { messages } = journalOf(state);
+  const listensSince = Math.max(hlcWall(stamp), pauseEndOf(state, name));
+  const got = new Map(sent?.receipts.map((one) => [one.incident, one]));
+  let wrong: Set<string> | undefined;
+  const isStillTrue = (told: Told): boolean => {
+    if (messages.some(({ incident, number }) => incident === told.incident && number > told.number))
+      return false;
+    wrong ??= new Set(listTroubles(state).map(({ key }) => key));
+    return told.troubles.some(({ key }) => wrong?.has(key));
+  };
+  return messages.filter((told) => {
+    const last = got.get(told.incident);
+    if (told.number <= (last?.number ?? 0) || told.troubles.every(({ key }) => key === `target:${id}`))
+      return false;
+    const isDue = told.state === 'resolved' ? last?.isFiring : told.at >= listensSince || isStillTrue(told);
+    if (isDue) got.set(told.incident, receiptOf(told));
+    return isDue;
+  });
+}
+
+/** Tells how the sending to a target goes; null if there is no such target. Good calls to a watcher are not recorded. */
+export function deliveryOf(
+  state: State,
+  name: string,
+): { lastSentAt: Millis | null; error: string | null; tries: number; waiting: number } | null {
+  const subject = delivery.subjects(state).find((one) => one.name === name);
+  if (!subject) return null;
+  const { memory = null, error = null, tries = 0 } = readDuty(state.table, delivery, subject) ?? {};
+  const waiting = subject.value?.kind === 'watcher' ? 0 : waitingFor(state, subject, memory).length;
+  return { lastSentAt: memory?.sentAt ?? null, error, tries, waiting };
+}

@@ -1,0 +1,30 @@
+/** Begins the drill of a stack after each tick. A drill that fails has ended too; one whose host dies is begun again (rule Q6). */
+
+import { integer, object } from '../../../base/wire/shape.ts';
+import { jobTime } from '../../../model/schedules/ticks.ts';
+import { type DrillPlan, drillTicks, scheduledDrills, stackSince } from '../../../views/clone/drills.ts';
+import type { Duty } from '../duty.ts';
+
+export interface DrillAction {
+  stack: string;
+}
+
+/** `covered`: ticks up to this time need no drill. */
+export const drill: Duty<DrillPlan, { covered: number }, DrillAction, null> = {
+  type: 'drill',
+  shape: object({ covered: integer() }),
+  timeoutMs: 86_400_000,
+  longestPauseMs: 1_800_000,
+  subjects: scheduledDrills,
+  changesServices: true,
+  newNotes: () => null,
+
+  look(state, { subject: plan, memory: held }) {
+    const memory = held ?? { covered: Math.floor(plan.changedAt) };
+    const isDue = drillTicks(state, plan).latest > Math.max(memory.covered, stackSince(state, plan.name));
+    return isDue ? { memory, action: { stack: plan.name } } : { memory };
+  },
+
+  // Ticks during a drill are skipped. Otherwise a slow drill would run without a break.
+  finish: (state) => ({ covered: Math.floor(jobTime(state)) }),
+};

@@ -1,0 +1,119 @@
+/** Asks the registry for the digest of a tag, for all services that follow it, and begins their updates (rule I1). */
+
+import { digestOf } from '../../../base/formats/image-name.ts';
+import type { State } from '../../../base/state.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+import type { Hlc } from '../../../base/time.ts';
+import { hostBody, hostName } from '../../../membership/verdict/view.ts';
+import {
+  CHECKS,
+  type LastCheck,
+  MAX_CHARACTERS,
+  MAX_LEFT,
+  MAX_UNFIT,
+  subjectOf,
+} from '../../../model/autoupdate/checks.ts';
+import { hasDigest, refusalOf } from '../../../model/autoupdate/refused.ts';
+import { imageOf, type UpdateSet, updateSets } from '../../../model/autoupdate/sets.ts';
+import { MAX_PLATFORMS } from '../../../model/services/platforms.ts';
+import { isAtStop } from '../../../model/services/read.ts';
+import { standingOf } from '../../../views/queries/auto-updates.ts';
+import type { TagQuery } from '../../../views/queries/tags.ts';
+import { lastStamp, releaseImage, whyUnfit } from '../../commands/services/auto-release.ts';
+import type { Duty } from '../duty.ts';
+
+interface Tag {
+  name: string;
+  id: string;
+  tag: string;
+  sets: UpdateSet[];
+}
+
+export interface CheckAction {
+  query: TagQuery;
+  /** by id: the last change of each service before the check; a later deploy may have found a newer digest */
+  read: Record<string, Hlc>;
+}
+
+export interface CheckResult {
+  digest: string;
+  platforms?: string[];
+}
+
+/** A digest that is due brings the next check forward, but not closer to the last one than this. */
+const MIN_PAUSE_MS = 10_000;
+
+export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
+  ...CHECKS,
+  timeoutMs: 60_000,
+  longestPauseMs: 600_000,
+  subjects: (state) =>
+    [
+      ...Map.groupBy(
+        updateSets(state).filter(({ members }) => !members.some(isAtStop)),
+        ({ tag }) => tag,
+      ),
+    ].map(([tag, sets]) => ({
+      ...subjectOf(tag),
+      tag,
+      sets,
+    })),
+  changesServices: true,
+  isAble: (state, _, host) =>
+    hostBody(state, host)?.engineKind !== 'none' && !state.membership.engineGone.has(host),
+  newNotes: () => null,
+
+  look(state, { subject: { tag, sets }, memory }) {
+    // The host of the last check may have had a clock that was ahead.
+    const pauseMs = memory ? Math.abs(state.wall - memory.at) : Number.POSITIVE_INFINITY;
+    const isDue = (set: UpdateSet): boolean =>
+      pauseMs >= set.everyMs || (pauseMs >= MIN_PAUSE_MS && standingOf(state, set, memory).due !== undefined);
+    if (!sets.some(isDue)) return null;
+    const members = sets.flatMap((set) => set.members);
+    // The platforms of a known digest are not asked for, since Docker Hub would count that as a pull.
+    const [digest = null, ...others] = new Set(members.map((one) => digestOf(imageOf(one))));
+    const known = memory?.digest ?? (others.length === 0 ? digest : null);
+    const read = Object.fromEntries(members.map((one) => [one.id, lastStamp(state, one)]));
+    return { action: { query: { image: tag, need: 'always', ...(known && { known }) }, read } };
+  },
+
+  finish(state, { subject, memory }, { read }, result) {
+    const last = noteCheck(state, subject, memory, result);
+    const found = { image: `${subject.tag}@${last.digest}`, platforms: last.platforms };
+    for (const set of subject.sets) {
+      const { due } = standingOf(state, set, last);
+      if (due && set.members.every((one) => read[one.id] === lastStamp(state, one)))
+        releaseImage(state, due, found);
+    }
+    return last;
+  },
+};
+
+function noteCheck(
+  state: State,
+  { tag, sets }: Tag,
+  before: LastCheck | null,
+  result: CheckResult,
+): LastCheck {
+  const { digest } = result;
+  const same = before?.digest === digest ? before : null;
+  const listed = result.platforms ?? same?.platforms ?? [];
+  const platforms =
+    listed.length <= MAX_PLATFORMS && listed.every(({ length }) => length <= 40) ? listed : [];
+  const behind = sets.flatMap(({ members }) => members).filter((one) => !hasDigest(one, digest));
+  const unfit = behind.flatMap((one) => {
+    const why = whyUnfit(state, one, { image: `${tag}@${digest}`, platforms });
+    return why ? { id: one.id, why: shorten(why, MAX_CHARACTERS) } : [];
+  });
+  const left = behind.filter((one) => refusalOf(state, one, digest, same)).map(({ id }) => id);
+  const at = Math.floor(state.wall);
+  return {
+    at,
+    by: hostName(state, state.self),
+    digest,
+    since: Math.min(at, same?.since ?? at),
+    platforms,
+    left: left.slice(0, MAX_LEFT),
+    unfit: unfit.slice(0, MAX_UNFIT),
+  };
+}

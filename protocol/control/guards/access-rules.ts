@@ -1,0 +1,63 @@
+/** Finds access rules that cannot work, and changes that would open a private domain without saying so (rule E17). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import {
+  accessOf,
+  labelKeysOf,
+  lockText,
+  optionsFault,
+  PUBLIC,
+  readLock,
+  writtenLabel,
+} from '../../base/formats/access.ts';
+import { ACCESS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import type { State } from '../../base/state.ts';
+import { nearest } from '../../base/text/nearest.ts';
+import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
+import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
+import type { Guard } from './change.ts';
+import { faultsOfEach } from './change.ts';
+
+export const accessRules: Guard = (state, change) =>
+  faultsOfEach(change, ({ spec }) => {
+    if (writtenLabel(spec, ONE_OFF_LABEL) !== undefined) return null;
+    const text = lockText(spec);
+    if (text !== undefined) return [labelFault(state, spec), lockFault(state, spec, text)];
+    // `shoal expose` drops a rule only if it is asked to.
+    const isMeant = change.origin === 'label' || accessOf(spec) !== undefined;
+    return [labelFault(state, spec), isMeant ? null : openingFault(state, spec)];
+  });
+
+function labelFault(state: State, spec: ServiceSpec): string | null {
+  const misspelt = labelKeysOf(spec).find(
+    (key) => key !== ACCESS_LABEL && /^s[hoa]{2,3}l/i.test(key) && nearest(key, [ACCESS_LABEL]),
+  );
+  if (misspelt) return `the label ${misspelt} would leave it open: write ${ACCESS_LABEL}`;
+  const keys = routesOf(spec).map(routeKey);
+  const stray = givenOptions(spec).find(({ route }) => route !== undefined && !keys.includes(route));
+  const fault =
+    optionsFault(writtenLabel(spec, OPTIONS_LABEL)) ??
+    (stray && `${stray.route} is none of its routes: write NAME[/PATH]`);
+  if (fault) return `label ${OPTIONS_LABEL}: ${fault}`;
+  const taken = routesOf(spec).find(({ name }) => name === consoleOf(state)?.domain);
+  return taken ? `${taken.name} belongs to the console: choose another name` : null;
+}
+
+function lockFault(state: State, spec: ServiceSpec, text: string): string | null {
+  const lock = readLock(text);
+  if ('why' in lock) return `label ${ACCESS_LABEL}: ${lock.why}`;
+  const rule = findRule(state, lock.rule);
+  return typeof rule === 'string' ? rule : accessRuleFault(rule, spec);
+}
+
+/** Finds a route that has a rule now, in this service or another, and would have none. */
+function openingFault(state: State, spec: ServiceSpec): string | null {
+  const locked = [...state.services.values()].filter((one) => lockText(one.spec) !== undefined);
+  const keys = locked.flatMap((one) => routesOf(one.spec).map(routeKey));
+  const route = routesOf(spec)
+    .map(routeKey)
+    .find((key) => keys.includes(key));
+  if (route === undefined && !locked.some(({ name }) => name === spec.Name)) return null;
+  return `${route ?? 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+}

@@ -1,0 +1,17 @@
+/** Finds a check that the agents could not make (rule C31). */
+
+import { CHECK_FORMS, checkOf, readCheck } from '../../base/formats/check.ts';
+import { CHECK_LABEL } from '../../base/formats/labels.ts';
+import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
+import type { Guard } from './change.ts';
+import { faultsOfEach } from './change.ts';
+
+export const agentChecks: Guard = (_state, change) =>
+  faultsOfEach(change, ({ spec }) => {
+    const check = checkOf(spec);
+    if (check === undefined) return null;
+    if (!readCheck(check)) return `label ${CHECK_LABEL}: write ${CHECK_FORMS}`;
+    return hasNoNetwork(spec)
+      ? 'no agent reaches a task without a network: use healthcheck in place of check'
+      : null;
+  });

@@ -1,0 +1,87 @@
+/** Finds backups on a schedule that could not work. */
+
+import { type BackupSettings, KEEP_RULES } from '../../base/contract/backups.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { addressFault, kindOfAddress } from '../../base/formats/backups.ts';
+import { FILE_NAME } from '../../base/formats/files.ts';
+import { imageFault } from '../../base/formats/image-name.ts';
+import { BACKUP_LABEL } from '../../base/formats/labels.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { escapeBreaks } from '../../base/text/line-breaks.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { ShapeError } from '../../base/wire/shape.ts';
+import { newestOf } from '../../model/objects/files/versions.ts';
+import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../../model/services/backups.ts';
+import { isJob } from '../../model/services/read.ts';
+import { mountedBy, whyLeftOut } from '../../views/backups/contents.ts';
+import { nameOfPlan } from '../../views/backups/plans.ts';
+import { type Change, type Fault, faultsOfEach } from './change.ts';
+
+export function backups(state: State, change: Change): Fault[] {
+  /** For each name of a backup, whether it is that of a stack. */
+  const kinds = new Map<string, boolean>();
+  const faultOfPlan = (spec: ServiceSpec, settings: BackupSettings): string | null => {
+    const name = nameOfPlan(spec, settings);
+    const isOfStack = settings.volume === undefined;
+    if (kinds.get(name) === !isOfStack)
+      return `a stack and a volume both have backups named ${name}: rename the volume`;
+    kinds.set(name, isOfStack);
+    const why = settingsFault(state, settings) ?? mountFault(spec, settings);
+    return why && `the backup of ${name}: ${why}`;
+  };
+  return faultsOfEach(change, ({ spec }) => {
+    const ofPlans = backupSettingsOf(spec).map((settings) => faultOfPlan(spec, settings));
+    const whys = [labelFault(spec), secretFault(state, spec, change), ...ofPlans];
+    return whys.map((why) => why && escapeBreaks(why));
+  });
+}
+
+/** The label is compared with what was read, so that a mistyped key is not ignored. */
+function labelFault({ Labels }: ServiceSpec): string | null {
+  const label = Labels?.[BACKUP_LABEL];
+  if (label === undefined) return null;
+  try {
+    const isWhole = sameValue(JSON.parse(JSON.stringify(parseBackupLabel(label))), JSON.parse(label));
+    return isWhole ? null : `label ${BACKUP_LABEL} has a key that is no setting of backups: remove it`;
+  } catch (error) {
+    return `label ${BACKUP_LABEL}: ${error instanceof ShapeError ? error.message : 'expected a list in JSON'}`;
+  }
+}
+
+function secretFault(state: State, spec: ServiceSpec, { files }: Change): string | null {
+  for (const name of backupSecretsOf(spec)) {
+    const isOfFile = files?.has('secret', name);
+    if (!isOfFile && !newestOf(state.table, 'secret', name))
+      return `its backup needs the secret ${name}; \`shoal secret set --standalone ${name} FILE\` makes it`;
+  }
+  return null;
+}
+
+function settingsFault({ calendar }: State, settings: BackupSettings): string | null {
+  const { to, schedule, timezone = 'UTC', credentials, keep, image } = settings;
+  if (keep && !KEEP_RULES.some((rule) => keep[rule])) return 'keep has no rule: add one, or remove keep';
+  if (addressFault(to)) return `to: ${addressFault(to)}`;
+  if (kindOfAddress(to) !== 'folder' && credentials === undefined)
+    return 'S3 and SFTP need credentials, the name of a secret';
+  return calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
+}
+
+function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null {
+  const { volume, to, exclude = [], before, after } = settings;
+  const sources = mountedBy(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
+  if (!FILE_NAME.test(nameOfPlan(spec, settings)))
+    return 'only a name of at most 100 characters can have one';
+  if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
+    return 'the service is in no stack: name a volume';
+  if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';
+  const why = volume !== undefined && whyLeftOut({ spec }, volume);
+  if (why) return `${why}; remove backup`;
+  const held = sources.filter((one) => whyLeftOut({ spec }, one) === null);
+  const outer = held.find((one) => `${to}/`.startsWith(`${one}/`));
+  if (outer) return `it would hold its own repository, which lies in ${outer}: choose another folder`;
+  const hasTasks = !isJob(spec) && held.length > 0;
+  return (before ?? after) === undefined || hasTasks
+    ? null
+    : 'before and after need a service that keeps running and has a volume in the backup';
+}

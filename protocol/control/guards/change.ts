@@ -1,0 +1,115 @@
+/** Describes a change of services. Commands make one, the guards check it, and `change/apply.ts` writes it. */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import type { FileKind } from '../../base/contract/files.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import type { State } from '../../base/state.ts';
+import type { Hlc, Millis } from '../../base/time.ts';
+import type { Awaited } from '../../model/services/next-release.ts';
+import type { Service } from '../../model/services/read.ts';
+import type { VolumeFindings } from '../../model/volumes/search.ts';
+import type { PlatformFindings } from '../../views/queries/platforms.ts';
+import type { TagFindings, TagUse } from '../../views/queries/tags.ts';
+
+/** Where a change comes from. The order is that of the columns in `index.ts`. */
+export const ORIGINS = [
+  /** `shoal deploy` and `shoal run` */
+  'file',
+  /** a client of Docker's API, which sends one whole service */
+  'docker',
+  /** the services of a backup or of a clone, which have run before */
+  'restore',
+  'update',
+  'scale',
+  /** `expose`, `stop` and `start`, which change only labels */
+  'label',
+  'rollback',
+  /** a new version of a secret or config */
+  'secret',
+  /** an automatic update of an image */
+  'automatic',
+  'remove',
+] as const;
+export type Origin = (typeof ORIGINS)[number];
+
+/** What a change does to one service. */
+export interface Step {
+  /** The service before the change; undefined if it is new. */
+  held: Service | undefined;
+  /** Its specification after the change. */
+  spec: ServiceSpec;
+  /** Limits what is written to one part of `spec`. With `waiting`, `spec` is the release that waits; `drop` gives that up. */
+  part?: 'replicas' | 'labels' | 'stop' | 'waiting' | 'drop';
+  /** The image with the digest that the containers already run. It is stored beside `spec`, so that none is replaced. */
+  pin?: string | null;
+  /** The image as the user wrote it, before it got a digest. */
+  writtenImage?: string;
+  /** The dependencies that the new release waits for. For a file, they follow from `depends_on`. */
+  awaits?: Awaited[];
+  /** Writes the rows with this older stamp, so that they lose against every later command. */
+  stamp?: Hlc;
+}
+
+/** What the agent has found out from hosts and registries just before the command. */
+export interface Findings {
+  volumes?: VolumeFindings;
+  tags?: TagFindings;
+  /** The tags that the command gives to services. */
+  tagUses?: TagUse[];
+  platforms?: PlatformFindings;
+}
+
+export interface Change {
+  origin: Origin;
+  services: readonly Step[];
+  removed?: readonly Service[];
+  findings?: Findings;
+  /** The stack whose file is deployed. */
+  stack?: string | null;
+  /** New versions of secrets and configs, which are written together with the services. */
+  files?: { has(kind: FileKind, name: string): boolean; write(): void };
+  /** How long the stack lives after this deploy. */
+  expiresMs?: Millis | null;
+  /** True if the deploy takes over a Compose project. */
+  replacesCompose?: boolean;
+  /** Chooses dependants that are not restarted, although they ask for that with `restart: true`. */
+  spares?(service: Service): boolean;
+}
+
+export interface Fault extends Failure {
+  /** The service that has the fault, unless it is one of the whole change. */
+  service?: string;
+}
+
+/** Returns the faults that the services would have after the change. It need not leave out those that they have already. */
+export type Guard = (state: State, change: Change) => Fault[];
+
+const badSpec = ({ Name }: ServiceSpec, message: string): Fault => ({
+  ...failure('BAD_SPEC', message),
+  service: Name,
+});
+
+type Why = string | null | undefined;
+
+/** Asks `whyOf` about each service of a change, and puts the service's name before each answer. */
+export function faultsOfEach({ services }: Change, whyOf: (step: Step) => Why | Why[]): Fault[] {
+  return services.flatMap((step) => {
+    const whys = [whyOf(step)].flat();
+    return whys.flatMap((why) => (why ? badSpec(step.spec, `service ${step.spec.Name}: ${why}`) : []));
+  });
+}
+
+/** Like `faultsOfEach`, for answers that already name their service. */
+export function namedFaultsOfEach({ services }: Change, messageOf: (step: Step) => Why): Fault[] {
+  return services.flatMap((step) => {
+    const message = messageOf(step);
+    return message ? badSpec(step.spec, message) : [];
+  });
+}
+
+/** Lists the services that a change neither gives a specification nor removes. */
+export function untouchedBy(state: State, { services, removed = [] }: Change): Service[] {
+  const names = new Set(services.map(({ spec }) => spec.Name));
+  return [...state.services.values()].filter((one) => !names.has(one.ownName) && !removed.includes(one));
+}

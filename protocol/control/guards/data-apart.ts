@@ -1,0 +1,88 @@
+/** Finds tasks that could never reach their data (rule D9). Otherwise they would wait for ever. */
+
+import { bareCandidate } from '../../auction/placement/candidates.ts';
+import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts';
+import { isGlobal, replicasOf } from '../../model/services/read.ts';
+import { homeOf, isCreated } from '../../model/volumes/home.ts';
+import { isLostHome } from '../../model/volumes/lost.ts';
+import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../../model/volumes/of-slot.ts';
+import type { Change, Fault } from './change.ts';
+import { faultsOfEach } from './change.ts';
+
+interface Data {
+  volume: string;
+  host: HostId;
+}
+
+export function dataApart(state: State, change: Change): Fault[] {
+  const found = change.findings?.volumes?.found ?? {};
+  const services = change.services.filter(({ spec }) => !isGlobal(spec) && sourcesOf(spec).length > 0);
+  const ofReplicas = faultsOfEach({ ...change, services }, ({ spec }) => {
+    const shared = new Set(sourcesOf(spec).filter((source) => decideSharing(state, source)));
+    // Volumes on a file server can go to another host.
+    const remote = remoteVolumesOf({ spec });
+    const local = sourcesOf(spec).filter((source) => !remote.includes(nameOfReplica(source, 1)));
+    return Array.from({ length: replicasOf(spec) }, (_, at) => {
+      const names = local.map((source) => (shared.has(source) ? source : nameOfReplica(source, at + 1)));
+      return faultOf(state, spec, dataOf(state, names, found));
+    });
+  });
+  const nowhere = nowhereFault(
+    state,
+    services.map(({ spec }) => spec),
+  );
+  return nowhere ? [...ofReplicas, nowhere] : ofReplicas;
+}
+
+/**
+ * Finds services that share a new volume if no single host meets the constraints of all of them. A service
+ * that suits no host at all is accepted, since it may wait for a new host.
+ */
+function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
+  for (const source of new Set(specs.flatMap(sourcesOf))) {
+    const users = specs.filter((spec) => sourcesOf(spec).includes(source));
+    if (users.length < 2 || isCreated(state, source) || !decideSharing(state, source, specs)) continue;
+    const hosts = knownHosts(state).map((host) => bareCandidate(state, host));
+    const suiting = users.map(({ TaskTemplate }) =>
+      hosts.filter((host) => unmetConstraint(host, TaskTemplate.Placement?.Constraints ?? []) === null),
+    );
+    if (suiting.some(({ length }) => length === 0)) continue;
+    if (hosts.some((host) => suiting.every((able) => able.includes(host)))) continue;
+    const names = users.map(({ Name }) => Name).join(', ');
+    return failure(
+      'BAD_SPEC',
+      `services ${names}: no host meets the constraints of all, and they need one, since they share ${source}`,
+    );
+  }
+  return null;
+}
+
+/** Returns the volumes in `names` that exist, each with the host that its task has to run on. */
+const dataOf = (state: State, names: string[], found: Record<string, HostId[]>): Data[] =>
+  names.flatMap((volume) => {
+    const host = isCreated(state, volume)
+      ? homeOf(state, volume)
+      : isFolder(volume)
+        ? null
+        : found[volume]?.[0];
+    return host && !isLostHome(host) ? { volume, host } : [];
+  });
+
+function faultOf(state: State, spec: ServiceSpec, [first, ...others]: Data[]): string | null {
+  if (!first) return null;
+  const at = ({ volume, host }: Data): string => `${volume} on ${hostName(state, host)}`;
+  const apart = others.find(({ host }) => host !== first.host);
+  if (apart) return `one task cannot have both ${at(first)} and ${at(apart)}`;
+  // The labels of a removed host are unknown, so its constraints cannot be checked.
+  if (!hostBody(state, first.host)) return null;
+  const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
+  const unmet = unmetConstraint(bareCandidate(state, first.host), constraints);
+  return unmet === null ? null : `its data is in ${at(first)}, which its constraints rule out (${unmet})`;
+}

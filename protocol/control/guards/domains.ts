@@ -1,0 +1,62 @@
+/** Finds domains that are wrongly written, that another service has, or whose ports are taken (rule E4). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
+import { type Route, readRoutes, routeKey, routeText } from '../../base/formats/route.ts';
+import type { State } from '../../base/state.ts';
+import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
+import { portsFault, proxyPortOf } from '../../network/domains/ports.ts';
+import { clash, consoleOf, routesOf, writtenLabels } from '../../network/domains/routes.ts';
+import { type Change, type Fault, faultsOfEach, untouchedBy } from './change.ts';
+import { upcomingSpecs } from './upcoming.ts';
+
+export function domains(state: State, change: Change): Fault[] {
+  const others = untouchedBy(state, change).flatMap((service) => [
+    service.spec,
+    ...upcomingSpecs(state, service),
+  ]);
+  const all = [...others, ...change.services.map(({ spec }) => spec)];
+  return faultsOfEach(change, ({ spec }) => [
+    labelFault(spec),
+    ...takenNames(spec, all),
+    takenPort(state, spec, all),
+  ]);
+}
+
+function labelFault(spec: ServiceSpec): string | null {
+  for (const label of [writtenLabels(spec).join(), spec.Labels?.[EXPOSED_LABEL] ?? '']) {
+    const routes = readRoutes(label);
+    if ('why' in routes) return `label ${DOMAINS_LABEL}: ${routes.why}`;
+    const twice = routes.find((one) =>
+      routes.some((other) => routeKey(one) === routeKey(other) && routeText(one) !== routeText(other)),
+    );
+    if (twice) return `${routeKey(twice)} is given twice, with different settings: keep one`;
+  }
+  if (!hasNoNetwork(spec) || routesOf(spec).length === 0) return null;
+  return 'no request can reach it with network_mode: none; remove that, or its domains';
+}
+
+function takenNames(spec: ServiceSpec, all: readonly ServiceSpec[]): string[] {
+  const own = routesOf(spec);
+  if (own.length === 0) return [];
+  return all.flatMap((holder) =>
+    (holder === spec ? own : routesOf(holder)).flatMap((held) => {
+      const clashing = own.filter((route) => route !== held && clash(route, held));
+      return clashing.map((route) => clashText(route, held, holder));
+    }),
+  );
+}
+
+function clashText(route: Route, held: Route, { Name }: ServiceSpec): string {
+  if (routeKey(route) === routeKey(held))
+    return `${routeKey(route)} belongs to service ${Name}: take it away there first, or choose another name or path`;
+  return `service ${Name} has ${route.name} ${held.isPlain ? 'without' : 'with'} HTTPS: use HTTPS for all paths of a domain, or for none`;
+}
+
+function takenPort(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): string | null {
+  const port = proxyPortOf(spec);
+  const named = port !== undefined && (all.flatMap(routesOf)[0]?.name ?? consoleOf(state)?.domain);
+  if (named)
+    return `port ${port} is needed for domains such as ${named}: remove it from \`ports\`, since a domain needs no published port`;
+  return routesOf(spec).length > 0 ? portsFault(all) : null;
+}

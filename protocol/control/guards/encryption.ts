@@ -1,0 +1,31 @@
+/** Finds networks that ask for encryption while the mesh cannot give it. */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import { failure } from '../../base/failures/errors.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { mixedText } from '../../base/words/encryption.ts';
+import { encryptedOf, networksNeedingEncryption } from '../../network/overlay/needs-encryption.ts';
+import { encryptionInfo, unmetText } from '../../views/queries/encryption.ts';
+import type { Guard } from './change.ts';
+
+export const encryptedNetworks: Guard = (state, { services }) =>
+  services.flatMap(({ spec }) => {
+    const refusal = refuseUnencrypted(state, encryptedOf(spec));
+    return refusal ? { ...refusal, service: spec.Name } : [];
+  });
+
+/** Refuses networks with the option `encrypted` unless their traffic would be. Those that exist already wait for no pair. */
+export function refuseUnencrypted(state: State, networks: readonly string[]): Failure | null {
+  if (networks.length === 0) return null;
+  const unmet = unmetText(state, networks);
+  if (unmet !== null) return failure('NOT_ALLOWED', `${unmet} first`);
+  const present = networksNeedingEncryption(state);
+  const added = networks.filter((name) => !present.includes(name));
+  const info = encryptionInfo(state);
+  if (added.length === 0 || info.pairs.every(({ isAway }) => isAway)) return null;
+  return failure(
+    'BUSY',
+    `the option \`encrypted\` of ${fewOf(added)} would not hold, since ${mixedText(info)}`,
+  );
+}

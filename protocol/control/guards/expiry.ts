@@ -1,0 +1,45 @@
+/** Finds an expiry that would delete data which the stack has not created (rule A9). */
+
+import { failure } from '../../base/failures/errors.ts';
+import type { State } from '../../base/state.ts';
+import { read } from '../../model/objects/store.ts';
+import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
+import {
+  foundVolumes,
+  isUnanswered,
+  plainVolumes,
+  recordedVolumes,
+  UNANSWERED,
+} from '../../model/volumes/fresh.ts';
+import { isOfSource } from '../../model/volumes/of-slot.ts';
+import { membersOf } from '../../views/queries/stacks.ts';
+import type { Change, Fault } from './change.ts';
+
+export function expiry(
+  state: State,
+  { origin, stack, services, findings, expiresMs, replacesCompose }: Change,
+): Fault[] {
+  const record = read(state, stackVolumes, stack ?? '');
+  if (replacesCompose && record?.expiry)
+    return [
+      failure('BAD_REQUEST', `${stack} expires, and would delete the project's data: choose another name`),
+    ];
+  if (!expiresMs) return [];
+  if (!stack || origin === 'restore')
+    return [failure('BAD_REQUEST', 'only the deploy of a stack can expire: name it')];
+  const isThere = membersOf(state, stack).length > 0 || services.some(({ held }) => held);
+  if (isThere && !record?.expiry) return [keepsData(`${stack} exists without --expires`)];
+  const exists = (source: string): boolean =>
+    !(record?.expiry && record.volumes.includes(source)) &&
+    (recordedVolumes(state, source).length > 0 ||
+      foundVolumes(findings?.volumes).some((name) => isOfSource(source, name)));
+  const volume = services.flatMap(({ spec }) => plainVolumes(spec)).find(exists);
+  if (!isThere && volume) return [keepsData(`the volume ${volume} exists already`)];
+  return isUnanswered(state, findings?.volumes) ? [UNANSWERED] : [];
+}
+
+const keepsData = (why: string): Fault =>
+  failure(
+    'BAD_REQUEST',
+    `${why}, and no expiry may take its data: leave out --expires, or choose another name for the stack`,
+  );

@@ -1,0 +1,76 @@
+/** Finds shared folders that are wrongly named, and bind mounts whose data a new container would not get (rules D25, D26). */
+
+import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { StaleFolder } from '../../base/engine.ts';
+import { SHARED_FOLDERS_LABEL } from '../../base/formats/labels.ts';
+import { hasTemplate } from '../../base/formats/templates.ts';
+import type { HostId } from '../../base/identity.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { hostName, hostWord } from '../../membership/verdict/view.ts';
+import { readSharedFolders } from '../../model/services/shared-folders.ts';
+import { foldersOf } from '../../model/volumes/folders.ts';
+import { isOfSource } from '../../model/volumes/of-slot.ts';
+import type { Guard } from './change.ts';
+import { type Change, faultsOfEach, type Step } from './change.ts';
+
+export const folders: Guard = (state, change) =>
+  faultsOfEach(change, (step) => [sharingFault(step.spec), lossOf(state, change, step)]);
+
+/** The parts of a change that are known before its services are. */
+export type Source = Pick<Change, 'origin' | 'findings'>;
+
+/** Only a file is checked. Docker's clients send a whole service to scale it, and a restore deploys what has run before. */
+export function staleOf(
+  state: State,
+  { origin, findings }: Source,
+  { held, spec }: Step,
+): (StaleFolder & { host: HostId })[] {
+  if (!held || origin !== 'file') return [];
+  const counts = ({ claim, path, isWritten, change }: StaleFolder): boolean => {
+    const { slot, generation } = splitClaimId(claim);
+    if (slotService(slot) !== held.id || !foldersOf(spec).some((one) => isOfSource(one.path, path)))
+      return false;
+    // A container of an older version is being replaced anyway, so only its data matters.
+    return isWantedIn(state, held, slot, generation) || (isWritten && change !== 'accepted');
+  };
+  return (findings?.volumes?.folders ?? []).flatMap(({ host, stale }) =>
+    stale.filter(counts).map((one) => ({ ...one, host })),
+  );
+}
+
+export const HAPPENED = {
+  replaced: 'was replaced',
+  accepted: 'was replaced',
+  gone: 'is gone',
+  bare: 'has lost its mount',
+};
+
+function sharingFault(spec: ServiceSpec): string | null {
+  const shared = readSharedFolders(spec);
+  if (!shared)
+    return `write the label ${SHARED_FOLDERS_LABEL} as a list of paths, such as ["/srv/nas/uploads"]`;
+  const filled = shared.find(hasTemplate);
+  if (filled !== undefined) return `the shared folder ${filled} has a template: share the folder above it`;
+  const unknown = shared.find((path) => !foldersOf(spec).some((folder) => folder.path === path));
+  return unknown === undefined
+    ? null
+    : `the shared folder ${unknown} is none of its bind mounts with files: take it out of ${SHARED_FOLDERS_LABEL}`;
+}
+
+/** Returns why a new container might not get the data that the running one has written. */
+function lossOf(state: State, source: Source, step: Step): string | null {
+  const lost = staleOf(state, source, step).filter(
+    ({ isWritten, change }) => isWritten && change !== 'accepted',
+  );
+  const [first] = lost;
+  if (!first) return null;
+  const { path, host, change } = first;
+  const isOnSeveral = change !== 'bare' && lost.some((one) => one.path === path && one.host !== host);
+  const accept = `shoal volume accept ${shellWord(path)}${isOnSeveral ? '' : ` --host ${shellWord(hostWord(state, host))}`}`;
+  const back =
+    change === 'bare' ? 'mount its disk again' : `put that back, or copy its files out by \`shoal cp\``;
+  return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task still writes to the former one, which may have its data: ${back}. \`${accept}\` goes on with what is there now`;
+}

@@ -1,0 +1,117 @@
+/** Lists all guards, and what each does about a change of each origin. To add one, write its file and add a line here. */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import { failure } from '../../base/failures/errors.ts';
+import type { State } from '../../base/state.ts';
+import { accessRules } from './access-rules.ts';
+import { agentChecks } from './agent-checks.ts';
+import { autoUpdates } from './auto-updates.ts';
+import { backups } from './backups.ts';
+import { bypass } from './bypass.ts';
+import { type Change, type Fault, type Guard, ORIGINS } from './change.ts';
+import { dataApart } from './data-apart.ts';
+import { domains } from './domains.ts';
+import { drills } from './drills.ts';
+import { encryptedNetworks } from './encryption.ts';
+import { expiry } from './expiry.ts';
+import { folders } from './folders.ts';
+import { imageName } from './image-name.ts';
+import { isolation } from './isolation.ts';
+import { lostFiles } from './lost-files.ts';
+import { otherFolder } from './other-folder.ts';
+import { otherStack } from './other-stack.ts';
+import { ports } from './ports.ts';
+import { processors } from './processors.ts';
+import { registry } from './registry.ts';
+import { releaseSize } from './release-size.ts';
+import { rowSize } from './row-size.ts';
+import { schedule } from './schedule.ts';
+import { shape } from './shape.ts';
+import { socket } from './socket.ts';
+import { standbys } from './standbys.ts';
+import { startOrder } from './start-order.ts';
+import { volumeSearch } from './volume-search.ts';
+import { wayBack } from './way-back.ts';
+
+const REFUSE = 'refuse';
+const WARN = 'warn';
+const SKIP = 'skip';
+type Answer = typeof REFUSE | typeof WARN | typeof SKIP;
+
+type OneForEach<Origins> = { [Column in keyof Origins]: Answer };
+type Line = [Guard, ...OneForEach<typeof ORIGINS>];
+
+/**
+ * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason against it:
+ *
+ * - A restore brings back services that have run, one after the other, so what they need may still be missing. It warns only of
+ *   what it takes from another service.
+ * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
+ *   It has a note of its own for another volume.
+ * - `wayBack` only warns, because the update that it concerns may be the very repair.
+ * - Docker's clients may move a service to another stack.
+ * - A release waits in one row only after a deploy, and `lostFiles` concerns only earlier versions.
+ * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
+ */
+// biome-ignore format: the columns stay aligned
+export const GUARDS: readonly Line[] = [
+  //                  file    docker  restore update  scale   label   rollback secret  automatic remove
+  [shape,             REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [isolation,         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [drills,            REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [expiry,            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [volumeSearch,      REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherFolder,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [standbys,          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [dataApart,         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [registry,          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherStack,        REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [imageName,         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [schedule,          REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [socket,            REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [rowSize,           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [releaseSize,       REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
+  [startOrder,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [ports,             REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [agentChecks,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoUpdates,       REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
+  [folders,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [backups,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [processors,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [domains,           REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [wayBack,           WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
+  [accessRules,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [bypass,            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [encryptedNetworks, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [lostFiles,         SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+];
+
+/** Returns the first refusal of a change, or else its warnings. It writes nothing. */
+export function checkChange(state: State, change: Change): Failure | { warnings: Fault[] } {
+  const column = ORIGINS.indexOf(change.origin);
+  const warnings: Fault[] = [];
+  for (const [guard, ...answers] of GUARDS) {
+    const answer = answers[column];
+    if (answer === SKIP) continue;
+    const faults = guard(state, change);
+    if (faults.length === 0) continue;
+    const old = guard(state, unchanged(change));
+    const added = faults.filter((fault) => !old.some((one) => isSame(one, fault)));
+    const [first] = added;
+    if (first && answer === REFUSE) return failure(first.code, first.message);
+    // The author of a file also hears of its old faults, and can mend them there.
+    warnings.push(...(change.origin === 'file' ? faults : added));
+  }
+  return { warnings: warnings.filter((fault, at) => warnings.findIndex((one) => isSame(one, fault)) === at) };
+}
+
+/** Makes the change that leaves the same services as they are. Its faults are the old ones, which block nothing. */
+function unchanged({ origin, stack, services }: Change): Change {
+  const steps = services.flatMap(({ held, part }) => {
+    const spec = part === 'waiting' ? held?.next?.spec : held?.spec;
+    return spec ? { held, spec, part } : [];
+  });
+  return { origin, stack, services: steps };
+}
+
+const isSame = (a: Fault, b: Fault): boolean => a.service === b.service && a.message === b.message;

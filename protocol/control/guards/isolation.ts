@@ -1,0 +1,37 @@
+/** Finds a change that would end the isolation of a clone (rule Q3). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
+import { routesOf } from '../../network/domains/routes.ts';
+import { breachOf } from '../../views/clone/isolation.ts';
+import type { Change, Fault } from './change.ts';
+import { namedFaultsOfEach } from './change.ts';
+
+export function isolation(state: State, change: Change): Fault[] {
+  if (change.origin !== 'label') return namedFaultsOfEach(change, ({ spec }) => isolationFault(state, spec));
+  const exposed = change.services.filter(
+    ({ spec }) => cloneOf(spec) !== undefined && routesOf(spec).length > 0,
+  );
+  return exposed.map(({ spec }) =>
+    failure('NOT_ALLOWED', `${spec.Name} is part of a clone, which stays isolated and gets no domain`),
+  );
+}
+
+function isolationFault(state: State, spec: ServiceSpec): string | null {
+  const stack = spec.Labels?.[STACK_LABEL] ?? null;
+  const held = [...state.services.values()].find(
+    (one) => cloneOf(one.spec) !== undefined && (one.stack === stack || one.ownName === spec.Name),
+  );
+  const [clone, of] = [held?.stack ?? stack, cloneOf(held?.spec ?? spec)];
+  if (of === undefined) return null;
+  if (clone === null) return `service ${spec.Name} is in no stack, so it can be no clone`;
+  if (cloneOf(spec) === undefined || stack !== clone)
+    return `${clone} is a clone of ${of}, and this would end its isolation: change its services with \`shoal update\`, or run \`shoal rm --stack ${clone}\` first`;
+  const breach = breachOf(spec, clone);
+  return breach
+    ? `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`
+    : null;
+}

@@ -1,0 +1,48 @@
+/** Finds a published port that another service has (rule E1). */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import type { Service } from '../../model/services/read.ts';
+import { portsOf } from '../../model/services/read.ts';
+import { type Change, type Fault, faultsOfEach, untouchedBy } from './change.ts';
+import { upcomingSpecs } from './upcoming.ts';
+
+/** Two services may share a port only if both use `mode: host`, since placement then keeps them apart. */
+const clash = (one: PortConfig, other: PortConfig): boolean =>
+  (one.PublishedPort ?? 0) > 0 &&
+  one.PublishedPort === other.PublishedPort &&
+  (one.Protocol ?? 'tcp') === (other.Protocol ?? 'tcp') &&
+  !(one.PublishMode === 'host' && other.PublishMode === 'host');
+
+export function ports(state: State, change: Change): Fault[] {
+  const publishing = change.services.filter(({ spec }) => portsOf(spec).length > 0);
+  if (publishing.length === 0) return [];
+  const others = untouchedBy(state, change).map((service) => ({
+    service,
+    upcoming: upcomingSpecs(state, service),
+  }));
+  return faultsOfEach({ ...change, services: publishing }, (step) => {
+    const earlier = publishing.slice(0, publishing.indexOf(step));
+    return portsOf(step.spec).flatMap((port) => {
+      const hasPort = (spec: ServiceSpec): boolean => portsOf(spec).some((one) => clash(one, port));
+      const taken = `port ${port.PublishedPort}/${port.Protocol ?? 'tcp'} belongs to service`;
+      const inChange = earlier.map(({ spec }) =>
+        hasPort(spec) ? `${taken} ${spec.Name}: choose another port` : null,
+      );
+      const inMesh = others.map(({ service, upcoming }) => {
+        if (hasPort(service.spec)) return `${taken} ${service.name}${adviceOn(service, change)}`;
+        if (!upcoming.some(hasPort)) return null;
+        return `${taken} ${service.name}, whose update has not ended: wait for that, or choose another port`;
+      });
+      return [...inChange, ...inMesh];
+    });
+  });
+}
+
+function adviceOn(holder: Service, { origin, stack }: Change): string {
+  if (origin === 'rollback' || origin === 'restore') return ': deploy one of the two with another port';
+  if (stack && holder.stack === stack && !isOneOff(holder))
+    return ', which is no longer in the file: repeat the command with --prune to remove it';
+  return ': choose another port';
+}

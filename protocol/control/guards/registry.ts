@@ -1,0 +1,41 @@
+/** Finds a running release whose registry gave no digest (rule N4). Otherwise half of a release would run. */
+
+import { failure } from '../../base/failures/errors.ts';
+import { familiarImage } from '../../base/formats/image-name.ts';
+import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import type { TagUse } from '../../views/queries/tags.ts';
+import { isSameTag, needOf } from '../../views/queries/tags.ts';
+import type { Change, Fault } from './change.ts';
+
+export function registry(state: State, { origin, findings = {}, replacesCompose }: Change): Fault[] {
+  const tags = new Map(Object.entries(findings.tags ?? {}));
+  const failed = (findings.tagUses ?? []).flatMap((use) => {
+    const finding = tags.get(use.image);
+    if (!finding || !('why' in finding)) return [];
+    const need = needOf(state, use);
+    const willDo = finding.isLocal || (use.policy === 'missing' && finding.isPresent);
+    // The present release of a Compose project is the image that its host has.
+    const hasRelease = need === 'unlessLocal' || (replacesCompose && !use.held && finding.isPresent);
+    return need === 'always' || (hasRelease && !willDo) ? [{ ...use, why: finding.why }] : [];
+  });
+  const [first] = failed;
+  if (!first) return [];
+  const others = [...new Set(failed.map(({ image }) => familiarImage(image)))].slice(1);
+  const also = others.length > 0 ? `, nor for ${others.join(', ')}` : '';
+  const fault = `the registry gave no digest for ${familiarImage(first.image)} of ${first.service} (${first.why})${also}`;
+  return [
+    failure('REGISTRY_FAILED', `nothing was changed: ${fault}; ${wayOut(failed, origin === 'docker')}`),
+  ];
+}
+
+function wayOut(failed: readonly TagUse[], isDockers: boolean): string {
+  const missing = isDockers
+    ? `give the service the label ${PULL_POLICY_LABEL}=missing`
+    : 'add `--pull missing` or write `pull_policy: missing`';
+  if (failed.every((use) => !use.held || isSameTag(use)))
+    return `try again, or ${missing} if the present release will do`;
+  if (failed.some(({ policy }) => policy === 'missing'))
+    return 'correct the tag, try again, or load the image on the hosts, this one too';
+  return `correct the tag or try again; if the hosts have the image already, ${missing}`;
+}

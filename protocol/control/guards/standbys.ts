@@ -1,0 +1,33 @@
+/** Finds standby copies that could never take over (rule F1). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import { STANDBY_LABEL } from '../../base/formats/labels.ts';
+import { readStandbyLabels } from '../../base/formats/standby.ts';
+import { isGlobal } from '../../model/services/read.ts';
+import { madeOf, sourcesOf } from '../../model/volumes/of-slot.ts';
+import type { Guard } from './change.ts';
+import { faultsOfEach } from './change.ts';
+
+export const standbys: Guard = (_state, change) => faultsOfEach(change, ({ spec }) => faultOf(spec));
+
+function faultOf(spec: ServiceSpec): string | null {
+  const asked = readStandbyLabels(spec.Labels);
+  if (typeof asked === 'string') return asked;
+  const [first] = asked.keys();
+  if (first === undefined) return null;
+  if (isGlobal(spec))
+    return `a global service has ${first} on each host, so no standby can take over: remove \`copies\`, or use replicas`;
+  const made = madeOf(spec);
+  const [driven] =
+    made.find(([name, driver]) => driver && (asked.has(name) || sourcesOf(spec).includes(name))) ?? [];
+  if (driven !== undefined)
+    return `${driven} has a driver or driver options, so no standby could take over its task: make it a plain volume, or remove \`copies\``;
+  const folder = sourcesOf(spec).find(isFolder);
+  if (folder !== undefined)
+    return `bind mount ${folder} belongs to its host, so no standby could take over its task: make it a volume or read-only, or remove \`copies\``;
+  const unknown = [...asked.keys()].find((name) => !sourcesOf(spec).includes(name));
+  return unknown === undefined
+    ? null
+    : `label ${STANDBY_LABEL} names ${unknown}, which is none of its volumes`;
+}

@@ -1,0 +1,45 @@
+/** Checks what services wait for before they start (rules C25, C40). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { findCircle, readDependsOn } from '../../base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import type { Change, Fault } from './change.ts';
+import { namedFaultsOfEach } from './change.ts';
+
+/** Finds services that depend on an unknown one, or that wait for each other in a circle. */
+export function startOrder(state: State, change: Change): Fault[] {
+  const specs = change.services.map(({ spec }) => spec);
+  const present = [...state.services.values()].map(({ spec }) => spec);
+  const all = new Map([...present, ...specs].map((spec) => [spec.Name, spec]));
+  const faults = namedFaultsOfEach(change, ({ spec }) => faultOf(spec, all));
+  const names = specs.map(({ Name }) => Name);
+  const circle = findCircle(names, (name) => awaitedBy(all.get(name)));
+  if (!circle) return faults;
+  return [
+    ...faults,
+    failure('BAD_SPEC', `services depend on each other in a circle: ${circle.join(' -> ')}`),
+  ];
+}
+
+function faultOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string | null {
+  const text = Labels?.[DEPENDS_ON_LABEL];
+  const dependsOn = text === undefined ? [] : readDependsOn(text);
+  if (!dependsOn)
+    return `service ${Name}: label ${DEPENDS_ON_LABEL}: expected a list such as db:service_healthy, found '${text}'`;
+  const unknown = dependsOn.find(({ service, required }) => required && !all.has(service));
+  return unknown ? `service ${Name} depends on ${unknown.service}, which does not exist` : null;
+}
+
+/**
+ * Returns the services that must run first: the `depends_on` targets, and the services whose network,
+ * processes or volumes this one uses.
+ */
+const awaitedBy = (spec: ServiceSpec | undefined): string[] =>
+  spec
+    ? [...(readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? []), ...joinsOf(spec)].map(
+        ({ service }) => service,
+      )
+    : [];

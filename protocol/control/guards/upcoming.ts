@@ -1,0 +1,45 @@
+/** Finds the specifications that a service may get without another command. Their ports and domains count as taken (rule C52). */
+
+import { versionBefore } from '../../auction/placement/return.ts';
+import { viewsOf } from '../../auction/placement/watch.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { asksRollback, keptGenerations, madeOf, specOf, withMade } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isComplete } from '../../rows/records/rollout.ts';
+import { updateInfo } from '../../views/queries/update.ts';
+
+export function upcomingSpecs(state: State, service: Service): ServiceSpec[] {
+  const next = service.next?.spec;
+  const ofWaiting = next ? [next, ...specsAfterFailure(state, service, next)] : [];
+  return mayRollBack(state, service) ? [...ofWaiting, ...earlierSpecs(state, service)] : ofWaiting;
+}
+
+/** True while a failure of the service's update would roll it back by itself (rule C24). */
+function mayRollBack(state: State, service: Service): boolean {
+  if (!asksRollback(service.spec.UpdateConfig) || service.back) return false;
+  if (isComplete(state.table, service.id, service.generation)) return false;
+  const { update, isWatched } = updateInfo(state, service, viewsOf(state, service));
+  return update !== null || isWatched;
+}
+
+/** It would return to the version that most tasks still run, and once none runs, to the previous one. */
+function earlierSpecs(state: State, service: Service): ServiceSpec[] {
+  const generations = [versionBefore(state, service), keptGenerations(state.table, service.id).at(-1)];
+  return [...new Set(generations)].flatMap((one) => (one && specOf(state.table, service, one)) || []);
+}
+
+/** Lists what a service would roll back to by itself if its update to `spec` failed. */
+export function specsAfterFailure(state: State, held: Service, spec: ServiceSpec): ServiceSpec[] {
+  if (!asksRollback(spec.UpdateConfig) || sameValue(held.spec.TaskTemplate, spec.TaskTemplate)) return [];
+  const present = madeOf(state.table, held.id);
+  // After an update that has not succeeded, the tasks may still run an earlier version.
+  const isSettled = !held.back && isComplete(state.table, held.id, held.generation);
+  const earlier = isSettled ? null : versionBefore(state, held);
+  const specs = [
+    present && withMade(spec, present),
+    earlier && specOf(state.table, { id: held.id, spec }, earlier),
+  ];
+  return specs.flatMap((one) => one || []);
+}

@@ -1,0 +1,23 @@
+/** Finds a port or domain that an update would take from another service if it failed and rolled back by itself (rule C52). */
+
+import type { State } from '../../base/state.ts';
+import type { Change, Fault } from './change.ts';
+import { domains } from './domains.ts';
+import { ports } from './ports.ts';
+import { specsAfterFailure } from './upcoming.ts';
+
+export function wayBack(state: State, change: Change): Fault[] {
+  return change.services.flatMap((step) =>
+    (step.held ? specsAfterFailure(state, step.held, step.spec) : []).flatMap((spec) => {
+      // The step comes last, since `ports` compares each service with those before it.
+      const services = [...change.services.filter((other) => other !== step), { held: step.held, spec }];
+      const rolledBack: Change = { ...change, origin: 'rollback', services };
+      const faults = [...ports(state, rolledBack), ...domains(state, rolledBack)];
+      const own = faults.filter(({ service }) => service === spec.Name);
+      return own.map((fault) => ({
+        ...fault,
+        message: `${fault.message}. This matters only if the update fails and rolls back`,
+      }));
+    }),
+  );
+}

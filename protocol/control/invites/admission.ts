@@ -1,0 +1,26 @@
+/** An admission is a member's signed word that it has let a host in: the member's public key, then its signature (rule T10). */
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { encode } from '../../base/wire/codec.ts';
+import { isRevoked } from '../../membership/verdict/revoked.ts';
+import { keyId } from '../../rows/trust/crypto.ts';
+
+const KEY_BYTES = 32;
+export const ADMISSION_BYTES = KEY_BYTES + 64;
+/** Most admissions that a host keeps and shows. */
+export const MAX_ADMISSIONS = 16;
+
+const signedBytes = ({ identity }: State, host: HostId): Uint8Array =>
+  encode(['shoal pass 1', identity.mesh, host]);
+
+export const signAdmission = (state: State, host: HostId): Uint8Array =>
+  new Uint8Array([...state.crypto.publicKey, ...state.crypto.sign(signedBytes(state, host))]);
+
+/** True if a host that is a member here has signed this admission for `host`. */
+export function isAdmissionFor(state: State, host: HostId, admission: Uint8Array): boolean {
+  const { crypto, gossip } = state;
+  const key = admission.subarray(0, KEY_BYTES);
+  const by = keyId(key, crypto.hash);
+  if (!gossip.members.has(by) || isRevoked(state, by)) return false;
+  return crypto.verify(key, signedBytes(state, host), admission.subarray(KEY_BYTES));
+}

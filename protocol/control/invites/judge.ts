@@ -1,0 +1,83 @@
+/** Decides whether a host that shows a valid chain of certificates may connect (rules T6, T10, T11). */
+
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import type { InviteNote } from '../../model/objects/types/invite.ts';
+import { hasServiceRows } from '../../model/services/rows.ts';
+import { type Certificate, decodeChain, sameBytes, spanText } from '../../rows/trust/certificate.ts';
+import { keyId } from '../../rows/trust/crypto.ts';
+import { isAdmissionFor } from './admission.ts';
+import { isEnded } from './records.ts';
+import { allUses, hostsText, type Use, usesIn } from './uses.ts';
+
+/** Begins each refusal of a host's own invite. A joining host tries no other member after such a refusal. */
+export const INVITE_REFUSED = 'its invite ';
+
+interface Evidence {
+  /** the admissions that the host shows */
+  admissions?: readonly Uint8Array[];
+  /** uses by hosts that were let in here, and whose certificates may still be on their way */
+  admitted?: readonly Use[];
+}
+
+/** Returns one line on why the chain's host may not connect, or null. `wall` is this host's clock. */
+export function refuseStranger(
+  state: State,
+  chain: readonly Certificate[],
+  wall: Millis,
+  { admissions = [], admitted = [] }: Evidence = {},
+): string | null {
+  const { crypto, gossip, identity } = state;
+  const [leaf, first, ownFirst] = [chain[0], chain.at(-1), decodeChain(identity.chain).at(-1)];
+  if (!leaf || !first || !ownFirst) return 'it showed no certificate';
+  const host = keyId(leaf.subject, crypto.hash);
+  if (gossip.members.has(host)) return null;
+  if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
+    return 'its certificate does not go back to the first host of this mesh: join with an invite';
+  if (!canJudge(state)) return null;
+  const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
+  return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasAdmission);
+}
+
+/** The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new invite. */
+function faultOfChain(
+  state: State,
+  own: Use[],
+  wall: Millis,
+  spent: Use[],
+  hasAdmission: boolean,
+): string | null {
+  for (const [place, { host, invite }] of own.entries()) {
+    if (spent.some((use) => use.host === host)) return null;
+    // A host can get an admission and leave without a trace, so the removal of an invite must end its admissions too.
+    if (hasAdmission && !isEnded(state, invite)) continue;
+    const used = spent.filter((use) => use.invite.id === invite.id).length;
+    const fault = faultOf(state, invite, wall, used);
+    if (fault === null) continue;
+    return place === 0
+      ? `${INVITE_REFUSED}${fault}: ask for a new one (shoal invite)`
+      : `the host that invited it is no member here, and that host's invite ${fault}: make the invite on another host`;
+  }
+  return null;
+}
+
+function faultOf(state: State, invite: InviteNote, wall: Millis, used: number): string | null {
+  const { expiresAt, uses } = invite;
+  if (isEnded(state, invite)) return 'was revoked';
+  if (wall > expiresAt)
+    return `expired ${spanText(wall - expiresAt)} ago, by the clock of ${hostName(state, state.self).slice(0, 64)}`;
+  return uses !== undefined && used >= uses ? `was for ${hostsText(uses)}, and is used up` : null;
+}
+
+/**
+ * False while this host's store is new or lost, and lacks the members. Most members' invites have expired, so this host would
+ * refuse them all.
+ */
+export function canJudge({ gossip, identity, crypto, table }: State): boolean {
+  const inviters = decodeChain(identity.chain).filter(({ kind }, place) => kind === 'host' && place > 0);
+  if (inviters.length > 0)
+    return inviters.some(({ subject }) => gossip.members.has(keyId(subject, crypto.hash)));
+  // The first host has no inviter to miss, but each invite that it makes leaves a row.
+  return [...gossip.members.keys()].some((host) => host !== identity.self) || hasServiceRows(table);
+}

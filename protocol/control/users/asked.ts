@@ -1,0 +1,171 @@
+/**
+ * Judges a deployer's command by what it names (rule A7). This comes before any registry or host is asked, and before the command is
+ * tried. Otherwise an answer would tell whether a path exists, or whether a guess at another stack's secret is right.
+ */
+import type { Failure } from '../../base/contract/errors.ts';
+import type { User } from '../../base/contract/rights.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { lockText, writtenLabel } from '../../base/formats/access.ts';
+import { ACCESS_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { hasStack } from '../../base/formats/rights.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { Command } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { declaringStack } from '../../model/objects/files/versions.ts';
+import { backupSecretsOf } from '../../model/services/backups.ts';
+import { findService, findServices, isFailure } from '../../model/services/find.ts';
+import type { Service } from '../../model/services/read.ts';
+import { withLabels } from '../../model/services/write.ts';
+import { specsAfter } from '../../model/volumes/search.ts';
+import { routesOf } from '../../network/domains/routes.ts';
+import { membersOf } from '../../views/queries/stacks.ts';
+import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
+import { protectionOf } from './reach.ts';
+import { isGranted, ownsFile, usersOfFile } from './shared-things.ts';
+
+type Deploy = Extract<Command, { command: 'deploy' }>;
+
+export const firstOf = <T>(all: Iterable<T>, refuse: (one: T) => Failure | null): Failure | null => {
+  for (const one of all) {
+    const found = refuse(one);
+    if (found) return found;
+  }
+  return null;
+};
+
+export const heldAs = ({ services }: State, name: string | undefined): Service | undefined =>
+  [...services.values()].find((service) => service.name === name);
+
+export const refuseHostAccess = (user: User, name: string, [what]: string[]): Failure | null =>
+  what === undefined ? null : refusal(user, `give ${name} ${what}, since that counts as root on its host`);
+
+/** A name with a dot, or that of another stack's service, would take the place of that name in DNS. */
+function refuseName(state: State, user: User, { Name, Labels }: ServiceSpec, stack: string): Failure | null {
+  const original = heldAs(state, Labels?.[ONE_OFF_LABEL]);
+  const isOfRun =
+    original?.stack === stack && Name.replace(/-run-\w{4}$/, '') === original.name && Name !== original.name;
+  return isOfRun || (Name.startsWith(`${stack}_`) && !Name.includes('.'))
+    ? null
+    : refusal(user, `name a service ${Name}`, `write ${stack}_NAME, without a dot`);
+}
+
+function refuseSpec(state: State, user: User, spec: ServiceSpec, stack: string | undefined): Failure | null {
+  if (!hasStack(user, stack)) return refuseStack(user, stack);
+  const held = heldAs(state, spec.Name);
+  const had = (held ? specsOf(held) : []).flatMap((one) => hostAccess(state, user, one));
+  const added = hostAccess(state, user, spec).filter((what) => !had.includes(what));
+  return (
+    (held ? refuseStack(user, held.stack) : refuseName(state, user, spec, stack)) ??
+    refuseHostAccess(user, spec.Name, added)
+  );
+}
+
+function refuseDeploy(state: State, user: User, command: Deploy): Failure | null {
+  const { stack, files = [], exact, succeeds, refused, edit, handovers } = command;
+  if (exact || succeeds || refused || edit || handovers) return refusal(user, 'restore services');
+  const ofSpecs = firstOf(specsAfter(state, command), (spec) =>
+    refuseSpec(state, user, spec, stack ?? spec.Labels?.[STACK_LABEL]),
+  );
+  if (stack === null) return ofSpecs ?? (files.length > 0 ? refuseStack(user, null) : null);
+  const place = { state, user, stack };
+  const members = membersOf(state, stack);
+  // The file of a stack may repeat the secrets of an admin's service or backup. `changes.ts` refuses new content.
+  const isRepeated = (file: (typeof files)[number]): boolean =>
+    usersOfFile(place, file).some((one) => one.stack === stack) ||
+    members.some(({ spec }) => file.kind === 'secret' && backupSecretsOf(spec).includes(file.name));
+  const foreign = files.find((file) => !ownsFile(place, file) && !isRepeated(file));
+  return (
+    refuseStack(user, stack) ??
+    ofSpecs ??
+    (foreign ? refusal(user, `set the ${foreign.kind} ${foreign.name}`) : null) ??
+    (command.expiresMs ? refuseRemoval(state, user, stack) : null)
+  );
+}
+
+/** The removal of a stack begins with a stop, and its expiry comes later, so both are judged beforehand. */
+function refuseRemoval(state: State, user: User, stack: string): Failure | null {
+  const members = membersOf(state, stack);
+  const [protection] = protectionOf(members.flatMap(specsOf));
+  return (
+    refuseStack(user, stack) ??
+    firstOf(members, (one) => refuseService(state, user, one, 'remove')) ??
+    (protection ? refusal(user, `remove ${stack}, since it has the label ${protection.key}`) : null)
+  );
+}
+
+export function refuseAsked(state: State, user: User, command: Command): Failure | null {
+  const ofService = (name: string): Failure | null => {
+    const service = findService(state, name);
+    return isFailure(service) ? service : refuseService(state, user, service);
+  };
+  switch (command.command) {
+    case 'deploy':
+      return refuseDeploy(state, user, command);
+    case 'scale':
+    case 'update':
+    case 'rollback':
+    case 'runJob':
+      return ofService(command.service);
+    case 'removeServices':
+      return firstOf(command.services, ofService);
+    case 'removeStack':
+      return refuseRemoval(state, user, command.stack);
+    case 'rollbackStack':
+    case 'storeStackFile':
+      return refuseStack(user, command.stack);
+    case 'stop':
+    case 'start':
+      return firstOf(command.names, (name) => {
+        const found = findServices(state, name);
+        return isFailure(found) ? found : firstOf(found, ({ stack }) => refuseStack(user, stack));
+      });
+    case 'setFile': {
+      const { kind, name } = command.file;
+      const stack = declaringStack(state.table, kind, name);
+      const isOwn =
+        hasStack(user, stack) && command.stack === null && ownsFile({ state, user, stack }, command.file);
+      return isOwn
+        ? null
+        : refusal(
+            user,
+            `set the ${kind} ${name}`,
+            'it may set those that the files of its stacks declare for its own services',
+          );
+    }
+    default:
+      return refusal(user, 'give this command');
+  }
+}
+
+/** Gives the user's access rule to each service that gets one of its domains, and to a service that has that rule already. */
+export function withGrantedRule(state: State, user: User, command: Deploy): Deploy {
+  const { access } = user;
+  if (access === null) return command;
+  const readable = specsAfter(state, command);
+  if (readable.length < command.services.length) return command;
+  const services = readable.map((spec) => {
+    const held = heldAs(state, spec.Name)?.spec;
+    const isNew = (name: string): boolean => !held || routesOf(held).every((route) => route.name !== name);
+    const needs =
+      routesOf(spec).some(({ name }) => isGranted(user, name) && isNew(name)) ||
+      (held && lockText(held) === access);
+    return needs && writtenLabel(spec, ACCESS_LABEL) === undefined
+      ? withLabels(spec, { [ACCESS_LABEL]: access })
+      : spec;
+  });
+  return { ...command, services };
+}
+
+/** Keeps the digest of a service that the user may not change. Otherwise each deploy would be refused once its tag has moved. */
+export function withKeptDigests(state: State, user: User, command: Deploy): Deploy {
+  const specs = specsAfter(state, command);
+  const isFollowed = (image: string): boolean =>
+    specs.some(({ Name, TaskTemplate }) => {
+      const held = heldAs(state, Name);
+      return TaskTemplate.ContainerSpec.Image === image && !(held && whyBarred(state, user, held));
+    });
+  return {
+    ...command,
+    tags: Object.fromEntries(Object.entries(command.tags ?? {}).filter(([image]) => isFollowed(image))),
+  };
+}

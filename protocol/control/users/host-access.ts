@@ -1,0 +1,134 @@
+/** Tells why a service counts as root on its host, so that no deployer may touch it (rule A7). */
+import type { Failure } from '../../base/contract/errors.ts';
+import type { User } from '../../base/contract/rights.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { isBelow } from '../../base/formats/folder.ts';
+import { LABEL_PREFIX, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
+import { hasStack } from '../../base/formats/rights.ts';
+import type { State } from '../../base/state.ts';
+import { usesOf } from '../../model/files/uses.ts';
+import { list } from '../../model/objects/store.ts';
+import { access } from '../../model/objects/types/access.ts';
+import { knownUsers } from '../../model/objects/users.ts';
+import { backupSecretsOf } from '../../model/services/backups.ts';
+import { checkSpec } from '../../model/services/check.ts';
+import { keptVersions, withMade } from '../../model/services/history.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import { allMountsIn, driverOf, folderOf, type Mount } from '../../model/services/options/mounts.ts';
+import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
+import type { Service } from '../../model/services/read.ts';
+import { tasksOf } from '../../views/queries/tasks.ts';
+import { settingsOf } from './reach.ts';
+
+const TIME_ZONE = ['/etc/localtime', '/etc/timezone'];
+const PLAIN_TMPFS = /^(?:r[ow]|(?:no)?exec|nosuid|nodev|noatime|[ug]id|size|mode|nr_inodes)$/;
+
+/** The present specification, and that of a release that waits. */
+export const specsOf = ({ spec, next }: Service): ServiceSpec[] => (next?.spec ? [spec, next.spec] : [spec]);
+
+const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(specsOf);
+
+/** Finds a mount above or below a folder. The container of the upper one could put a symbolic link in place of the lower one. */
+export function nestedWith(state: State, path: string): string | undefined {
+  const mounted = allSpecs(state).flatMap(({ TaskTemplate }) =>
+    allMountsIn(TaskTemplate).map((one) => ({
+      folder: folderOf(one),
+      writes: !('ReadOnly' in one && one.ReadOnly),
+    })),
+  );
+  const granted = knownUsers(state).flatMap(({ mounts }) =>
+    mounts.map((folder) => ({ folder, writes: true })),
+  );
+  return [...mounted, ...granted].find(
+    ({ folder = path, writes }) =>
+      folder !== path && (isBelow(folder, path) || (writes && isBelow(path, folder))),
+  )?.folder;
+}
+
+function hostMount(state: State, { mounts }: User, mount: Mount): string[] {
+  if (mount.Type === 'tmpfs')
+    return (mount.TmpfsOptions?.Options ?? []).flatMap(([word = '']) =>
+      PLAIN_TMPFS.test(word) ? [] : `a tmpfs with ${word}`,
+    );
+  if (mount.Type === 'volume') {
+    const isOwn = (key: string) =>
+      key.startsWith(LABEL_PREFIX) && key !== SAME_HOST_LABEL && key !== SHARED_LABEL;
+    const isPlain = !driverOf(mount) && !Object.keys(mount.VolumeOptions?.Labels ?? {}).some(isOwn);
+    return isPlain ? [] : [`the volume ${mount.Source || mount.Target} with a driver or options`];
+  }
+  const { Source, ReadOnly, BindOptions } = mount;
+  const isGranted = mounts.includes(Source) && nestedWith(state, Source) === undefined;
+  const isHarmless = isGranted || (ReadOnly && TIME_ZONE.includes(Source));
+  return isHarmless && !BindOptions?.Propagation?.endsWith('shared') ? [] : [`the bind mount ${Source}`];
+}
+
+/** A repository may hold other stacks, so its password and credentials count as root. */
+export const isBackupSecret = (state: State, { kind, name }: { kind: string; name: string }): boolean =>
+  kind === 'secret' && allSpecs(state).some((spec) => backupSecretsOf(spec).includes(name));
+
+/** Names what a specification has that counts as root. */
+export const hostAccess = (state: State, user: User, spec: ServiceSpec): string[] => [
+  ...allMountsIn(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
+  ...settingsOf(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
+  ...usesOf(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
+  ...list(state, access).flatMap(({ name, value }) =>
+    value?.ask?.service === spec.Name ? `the sign-in of the access rule ${name}` : [],
+  ),
+];
+
+/** Containers of a former version count for as long as they run. */
+function accessOf(state: State, user: User, service: Service): string | undefined {
+  const among = (specs: ServiceSpec[]) => specs.flatMap((spec) => hostAccess(state, user, spec))[0];
+  const former = among(keptVersions(state.table, service.id).map((made) => withMade(service.spec, made)));
+  return (
+    among(specsOf(service)) ??
+    (specsOf(service).some((spec) => 'why' in checkSpec({ ...spec, Name: service.ownName }))
+      ? 'settings that this agent does not know'
+      : undefined) ??
+    (former && tasksOf(state, service).some(({ isFormer }) => isFormer)
+      ? `${former} in tasks of a former version`
+      : undefined)
+  );
+}
+
+/** True if the containers of `one` get more of `other` than its network of containers. */
+const joins = (one: Service, other: Service): boolean =>
+  specsOf(one)
+    .flatMap(joinsOf)
+    .some(
+      ({ service, part }) =>
+        service === other.name && (part !== 'network' || specsOf(other).some(isOnHostNetwork)),
+    );
+
+/** Returns why the user may neither change the service nor enter its containers, as the rest of a sentence about it. */
+export function whyBarred(state: State, user: User, service: Service): string | null {
+  const tied = new Set([service]);
+  for (const one of tied) {
+    const has = hasStack(user, one.stack) ? accessOf(state, user, one) : null;
+    const why = has === null ? 'is in none of its stacks' : has && `has ${has}, which only an admin may have`;
+    if (why) return one === service ? why : `shares processes or volumes with ${one.name}, which ${why}`;
+    for (const other of state.services.values()) if (joins(one, other) || joins(other, one)) tied.add(other);
+  }
+  return null;
+}
+
+export const refusal = ({ name }: User, what: string, advice = 'ask an admin'): Failure =>
+  failure('NOT_ALLOWED', `the user ${name} may not ${what}: ${advice}`);
+
+export const refuseStack = (user: User, stack: string | null | undefined): Failure | null =>
+  hasStack(user, stack)
+    ? null
+    : refusal(
+        user,
+        `use ${stack ? `the stack ${stack}` : 'services without a stack'}`,
+        `it has ${user.stacks.join(', ') || 'no stack'}`,
+      );
+
+export function refuseService(state: State, user: User, service: Service, verb = 'change'): Failure | null {
+  const why = whyBarred(state, user, service);
+  return (
+    refuseStack(user, service.stack) ??
+    (why === null ? null : refusal(user, `${verb} ${service.name}, since it ${why}`))
+  );
+}

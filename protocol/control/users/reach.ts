@@ -1,0 +1,121 @@
+/** Finds the settings of a specification that reach beyond its stack, as far as the specification alone tells (rule A7). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { STAYS_OUT } from '../../base/formats/auto-update.ts';
+import * as label from '../../base/formats/labels.ts';
+import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../base/formats/spec.ts';
+import { OPTIONS, optionsIn } from '../../model/services/options/index.ts';
+import type { Reach } from '../../model/services/options/option.ts';
+import { isGlobal } from '../../model/services/read.ts';
+import { sourcesOf } from '../../model/volumes/of-slot.ts';
+
+/** `what` is for messages. Two settings are the same if `what` and `value` are. */
+export interface Setting {
+  reach: Reach;
+  what: string;
+  value?: unknown;
+}
+
+/** These labels protect data. A deployer may give them to a further service as they are, and neither change nor drop them. */
+const PROTECTING = [
+  label.BACKUP_LABEL,
+  label.STANDBY_LABEL,
+  label.FENCED_LABEL,
+  label.MAX_PAUSE_LABEL,
+  label.DRILL_LABEL,
+];
+
+/** Any other label of shoal counts as `host`. */
+const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
+  stack: [
+    ...[
+      label.CHECK_LABEL,
+      label.DEFAULT_PORT_LABEL,
+      label.ENCRYPTED_LABEL,
+      label.OPTIONS_LABEL,
+      label.PULL_POLICY_LABEL,
+    ],
+    ...[
+      label.REBALANCE_LABEL,
+      label.SCHEDULE_LABEL,
+      label.STOPPED_LABEL,
+      label.TIMEOUT_LABEL,
+      label.TIMEZONE_LABEL,
+    ],
+    ...[label.WATCH_REQUESTS_LABEL, label.EXPOSED_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
+    // The things that these labels name or set are judged in their place.
+    ...[
+      label.ACCESS_LABEL,
+      label.DEPENDS_ON_LABEL,
+      label.DOMAINS_LABEL,
+      label.EXPOSED_LABEL,
+      label.LOCK_LABEL,
+    ],
+    ...[
+      ...PROTECTING,
+      ...OPTIONS.map(({ key }) => namesIn(key).find((name) => name.startsWith(label.LABEL_PREFIX))),
+    ],
+  ],
+  mesh: [
+    ...[
+      label.ATTACHABLE_LABEL,
+      label.CHOSEN_PORTS_LABEL,
+      label.EXTERNAL_LABEL,
+      label.METRICS_LABEL,
+      label.MOUNT_POINTS_LABEL,
+    ],
+    ...[
+      label.ONE_OFF_LABEL,
+      label.OTHER_WRITERS_LABEL,
+      label.SELINUX_LABEL,
+      label.SHARED_FOLDERS_LABEL,
+      label.UPDATE_LABEL,
+    ],
+  ],
+};
+
+export function reachOfLabel(key: string): Reach {
+  if (OF_LABELS.stack.includes(key)) return 'stack';
+  // Tools tell stacks and Compose projects by Docker's labels.
+  if (OF_LABELS.mesh.includes(key) || /^com\.docker\./i.test(key)) return 'mesh';
+  return key.startsWith(label.LABEL_PREFIX) ? 'host' : 'stack';
+}
+
+const OPTING_OUT = ['traefik.enable=false', `${label.UPDATE_LABEL}=${STAYS_OUT}`];
+
+export function settingsOf(spec: ServiceSpec): Setting[] {
+  const options = optionsIn(spec).flatMap(({ option: { reach = 'host', needs, key }, value }): Setting[] => {
+    const what = `\`${needs ?? namesIn(key).at(-1)}\``;
+    if (value === undefined) return [{ reach: 'host', what: `${what} with this value` }];
+    return reach === 'named'
+      ? []
+      : [{ reach: typeof reach === 'string' ? reach : reach.of(value), what, value }];
+  });
+  const labels = [spec.Labels, spec.TaskTemplate.ContainerSpec.Labels].flatMap((all) =>
+    Object.entries(all ?? {}).filter((one) => !OPTING_OUT.includes(one.join('='))),
+  );
+  // Traefik's labels count as one setting, since a route loses its password with one of them.
+  const value = labels
+    .filter(([key]) => /^traefik\./i.test(key))
+    .map(String)
+    .sort();
+  return [
+    ...options,
+    ...labels.map(([key, value]) => ({ reach: reachOfLabel(key), what: `the label ${key}`, value })),
+    { reach: value.length > 0 ? 'mesh' : 'stack', what: 'these labels for Traefik', value },
+  ];
+}
+
+/** Lists the backups, standby copies and drills of a stack's services. `volume` null: the setting itself. They cover no one-off or global service. */
+export const protectionOf = (specs: readonly ServiceSpec[]) =>
+  specs
+    .filter(({ Labels }) => Labels?.[label.ONE_OFF_LABEL] === undefined)
+    .flatMap((spec) =>
+      PROTECTING.filter((key) => spec.Labels?.[key] !== undefined).flatMap((key) =>
+        [null, ...(isGlobal(spec) ? [] : sourcesOf(spec))].map((volume) => ({
+          key,
+          value: spec.Labels?.[key],
+          volume,
+        })),
+      ),
+    );

@@ -1,0 +1,195 @@
+/** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
+
+import { desiredSlots } from '../../auction/placement/slots.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
+import { failure } from '../../base/failures/errors.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { hostName, hostState, isDrained, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { findHost, isFailure } from '../../model/services/find.ts';
+import { type Domain, domainsOf } from '../../network/domains/routes.ts';
+import { whyNoRun } from '../../views/queries/job-room.ts';
+import { darkIn } from './dark.ts';
+import type { ImageCopies } from './images.ts';
+import { otherOrders } from './orders.ts';
+import { place, type Steps, type Vacancy, vacanciesOf } from './place.ts';
+import { quorumNotes } from './quorum.ts';
+import { type StandbyTimes, standbyNotes } from './standbys.ts';
+import { type Fate, fateOf, globalFates } from './tasks.ts';
+import { type Question, snapshotOf, trialOf } from './trial.ts';
+
+interface Mesh {
+  snapshot: State;
+  copies: ImageCopies;
+  times: StandbyTimes;
+  domains: Domain[];
+}
+
+interface Tried {
+  trial: State;
+  vacancies: Vacancy[];
+  fates: Fate[];
+}
+
+interface Today extends Tried {
+  dark: Dark[];
+}
+
+/** Reads the names of hosts. Without any, there is one question for the loss of each host that has not failed. */
+export function questionsOf(
+  state: State,
+  lose: readonly string[],
+  drain: readonly string[],
+): Question[] | Failure {
+  if (lose.length + drain.length === 0)
+    return knownHosts(state)
+      .filter((host) => !['failed', 'left'].includes(hostState(state, host)))
+      .sort((a, b) => byName(hostName(state, a), hostName(state, b)))
+      .map((host) => ({ lose: [host], drain: [] }));
+  const found = [...lose, ...drain].map((name) => findHost(state, name));
+  const unknown = found.find(isFailure);
+  if (unknown) return unknown;
+  const idsIn = (from: number, to?: number): HostId[] => [...new Set(found.slice(from, to) as HostId[])];
+  const question = { lose: idsIn(0, lose.length), drain: idsIn(lose.length) };
+  const twice = question.lose.find((host) => question.drain.includes(host));
+  if (twice === undefined) return [question];
+  return failure('BAD_REQUEST', `${hostName(state, twice)} is to be both lost and drained: choose one`);
+}
+
+/** Reads `state` only during this call. The steps work on a copy. */
+export function whatIf(
+  state: State,
+  questions: readonly Question[],
+  copies: ImageCopies,
+  times: StandbyTimes = new Map(),
+): Steps<WhatIf> {
+  const snapshot = snapshotOf(state);
+  return answer({ snapshot, copies, times, domains: domainsOf(snapshot) }, questions, doubtsIn(state));
+}
+
+function* answer(mesh: Mesh, questions: readonly Question[], notes: string[]): Steps<WhatIf> {
+  const tried = yield* attempt(mesh, { lose: [], drain: [] });
+  const now = { ...tried, dark: darkIn(tried.trial, mesh.domains, tried.fates) };
+  const cases: WhatIfCase[] = [];
+  for (const question of questions) cases.push(yield* tryCase(mesh, question, now));
+  const today = {
+    tasks: shown(now.fates.filter(({ outcome }) => outcome !== 'moves' && outcome !== 'ends')),
+    dark: now.dark.filter(({ isBrief }) => !isBrief),
+  };
+  return { fits: allFit(today.tasks) && cases.every(({ fits }) => fits), cases, today, notes };
+}
+
+/** `order`: the vacancies of an earlier attempt at the same question, in another order. */
+function* attempt({ snapshot, copies, times }: Mesh, question: Question, order?: Vacancy[]): Steps<Tried> {
+  yield;
+  const trial = trialOf(snapshot, question);
+  const vacancies = order?.map((one) => ({ ...one, nomination: null })) ?? (yield* vacanciesOf(trial));
+  yield* place(trial, copies, vacancies);
+  const fates = globalFates(snapshot, trial, [...question.lose, ...question.drain]);
+  for (const vacancy of vacancies) {
+    // An older version serves on in such a slot, so only its update is affected.
+    if (vacancy.view.older.length === 0) fates.push(fateOf(snapshot, trial, vacancy, times));
+    yield;
+  }
+  return { trial, vacancies, fates };
+}
+
+const unplacedIn = ({ fates }: Tried): number => fates.filter(({ outcome }) => outcome === 'no-host').length;
+
+/** The tasks of one host open together, so their usual order holds. With several hosts any order may happen, so the worse one counts. */
+function* tryCase(mesh: Mesh, question: Question, now: Today): Steps<WhatIfCase> {
+  const hosts = [...question.lose, ...question.drain];
+  const usual = yield* attempt(mesh, question);
+  const orders = unplacedIn(usual) > unplacedIn(now) ? [] : otherOrders(usual.trial, hosts, usual.vacancies);
+  for (const order of orders) {
+    const other = yield* attempt(mesh, question, order);
+    if (unplacedIn(other) > unplacedIn(usual))
+      return { ...caseOf(mesh, question, now, hosts.length > 1 ? other : usual), isTight: true };
+  }
+  return caseOf(mesh, question, now, usual);
+}
+
+const darkKey = ({ type, name, service, isBrief }: Dark): string => `${type} ${name} ${service} ${isBrief}`;
+
+function caseOf(mesh: Mesh, question: Question, now: Today, then: Tried): WhatIfCase {
+  const namesOf = (hosts: readonly HostId[]): string[] => hosts.map((host) => hostName(mesh.snapshot, host));
+  const [lose, drain] = [namesOf(question.lose), namesOf(question.drain)];
+  const outcomes = new Map(now.fates.map(({ slot, outcome }) => [slot, outcome]));
+  const tasks = shown(then.fates.filter(({ slot, outcome }) => outcomes.get(slot) !== outcome));
+  const darkNow = new Set(now.dark.map(darkKey));
+  const dark = darkIn(then.trial, mesh.domains, then.fates).filter((one) => !darkNow.has(darkKey(one)));
+  const notes = [
+    ...hostNotes(mesh, question, then.trial),
+    ...dependantNotes(then.trial, dark),
+    ...jobNotes(now.trial, then.trial),
+    ...standbyNotes(then.trial, question.lose),
+    ...quorumNotes(mesh.snapshot, question.lose),
+  ];
+  return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
+}
+
+const allFit = (tasks: readonly WhatIfTask[]): boolean => tasks.every(({ outcome }) => outcome !== 'no-host');
+
+/** Sorts `web.2` before `web.10`. */
+function byName(a: string, b: string): number {
+  const [one = '', other = ''] = [a, b].map((name) =>
+    name.replace(/\d+/g, (digits) => digits.padStart(9, '0')),
+  );
+  return one < other ? -1 : 1;
+}
+
+const shown = (fates: readonly Fate[]): WhatIfTask[] =>
+  fates
+    .map(({ task, service, outcome, from, to, why }) => ({ task, service, outcome, from, to, why }))
+    .sort((a, b) => byName(a.task, b.task));
+
+/** Names the hosts that take no tasks now, but may soon. */
+const doubtsIn = (state: State): string[] =>
+  knownHosts(state).flatMap((host) => {
+    const [name, seen] = [hostName(state, host), hostState(state, host)];
+    if (seen === 'unknown') return `${name} has not been heard yet, and counts as lost`;
+    if (seen === 'suspect') return `${name} may be down, and still counts as alive`;
+    return seen === 'stalled' || seen === 'agent-down' ? `${name} is ${seen}, and takes no tasks` : [];
+  });
+
+function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial: State): string[] {
+  const name = (host: HostId): string => hostName(snapshot, host);
+  const isGone = (host: HostId): boolean => ['failed', 'left'].includes(hostState(snapshot, host));
+  const proxies = domains.length > 0 ? lose.filter((host) => !isGone(host) && hasProxy(snapshot, host)) : [];
+  const hasOperator = (state: State): boolean => liveHosts(state).some((host) => isOperator(state, host));
+  const isUnmanaged = liveHosts(trial).length > 0 && hasOperator(snapshot) && !hasOperator(trial);
+  return [
+    ...[...lose, ...drain].filter(isGone).map((host) => `${name(host)} is gone already`),
+    ...drain.filter((host) => isDrained(snapshot, host)).map((host) => `${name(host)} is drained already`),
+    ...(proxies.length > 0
+      ? [`visitors would get no answer while public DNS leads them to ${proxies.map(name).join(', ')}`]
+      : []),
+    ...(isUnmanaged ? ['only workers would be left, so no host could change the mesh'] : []),
+  ];
+}
+
+/** A scheduled job has no task between its runs, so no auction of the trial speaks for it. */
+const jobNotes = (today: State, trial: State): string[] =>
+  [...trial.services.values()].flatMap((service) => {
+    const isResting = service.schedule !== undefined && desiredSlots(trial, service).length === 0;
+    const why = isResting ? whyNoRun(trial, service) : null;
+    return why === null || whyNoRun(today, service) !== null
+      ? []
+      : `the scheduled job ${service.name} could not run: ${why}`;
+  });
+
+/** A task does not stop when its dependency does, but its clients may get errors. */
+function dependantNotes(trial: State, dark: readonly Dark[]): string[] {
+  const down = new Set(
+    dark.flatMap(({ type, name, isBrief }) => (type === 'service' && !isBrief ? name : [])),
+  );
+  return [...trial.services.values()].flatMap(({ name, dependsOn }) => {
+    const missing = dependsOn.flatMap(({ service }) => (down.has(service) ? service : []));
+    return missing.length === 0 || down.has(name)
+      ? []
+      : `${name} depends on ${missing.join(' and ')}, which would have no task`;
+  });
+}

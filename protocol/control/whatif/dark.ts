@@ -1,0 +1,61 @@
+/** Finds the services, domains and published ports at which no task would answer. */
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { desiredSlots } from '../../auction/placement/slots.ts';
+import type { Dark } from '../../base/contract/whatif.ts';
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { hostState, isDrained, knownHosts } from '../../membership/verdict/view.ts';
+import { isAtStop, isGlobal, isJob, portsOf, type Service } from '../../model/services/read.ts';
+import { remoteVolumesOf } from '../../model/volumes/of-slot.ts';
+import type { Domain } from '../../network/domains/routes.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { type Fate, isRunning } from './tasks.ts';
+
+/** A task that is still starting counts, unless it has failed before. */
+const isServing = (trial: State, claim: ClaimEntry): boolean =>
+  isRunning(trial, claim) &&
+  !isDrained(trial, claim.row.origin) &&
+  (claim.body.run === RUN.healthy || !claim.body.lastFailure);
+
+/** Returns null if the service answers all the time, or is not meant to answer. */
+function outageOf(trial: State, service: Service, fates: readonly Fate[]): Pick<Dark, 'isBrief'> | null {
+  if (isJob(service.spec) || isAtStop(service) || (!isGlobal(service.spec) && service.slots.length === 0))
+    return null;
+  const claims = desiredSlots(trial, service).flatMap((slot) => entriesOf(trial.table, 'claim', slot));
+  if (claims.some((claim) => isServing(trial, claim))) return null;
+  if (!fates.some(({ serves }) => serves)) return { isBrief: false };
+  // A drained host serves until the replacement does, unless both would write the same volume.
+  const isHandedOver =
+    remoteVolumesOf(service).length === 0 && fates.some(({ serves, isLeaving }) => serves && isLeaving);
+  return isHandedOver ? null : { isBrief: true };
+}
+
+export function darkIn(trial: State, domains: readonly Domain[], fates: readonly Fate[]): Dark[] {
+  const fatesOf = Map.groupBy(fates, ({ slot }) => slotService(slot));
+  const outages = new Map<Service, Pick<Dark, 'isBrief'>>();
+  for (const service of trial.services.values()) {
+    const outage = outageOf(trial, service, fatesOf.get(service.id) ?? []);
+    if (outage) outages.set(service, outage);
+  }
+  const ofServices = [...outages].flatMap(([{ name: service, spec }, outage]): Dark[] => [
+    { type: 'service', name: service, service, ...outage },
+    ...portsOf(spec).flatMap(({ PublishedPort, Protocol = 'tcp' }): Dark[] =>
+      PublishedPort ? [{ type: 'port', name: `${PublishedPort}/${Protocol}`, service, ...outage }] : [],
+    ),
+  ]);
+  const isProxied = knownHosts(trial).some(
+    (host) => !['failed', 'left'].includes(hostState(trial, host)) && hasProxy(trial, host),
+  );
+  const ofDomains = domains
+    .flatMap(({ routes }) => routes)
+    .flatMap(({ name, path, service, redirect }): Dark[] => {
+      const outage = isProxied ? redirect === null && outages.get(service) : { isBrief: false };
+
+      return outage && !isAtStop(service)
+        ? [{ type: 'domain', name: `${name}${path}`, service: service.name, ...outage }]
+        : [];
+    });
+  return [...ofDomains, ...ofServices.sort((a, b) => (a.type + a.name < b.type + b.name ? -1 : 1))];
+}

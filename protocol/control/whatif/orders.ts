@@ -1,0 +1,36 @@
+/**
+ * Lists other orders in which tasks may take the free capacity. The verdicts on several hosts come one after the other, and a busy host
+ * may bid late.
+ */
+
+import { itemOf } from '../../auction/placement/candidates.ts';
+import { hasReservations } from '../../auction/placement/score.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import type { Vacancy } from './place.ts';
+
+/** The tasks of so many hosts each get one order in which they come first. */
+const MAX_FIRSTS = 4;
+/** More vacancies get only one other order, since each order takes as long as the usual one. */
+const MAX_VACANCIES = 200;
+
+/** Returns no order unless tasks compete for reservations or host ports. */
+export function otherOrders(
+  { table }: State,
+  hosts: readonly HostId[],
+  vacancies: readonly Vacancy[],
+): Vacancy[][] {
+  const items = new Map(vacancies.map((one) => [one, itemOf(one.service, one.view.slot)]));
+  if ([...items.values()].filter((item) => hasReservations(item) || item.ports.length > 0).length < 2)
+    return [];
+  const by = (rank: (vacancy: Vacancy) => number): Vacancy[] =>
+    vacancies.toSorted((a, b) => rank(a) - rank(b));
+  // Small tasks that come first leave gaps that are too small for the large ones.
+  const smallFirst = by((one) => items.get(one)!.memoryBytes + items.get(one)!.nanoCpus);
+  if (hosts.length < 2 || vacancies.length > MAX_VACANCIES) return [smallFirst];
+  const ranOn = (host: HostId, { view }: Vacancy): boolean =>
+    entriesOf(table, 'claim', view.slot).some(({ row }) => row.origin === host);
+  const firsts = hosts.slice(0, MAX_FIRSTS).map((host) => by((one) => (ranOn(host, one) ? 0 : 1)));
+  return [...firsts, smallFirst, vacancies.toReversed()];
+}

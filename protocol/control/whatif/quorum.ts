@@ -1,0 +1,20 @@
+/** Tells when the lost hosts have most members of what may be a quorum (rule C46). */
+
+import { kinOf } from '../../auction/placement/kin.ts';
+import { publishedClaim } from '../../auction/placement/slots.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+
+export const quorumNotes = (today: State, lose: readonly HostId[]): string[] =>
+  [...today.services.values()].flatMap((service) => {
+    const alike = (kinOf(today, service)?.alike ?? []).flatMap((id) => today.services.get(id) ?? []);
+    if (alike.length === 0 || alike.some(({ name }) => name < service.name)) return [];
+    const members = [service, ...alike];
+    const hosts = members.flatMap(({ slots }) =>
+      slots.flatMap((slot) => publishedClaim(today, slot)?.row.origin ?? []),
+    );
+    const lost = hosts.filter((host) => lose.includes(host)).length;
+    if (hosts.length < 3 || 2 * lost <= hosts.length) return [];
+    const names = members.map(({ name }) => name).sort();
+    return `${lost} of the ${hosts.length} tasks of ${names.join(', ')} would end at once: if they need a majority, keep them apart by constraints`;
+  });

@@ -1,0 +1,64 @@
+/** Tells what the standby copy of a task's data would do in a trial. */
+
+import { GRANT_MS } from '../../auction/standby/lease.ts';
+import { setOf } from '../../auction/standby/sets.ts';
+import { whyNotThere } from '../../auction/standby/take-over.ts';
+import { momentNotes } from '../../auction/standby/together.ts';
+import { volumesWithRows } from '../../auction/standby/write.ts';
+import { timeWord } from '../../base/formats/auto-update.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { hostName, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { homeOf } from '../../model/volumes/home.ts';
+import { bestStandby, isLostHost, planOf, volumeToTakeOver } from '../../model/volumes/standbys.ts';
+import { spanText } from '../../rows/trust/certificate.ts';
+
+/** The times of the whole standbys, by host and volume, as their hosts have just told them. */
+export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
+
+const ageText = (ms: Millis): string => (ms < 300_000 ? `${Math.ceil(ms / 1_000)} s` : spanText(ms));
+
+/** Null if no live host would have a standby, or if the host with the data is only drained. */
+export function standbyText(trial: State, slot: Slot, times: StandbyTimes): string | null {
+  const volume = volumeToTakeOver(trial, slot);
+  if (volume === undefined) return null;
+  const [home, best] = [homeOf(trial, volume), bestStandby(trial, volume)];
+  if (home === null || !best || !isLostHost(trial, home)) return null;
+  const takenAt = times.get(best.host)?.get(volume);
+  if (times.has(best.host) && takenAt === undefined) return null;
+  const ageMs = takenAt === undefined ? best.lostMs : Math.max(0, trial.wall - takenAt);
+  const copy = `its standby on ${hostName(trial, best.host)} is ${takenAt === undefined ? 'at most ' : ''}${ageText(ageMs)} old`;
+  const set = setOf(trial, volume);
+  const { settings } = set;
+  const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
+  if (why !== null) return `${copy}, but could not take over: ${why}`;
+  const isAuto =
+    settings?.isAuto &&
+    ageMs <= settings.maxAgeMs &&
+    isOperator(trial, best.host) &&
+    (!settings.isFenced || planOf(trial, volume)?.fence?.heirs.includes(best.host)) &&
+    2 * liveHosts(trial).length > presentHosts(trial).length;
+  return isAuto
+    ? `${copy}, and would take over after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`
+    : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would take over`;
+}
+
+/** Says which volumes of the lost hosts would come back from another moment than the rest of their stack, and which tasks would be frozen. */
+export function standbyNotes(trial: State, lose: readonly HostId[]): string[] {
+  const isLost = (volume: string): boolean => lose.includes(homeOf(trial, volume) ?? '');
+  const moments = [...new Set([...trial.services.values()].map(({ stack }) => stack))]
+    .flatMap((stack) => momentNotes(trial, stack))
+    .flatMap(({ volumes, text }) => (volumes.some(isLost) ? text : []));
+  const live = liveHosts(trial);
+  const frozen = volumesWithRows(trial).filter((volume) => {
+    const isUnheard = planOf(trial, volume)?.fence?.heirs.some((host) => !live.includes(host));
+    return isUnheard && !isLost(volume) && 2 * live.length <= presentHosts(trial).length;
+  });
+  const until = 'until a host returns or `shoal volume use` chooses their host';
+  return frozen.length > 0
+    ? [...moments, `the tasks with ${frozen.join(', ')} would be frozen ${until}`]
+    : moments;
+}

@@ -1,0 +1,153 @@
+/** Describes what becomes of the tasks in a trial, and why. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { claimStatus } from '../../auction/claims/status.ts';
+import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
+import { lastFailure } from '../../auction/placement/auction.ts';
+import { hasBegun, isAtWork } from '../../auction/placement/one-off.ts';
+import { awaitedInSlot } from '../../auction/placement/order.ts';
+import { isWantedIn, updateFailures } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import { awaitedDatabase } from '../../auction/placement/unnamed-home.ts';
+import type { WhatIfTask } from '../../base/contract/whatif.ts';
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { homesElsewhere } from '../../model/volumes/home.ts';
+import { whyLost } from '../../model/volumes/lost.ts';
+import { isScratchPath, unnamedFor } from '../../model/volumes/unnamed.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { whyNowhere } from '../../views/queries/open-task.ts';
+import { IMAGE_FILTER } from './images.ts';
+import type { Vacancy } from './place.ts';
+import { type StandbyTimes, standbyText } from './standbys.ts';
+import { NOBODY } from './trial.ts';
+
+export interface Fate extends WhatIfTask {
+  slot: Slot;
+  /** the task would run, and nothing suggests that it would fail */
+  serves: boolean;
+  /** the task runs on a drained host, which keeps it until its replacement serves */
+  isLeaving: boolean;
+}
+
+type Ending = Pick<Fate, 'outcome' | 'why'> & Partial<Pick<Fate, 'to' | 'serves' | 'isLeaving'>>;
+
+export const isRunning = (state: State, entry: ClaimEntry): boolean =>
+  entry.body.run >= RUN.started && !entry.body.finished && claimStatus(state, entry).counts;
+
+function fate(
+  snapshot: State,
+  service: Service,
+  slot: Slot,
+  claim: ClaimEntry | undefined,
+  ending: Ending,
+): Fate {
+  const { outcome, why, to = null, serves = false, isLeaving = false } = ending;
+  const from = claim ? hostName(snapshot, claim.row.origin) : null;
+  return {
+    task: taskName(snapshot, slot),
+    service: service.name,
+    outcome,
+    from,
+    to,
+    why,
+    slot,
+    serves,
+    isLeaving,
+  };
+}
+
+export function fateOf(snapshot: State, trial: State, vacancy: Vacancy, times: StandbyTimes): Fate {
+  const { service, view } = vacancy;
+  const claim = entriesOf(snapshot.table, 'claim', view.slot).find((one) => isRunning(snapshot, one));
+  const ending = endingOf(trial, vacancy, claim);
+  const standby = ending.outcome === 'data' ? standbyText(trial, view.slot, times) : null;
+  return fate(
+    snapshot,
+    service,
+    view.slot,
+    claim,
+    standby ? { ...ending, why: `${ending.why}; ${standby}` } : ending,
+  );
+}
+
+function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined): Ending {
+  const { service, view, nomination } = vacancy;
+  if (nomination?.expected) return moveOf(trial, vacancy, claim, nomination.expected);
+  if (view.leaving.some(({ body }) => isAtWork(service, body)))
+    return { outcome: 'ends', why: 'a job runs to its end on a drained host' };
+  if (hasBegun(trial, service, view.slot))
+    return { outcome: 'ends', why: 'a command of `shoal run` never begins a second time' };
+  const data = awaitedData(trial, service, view.slot);
+  if (data !== null) return { outcome: 'data', why: data };
+  if (nomination) {
+    const why = whyNowhere(trial, service, nomination);
+    // A drained host cannot know that the other hosts lack the image, so it waits for them (rule C12).
+    return view.leaving.length > 0 && nomination.refused.some(({ filter }) => filter === IMAGE_FILTER)
+      ? {
+          outcome: 'no-host',
+          why: `${why}; it stays where it is, and the drain does not end`,
+          serves: true,
+          isLeaving: true,
+        }
+      : { outcome: 'no-host', why };
+  }
+  const awaited = awaitedInSlot(trial, service, view.slot);
+  return {
+    outcome: 'waits',
+    why: awaited ? reasonText(trial, awaited) : 'waits for a host that may resume it',
+  };
+}
+
+function awaitedData(trial: State, service: Service, slot: Slot): string | null {
+  const away = homesElsewhere(trial, service, slot, NOBODY)
+    .concat(awaitedDatabase(trial, slot)?.host ?? [])
+    .find((home) => isDrained(trial, home) || !liveHosts(trial).includes(home));
+  return (
+    whyLost(trial, service, slot) ?? (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
+  );
+}
+
+function moveOf(trial: State, { service, view }: Vacancy, claim: ClaimEntry | undefined, to: HostId): Ending {
+  const failed = claim?.body.run === RUN.healthy ? undefined : lastFailure(trial, service, view.slot);
+  const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
+  const updateFault = isOld ? updateFailures(trial, service).why : null;
+  const left = unnamedFor(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
+  const warnings = [
+    failed && `fails today: ${lastFailureText(trial, failed)}`,
+    isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' at once'}`,
+    left.length > 0 &&
+      `starts with an empty ${left.map(({ path }) => path).join(' and ')}: a volume without a name stays on its host`,
+    claim && isJob(service.spec) && 'the job begins again',
+  ].filter(Boolean);
+  const why = warnings.length > 0 ? warnings.join('; ') : null;
+  return {
+    outcome: 'moves',
+    to: hostName(trial, to),
+    why,
+    serves: !failed && !updateFault,
+    isLeaving: view.leaving.length > 0,
+  };
+}
+
+/** Lists the tasks of global services on these hosts. The last task of such a service counts as one without a host. */
+export const globalFates = (snapshot: State, trial: State, hosts: readonly HostId[]): Fate[] =>
+  hosts
+    .flatMap((host) => claimsOfHost(snapshot, host))
+    .flatMap((claim) => {
+      const service = trial.services.get(slotService(claim.row.id));
+      if (!service || !isGlobal(service.spec) || !isRunning(snapshot, claim)) return [];
+      const ending: Ending =
+        isJob(service.spec) || desiredSlots(trial, service).length > 0
+          ? { outcome: 'ends', why: 'a global service has one task on each host' }
+          : { outcome: 'no-host', why: 'no other host suits this global service' };
+      return fate(snapshot, service, claim.row.id, claim, ending);
+    })
+    // A slot has two claims during an update.
+    .filter(({ slot }, at, all) => all.findIndex((one) => one.slot === slot) === at);

@@ -1,0 +1,97 @@
+/** Makes copies of the state in which hosts have failed or are drained. Placement then reads such a copy as it reads the real state. */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { createPeer, OPEN, type PeerState } from '../../membership/verdict/state.ts';
+import { hostState, knownHosts, noteChanged, peerOf, viewOf } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { beginCommand } from '../../model/services/write.ts';
+import { createLocal } from '../../reconcile/containers/local.ts';
+import { copyTable, type Table } from '../../rows/records/table.ts';
+import { writeAt } from '../../rows/records/write.ts';
+import { copyOf } from '../commands/copy-state.ts';
+
+export interface Question {
+  lose: readonly HostId[];
+  drain: readonly HostId[];
+}
+
+/** A copy belongs to no host, since a host always takes itself for alive. */
+export const NOBODY: HostId = '';
+
+/** Copies the state, so that the real one may change while trials run. Hosts that are not heard yet count as failed. */
+export function snapshotOf(state: State): State {
+  viewOf(state);
+  const { membership, order, self } = state;
+  const peers = new Map(
+    [...membership.peers].map(([host, peer]) => [host, { ...peer, endpoints: new Map(peer.endpoints) }]),
+  );
+  const snapshot: State = {
+    ...copyOf(state),
+    self: NOBODY,
+    crypto: { ...state.crypto, sign: () => new Uint8Array(64) },
+    commands: { ...state.commands, readOnly: null },
+    local: createLocal(),
+    order: { ...order, standings: new Map(order.standings), releases: new Map(order.releases) },
+    membership: {
+      ...membership,
+      peers: peers.set(self, ownPeer(state)),
+      engineGone: new Map(membership.engineGone),
+      changed: new Set(),
+    },
+  };
+  noteChanged(snapshot, self);
+  for (const host of knownHosts(snapshot)) {
+    if (['failed', 'unknown'].includes(hostState(snapshot, host))) fail(snapshot, host);
+    // The observers of a host have heard it, so the replacements of its tasks do not wait for `depends_on`.
+    else peerOf(snapshot, host).heardAt ??= state.now;
+  }
+  viewOf(snapshot);
+  return snapshot;
+}
+
+/** Describes this host as other hosts see it. */
+const ownPeer = ({ now, membership, commands }: State): PeerState => ({
+  ...createPeer(now),
+  state: commands.readOnly === null ? 'alive' : 'stalled',
+  load: { load: membership.sentLoad ?? membership.load, at: now },
+  endpoints: new Map(membership.ownEndpoints),
+});
+
+function fail(state: State, host: HostId): void {
+  state.membership.peers.set(host, { ...peerOf(state, host), state: 'failed', opensAt: OPEN, load: null });
+  noteChanged(state, host);
+}
+
+export function trialOf(snapshot: State, { lose, drain }: Question): State {
+  const { membership } = snapshot;
+  const trial: State = {
+    ...snapshot,
+    openSlots: new Map(),
+    membership: { ...membership, peers: new Map(membership.peers), changed: new Set() },
+  };
+  for (const host of lose) if (hostState(trial, host) !== 'left') fail(trial, host);
+  for (const host of drain) {
+    const writer = asHost(trial, host);
+    beginCommand(writer);
+    writeAt(writer, 'node', host, 'availability', { value: 'drain' });
+  }
+  return trial;
+}
+
+const ownTables = new WeakSet<Table>();
+
+/** Returns the table of a trial for writing. Most trials write nothing, and share the table of their snapshot. */
+export function ownTable(trial: State): Table {
+  if (!ownTables.has(trial.table)) trial.table = copyTable(trial.table);
+  ownTables.add(trial.table);
+  return trial.table;
+}
+
+/** Returns the trial as the state of one host, so that the core can write that host's rows into it. */
+export const asHost = (trial: State, host: HostId): State => ({
+  ...trial,
+  table: ownTable(trial),
+  self: host,
+  identity: { ...trial.identity, role: isOperator(trial, host) ? 'operator' : 'worker' },
+});

@@ -1,7 +1,0 @@
-/** Finds a port or a network by which visitors would get round a service's access rule (rule E17). */
-
-import { bypassOf } from '../domains/access/guards.ts';
-import type { Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
-
-export const bypass: Guard = (_state, change) => faultsOfEach(change, ({ spec }) => bypassOf(spec));

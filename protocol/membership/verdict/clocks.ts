@@ -1,0 +1,54 @@
+/**
+ * The time that this host and its neighbours agree on. Otherwise one wrong clock would decide alone which rows
+ * are from the future (rule R13).
+ */
+import type { State } from '../../base/state.ts';
+import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
+import type { PeerState } from './state.ts';
+import { nearPeers } from './view.ts';
+
+/** Clocks heard longer ago than this are ignored: they may have been set since. */
+const FRESH_MS = 10_000;
+
+/**
+ * Returns how far the clocks of live, recently heard hosts are ahead of this one, in ms. Leaves out clocks
+ * that are certainly wrong; such hosts use their neighbours' clocks themselves.
+ */
+export function clockOffsets(state: State): Millis[] {
+  const offsets: Millis[] = [];
+  for (const [host, peer] of nearPeers(state)) {
+    const { state: seen, heardAt } = peer;
+    const isFresh = heardAt !== null && state.now - heardAt < FRESH_MS;
+    const offsetMs = clockOffset(state, peer);
+    if (offsetMs === null || !isFresh || (seen !== 'alive' && seen !== 'suspect')) continue;
+    const read = state.table.hosts.get(host)?.row.hlc ?? 0;
+    if (!hasGoneBack(state, state.wall + offsetMs, read)) offsets.push(offsetMs);
+  }
+  return offsets;
+}
+
+/**
+ * True if a clock shows a time before `stamp`, which its host has already read or written.
+ * Such a clock is certainly wrong.
+ */
+const hasGoneBack = ({ config }: State, wall: Millis, stamp: Hlc): boolean =>
+  wall + config.tunables.maxClockSkewMs < hlcWall(stamp);
+
+/** How far the host's clock is ahead of this host's clock now, in ms; null if the host was not heard. */
+export const clockOffset = ({ now, wall }: State, { clockOriginMs }: PeerState): Millis | null =>
+  clockOriginMs === null ? null : clockOriginMs + now - wall;
+
+/**
+ * Returns the median of this host's clock and its neighbours' clocks, Unix ms. Of two middle values it takes
+ * the one nearer to this host's clock. This host's clock is left out if it is certainly wrong. Otherwise,
+ * with a single neighbour, it would have half of the votes.
+ */
+export function agreedWall(state: State): Millis {
+  const others = clockOffsets(state);
+  const isOwnWrong = hasGoneBack(state, state.wall, state.meta.hlc);
+  const offsets = isOwnWrong && others.length > 0 ? others : [0, ...others];
+  offsets.sort((a, b) => a - b);
+  const lower = offsets[(offsets.length - 1) >> 1] ?? 0;
+  const upper = offsets[offsets.length >> 1] ?? 0;
+  return state.wall + (Math.abs(lower) <= Math.abs(upper) ? lower : upper);
+}

@@ -1,0 +1,26 @@
+/** `docker node demote` sets a label, while rights come from a host's certificate. A demoted host stays an operator until it is removed. */
+
+import { ROLE_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { isWorker } from '../../rows/records/member.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { hostName, hostWord, knownHosts, labelsOf } from './view.ts';
+
+export const isDemotedOperator = (state: State, host: HostId): boolean =>
+  labelsOf(state, host)[ROLE_LABEL] === 'worker' &&
+  !isWorker(state.table, host) &&
+  !isRemovedHost(state.table, host);
+
+export const demotionAdvice = (state: State, host: HostId): string =>
+  `to take them away, run \`shoal host remove --force ${hostWord(state, host)}\` on another host, and let it join again as a worker`;
+
+export const demotionText = (state: State, host: HostId, subject = hostName(state, host)): string =>
+  `${subject} is demoted, but keeps the rights of an operator: ${demotionAdvice(state, host)}`;
+
+/** Returns one line for each demoted host that has an operator's key. */
+export const demotionTexts = (state: State): string[] =>
+  knownHosts(state)
+    .filter((host) => isDemotedOperator(state, host))
+    .map((host) => demotionText(state, host))
+    .sort();

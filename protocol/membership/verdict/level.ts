@@ -1,0 +1,73 @@
+/** Compares the releases of the members. Each release adds one level, and mixes only with the release before it (rule K6). */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { PREVIOUS_RELEASE, RELEASE } from '../../base/formats/releases.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
+
+/** The level of `RELEASE`. */
+export const LEVEL = 10;
+
+/** A line names at most this many hosts. */
+const MAX_NAMED = 8;
+
+export const TOO_OLD_RISK = 'may ignore access rules, fences, revocations and the limits of invites';
+
+/** Hosts of 0.1 and 0.2 write no level. */
+export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
+
+const ownLevel = (state: State): number => state.facts.level ?? 0;
+
+export const meshLevel = (state: State): number =>
+  presentHosts(state).reduce((lowest, host) => Math.min(lowest, levelOf(state, host)), ownLevel(state));
+
+/** True if the host runs a release before the previous one. */
+export const isTooOld = (state: State, host: HostId): boolean =>
+  host !== state.self && levelOf(state, host) < ownLevel(state) - 1;
+
+/** A failed host counts, since it may only be cut off. */
+export const tooOldHosts = (state: State): HostId[] =>
+  presentHosts(state).filter((host) => isTooOld(state, host));
+
+export const hasTooOldHost = (state: State): boolean => tooOldHosts(state).length > 0;
+
+/** Returns null unless a member is too old. `what` begins the sentence, such as `services cannot be changed`. */
+export function refuseWhileTooOld(state: State, what: string): Failure | null {
+  const hosts = tooOldHosts(state);
+  if (hosts.length === 0) return null;
+  return failure('NOT_ALLOWED', `${what} while ${tooOldText(state, hosts)}: ${upgradeAdvice(state, hosts)}`);
+}
+
+/** Returns one warning if any of these hosts is too old. */
+export function tooOldNotes(state: State, hosts = tooOldHosts(state)): string[] {
+  if (hosts.length === 0) return [];
+  return [`${tooOldText(state, hosts)}, and ${TOO_OLD_RISK}: ${upgradeAdvice(state, hosts)}`];
+}
+
+/** Refuses a feature of this release that every host must obey, until all members are upgraded. `feature` begins the sentence. */
+export function refuseUntilUpgraded(state: State, feature: string): Failure | null {
+  const hosts = presentHosts(state).filter((host) => levelOf(state, host) < LEVEL);
+  if (hosts.length === 0) return null;
+  return failure(
+    'NOT_ALLOWED',
+    `${feature} needs shoal ${RELEASE} on every host: ${upgradeAdvice(state, hosts)}`,
+  );
+}
+
+function tooOldText(state: State, hosts: HostId[]): string {
+  const verb = hosts.length > 1 ? 'run' : 'runs';
+  return `${listOf(state, hosts)} ${verb} a release before ${PREVIOUS_RELEASE}`;
+}
+
+function upgradeAdvice(state: State, hosts: HostId[]): string {
+  const failed = hosts.filter((host) => hostState(state, host) === 'failed');
+  const first = failed.length > 0 ? `start or remove ${listOf(state, failed)} (failed), then ` : '';
+  const words = hosts.map((host) => hostWord(state, host)).sort();
+  const chosen = hosts.length > MAX_NAMED ? '--all' : words.join(' ');
+  return `${first}run \`shoal host upgrade ${chosen}\``;
+}
+
+const listOf = (state: State, hosts: HostId[]): string => fewOf(sortedNames(state, hosts), MAX_NAMED);

@@ -1,0 +1,21 @@
+/** TCP connects to other hosts. The core asks for one, and the outcome comes back as an input. */
+import type { Address, HostId } from '../../base/identity.ts';
+import { emit, type State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+
+/** The subject of a probe: a host, the endpoint of a claim there, or a rival that runs the same slot. */
+export type ProbeTarget =
+  { about: 'host'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
+
+export function connect(state: State, to: Address, timeoutMs: Millis, target: ProbeTarget): void {
+  const probe = state.membership.nextProbe++;
+  state.membership.probes.set(probe, target);
+  emit(state, { kind: 'probe', probe, address: to.address, port: to.port, timeoutMs });
+}
+
+/** Returns what the probe was about; undefined if it is unknown or was answered already. */
+export function answeredProbe({ membership }: State, probe: number): ProbeTarget | undefined {
+  const target = membership.probes.get(probe);
+  membership.probes.delete(probe);
+  return target;
+}

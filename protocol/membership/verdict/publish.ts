@@ -1,0 +1,134 @@
+/**
+ * Tells the shell which hosts to stay connected to. Tells the heartbeat machine which hosts to observe, and
+ * which get heartbeats or feelers. Sends only changes.
+ */
+
+import type { LinkTarget } from '../../base/effect.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Load } from '../../base/load.ts';
+import { type ListKind, revised } from '../../base/sorted-list.ts';
+import { emit, type State } from '../../base/state.ts';
+import { type Digest, isSameDigest } from '../../rows/records/table.ts';
+import { sameBytes } from '../../rows/trust/certificate.ts';
+import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
+import { isObserver } from './accuse.ts';
+import { neighboursOf } from './observers.ts';
+import type { View } from './state.ts';
+import { alertsAbout } from './verdict.ts';
+import { addressOf, changedSince, hostState, isKnownHost, viewOf } from './view.ts';
+
+/** Number of failed hosts that are also tried by TCP, in case UDP to them is blocked. */
+const FAILED_LINKS = 4;
+/** Up to this number of members, all of them send feelers to every failed host (rule V20). */
+const ALL_FEEL_UP_TO = 16;
+
+export function publishLinks(state: State): void {
+  const view = viewOf(state);
+  const { published } = state.membership;
+  if (view !== published.view || state.table.hostChanges !== published.hostChanges) deriveLinks(state, view);
+  publishFeed(state);
+}
+
+const TARGETS: ListKind<LinkTarget> = {
+  idOf: ({ host }) => host,
+  isSame: (a, b) => a.address === b.address && a.port === b.port,
+};
+
+const PEERS: ListKind<HeartbeatPeer> = {
+  idOf: ({ host }) => host,
+  isSame: (a, b) =>
+    a.address === b.address &&
+    a.port === b.port &&
+    a.beat === b.beat &&
+    a.watch === b.watch &&
+    a.feel === b.feel &&
+    sameBytes(a.dh, b.dh),
+};
+
+/** The hosts that this host exchanges heartbeats or feelers with, by role. */
+interface Roles {
+  observed: readonly HostId[];
+  observers: readonly HostId[];
+  /** failed hosts that get feelers */
+  felt: ReadonlySet<HostId>;
+}
+
+function deriveLinks(state: State, view: View): void {
+  const { published } = state.membership;
+  const { observed, observers } = neighboursOf(state);
+  const felt = view.notAlive.filter(
+    (host) => hostState(state, host) === 'failed' && isToFeel(state, view, host),
+  );
+  const changed = changedSince(view, published.view);
+  const known = revised(TARGETS, published.known, changed, (host) => linkTarget(state, host));
+  const linked = new Set([...observed, ...observers, ...felt.slice(0, FAILED_LINKS)]);
+  const ring = revised(TARGETS, published.ring, [...published.active, ...linked], (host) =>
+    linked.has(host) ? linkTarget(state, host) : undefined,
+  );
+  if (known !== published.known || ring !== published.ring) emit(state, { kind: 'links', ring, known });
+  const roles = { observed, observers, felt: new Set(felt) };
+  const active = [...observed, ...observers, ...felt];
+  const peers = revised(PEERS, published.peers, [...changed, ...published.active, ...active], (host) =>
+    heartbeatPeer(state, host, roles),
+  );
+  if (peers !== published.peers) published.feed = null;
+  Object.assign(published, { view, hostChanges: state.table.hostChanges, ring, known, peers, active });
+}
+
+/**
+ * True if this host sends feelers to the failed host. In a large mesh only its accusers do, as long as some
+ * of them are alive and none hears the host (rule V20).
+ */
+function isToFeel(state: State, { members }: View, host: HostId): boolean {
+  const alerts = alertsAbout(state, host);
+  if (members.length <= ALL_FEEL_UP_TO || alerts.has(state.self) || isObserver(state, host)) return true;
+  const ofLive = [...alerts].filter(([by]) => hostState(state, by) === 'alive');
+  return ofLive.length === 0 || ofLive.some(([, { says }]) => says !== 'unreachable');
+}
+
+/** Returns how another member is reached; undefined for this host, and for hosts that are gone. */
+function linkTarget(state: State, host: HostId): LinkTarget | undefined {
+  if (host === state.self || hostState(state, host) === 'left' || !isKnownHost(state, host)) return undefined;
+  const member = state.gossip.members.get(host);
+  const at = addressOf(state, host);
+  return member && at && { host, publicKey: member.publicKey, ...at };
+}
+
+function publishFeed(state: State): void {
+  const { published, incarnation, load } = state.membership;
+  const { digest } = state.table;
+  const isReadOnly = state.commands.readOnly !== null;
+  const { starts } = state.membership.twin;
+  if (
+    published.feed?.isReadOnly === isReadOnly &&
+    published.feed.starts === starts &&
+    isSameFeed(published.feed, digest, incarnation, load)
+  )
+    return;
+  published.feed = {
+    peers: published.peers,
+    digest: [digest[0], digest[1]],
+    incarnation,
+    load,
+    isReadOnly,
+    ...(starts && { starts }),
+  };
+  emit(state, { kind: 'heartbeat', feed: published.feed });
+}
+
+const isSameFeed = (published: HeartbeatFeed, digest: Digest, incarnation: number, load: Load): boolean =>
+  published.incarnation === incarnation &&
+  isSameDigest(published.digest, digest) &&
+  published.load.cpuMille === load.cpuMille &&
+  published.load.memoryMille === load.memoryMille &&
+  published.load.containers === load.containers &&
+  published.load.disk?.usedMille === load.disk?.usedMille &&
+  published.load.disk?.isFull === load.disk?.isFull;
+
+function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer | undefined {
+  const at = linkTarget(state, host);
+  const dh = state.gossip.members.get(host)?.dh;
+  if (!at || !dh) return undefined;
+  const [beat, watch] = [roles.observers.includes(host), roles.observed.includes(host)];
+  return { host, address: at.address, port: at.port, dh, beat, watch, feel: roles.felt.has(host) };
+}

@@ -1,0 +1,126 @@
+/** Tells which hosts, certificates and rows a revocation has made void (rule T8). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { toBase64url } from '../../base/wire/base64url.ts';
+import { encode } from '../../base/wire/codec.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import { chainOf } from '../../rows/records/member.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { HASH_BYTES, type RevocationBody } from '../../rows/records/revocation.ts';
+import { type Row, rowKey } from '../../rows/records/row.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { type Certificate, decodeChain } from '../../rows/trust/certificate.ts';
+import { keyId } from '../../rows/trust/crypto.ts';
+
+/** The union of all lists about one key. `isComplete`: all pieces of at least one list are here. */
+interface Kept {
+  hashes: ReadonlySet<string>;
+  isComplete: boolean;
+}
+
+const unions = new WeakMap<readonly Entry[], Kept>();
+
+/** Returns what stays of the key's work; undefined if the key has no revocation. */
+export function keptOf({ table }: State, host: HostId): Kept | undefined {
+  const entries = entriesOf(table, 'revocation', host);
+  if (entries.length === 0) return undefined;
+  const kept = unions.get(entries) ?? unite(entries);
+  unions.set(entries, kept);
+  return kept;
+}
+
+function unite(entries: readonly Entry<RevocationBody>[]): Kept {
+  const hashes = new Set<string>();
+  for (const { body } of entries)
+    for (let at = 0; at < body.kept.length; at += HASH_BYTES)
+      hashes.add(toBase64url(body.kept.subarray(at, at + HASH_BYTES)));
+  const lists = Map.groupBy(entries, ({ row, body }) => `${row.group.split('.')[0]} ${body.pieces}`);
+  const isComplete = [...lists.values()].some(
+    (list) => new Set(list.map(({ row }) => row.group)).size === list[0]?.body.pieces,
+  );
+  return { hashes, isComplete };
+}
+
+const hashOf = ({ crypto }: State, value: unknown): Uint8Array =>
+  crypto.hash(encode(value)).subarray(0, HASH_BYTES);
+
+/** A part of the signature would not do: the holder of the key can choose it. */
+export const rowHash = (state: State, row: Row): Uint8Array =>
+  hashOf(state, ['row', rowKey(row), row.hlc, row.epoch, row.seq, row.body, row.sig]);
+
+/** Says that some version of the row stays. */
+export const rowKeyHash = (state: State, row: Row): Uint8Array => hashOf(state, ['key', rowKey(row)]);
+
+export const isKept = ({ hashes }: Kept, hash: Uint8Array): boolean => hashes.has(toBase64url(hash));
+
+/** One step of a chain: `by` has signed the invite of `host`. `hash` stands for the certificate of `host`. */
+interface ChainStep {
+  by: HostId;
+  host: HostId;
+  hash: Uint8Array;
+}
+
+function chainStepsIn(state: State, chain: readonly Certificate[]): ChainStep[] {
+  const idOf = ({ subject }: Certificate): HostId => keyId(subject, state.crypto.hash);
+  return chain.flatMap((certificate, at) => {
+    const inviter = chain[at + 2];
+    if (certificate.kind !== 'host' || !inviter) return [];
+    const hash = hashOf(state, ['certificate', certificate]);
+    return { by: idOf(inviter), host: idOf(certificate), hash };
+  });
+}
+
+const chainSteps = new WeakMap<Uint8Array, ChainStep[]>();
+
+/** Returns the steps of an encoded chain that has been verified. */
+export function chainStepsOf(state: State, chain: Uint8Array | undefined): ChainStep[] {
+  if (!chain) return [];
+  const found = chainSteps.get(chain) ?? chainStepsIn(state, decodeChain(chain));
+  chainSteps.set(chain, found);
+  return found;
+}
+
+function isUnlisted(state: State, { by, hash }: ChainStep): boolean {
+  const kept = keptOf(state, by);
+  return kept?.isComplete === true && !isKept(kept, hash);
+}
+
+/** Returns the revoked host whose list lacks this host's own certificate, or that of one of its inviters. */
+export const revokedInviter = (state: State): HostId | undefined =>
+  chainStepsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
+
+/** Hosts that a list leaves out go on with each other, as the side of a partition does. */
+const isVoidStep = (state: State, step: ChainStep): boolean =>
+  isUnlisted(state, step) && step.by !== revokedInviter(state);
+
+/** True if a revoked key has admitted a host of this verified chain, and no revocation lists that host. */
+export const isVoidChain = (state: State, chain: Uint8Array | undefined): boolean =>
+  state.table.kinds.has('revocation') && chainStepsOf(state, chain).some((step) => isVoidStep(state, step));
+
+const isRemoved = (state: State, host: HostId): boolean =>
+  isRemovedHost(state.table, host) || keptOf(state, host) !== undefined;
+
+/** True if the host was removed, or is void together with the host that admitted it. */
+export const isRevoked = (state: State, host: HostId): boolean =>
+  isRemoved(state, host) || state.gossip.voided.has(host) || isVoidChain(state, chainOf(state.table, host));
+
+/**
+ * True if the verified chain of a host or invite proves nothing any more. While the list of a removed inviter is missing, only
+ * the hosts that are members here stay.
+ */
+export function restsOnRevoked(state: State, chain: readonly Certificate[]): boolean {
+  const first = chain.find(({ kind }) => kind === 'host');
+  if (first && isRemoved(state, keyId(first.subject, state.crypto.hash))) return true;
+  return chainStepsIn(state, chain).some((step) =>
+    keptOf(state, step.by)?.isComplete
+      ? isVoidStep(state, step)
+      : isRemoved(state, step.by) && !state.gossip.members.has(step.host),
+  );
+}
+
+/** True if a revoked key has signed the row, and no revocation lists it. A host never doubts its own rows. */
+export function isUnlistedRow(state: State, row: Row): boolean {
+  const kept = keptOf(state, row.origin);
+  return kept !== undefined && row.origin !== state.self && !isKept(kept, rowHash(state, row));
+}

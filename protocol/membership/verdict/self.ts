@@ -1,0 +1,151 @@
+/** The rows that this host writes about itself: certificate and host record. */
+
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { type HostBody, shortenLacks } from '../../rows/records/host.ts';
+import type { Bodies } from '../../rows/records/index.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
+import { writeRow } from '../../rows/records/write.ts';
+import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
+import { boundedWall, nonceOf } from './twin.ts';
+import { hostBody, knownHosts } from './view.ts';
+
+/**
+ * Returns an incarnation above those of all earlier starts; otherwise old accusations would apply to this
+ * start. If the host record is lost but other rows are left, the clock's seconds serve: incarnations never
+ * rise faster than once a second.
+ */
+export function nextIncarnation({ table, self, meta, wall }: State): number {
+  const held = ownerBody(table, 'host', self, 'self');
+  const counted = held?.incarnation ?? (meta.seq > 0 ? Math.floor(boundedWall(wall) / 1_000) : 0);
+  return counted + 1;
+}
+
+/** Writes the certificate and the host record if they have changed. */
+export function publishSelf(state: State): void {
+  const held = ownerBody(state.table, 'member', state.self, 'chain');
+  if (!sameValue(held?.chain, state.identity.chain)) {
+    writeRow(state, 'member', state.self, 'chain', { chain: state.identity.chain });
+  }
+  publishHost(state);
+}
+
+export function publishHost(state: State): void {
+  const held = ownerBody(state.table, 'host', state.self, 'self');
+  const body = describeHost(state, held);
+  if (!sameValue(held, body)) writeRow(state, 'host', state.self, 'self', body);
+}
+
+export function publishDisk(state: State): void {
+  const held = hostBody(state, state.self);
+  const isSame =
+    sameValue(diskToRecord(state), held?.fullDisk) &&
+    sameValue(dataDisksToRecord(state, held), held?.fullDataDisks);
+  if (!isSame) publishHost(state);
+}
+
+function describeHost(state: State, held: HostBody | undefined): HostBody {
+  const { engine } = state.local;
+  return {
+    ...state.facts,
+    incarnation: state.membership.incarnation,
+    // Keep the last known facts while the engine is away: claims are compared with its start id.
+    engineStart: engine?.startId ?? held?.engineStart ?? '',
+    engineKind: engine?.kind ?? 'none',
+    engineVersion: engine?.version ?? held?.engineVersion ?? '',
+    os: engine?.os ?? held?.os ?? '',
+    arch: engine?.arch ?? held?.arch ?? '',
+    engineLabels: engine ? engine.labels : held?.engineLabels,
+    memoryBytes: engine?.memoryBytes ?? held?.memoryBytes ?? 0,
+    nanoCpus: engine?.nanoCpus ?? held?.nanoCpus ?? 0,
+    // `left` lasts only as long as the agent process that began to leave. An agent that stopped halfway is a
+    // member again after its restart, since nobody got an answer to `leave`.
+    left: held?.left === true && held.nonce === nonceOf(state),
+    withdrawn: held?.nonce === nonceOf(state) ? held.withdrawn : undefined,
+    away: state.membership.isAway || undefined,
+    nonce: nonceOf(state),
+    twin: state.membership.twin.heard,
+    starts: state.membership.twin.starts,
+    meets: state.facts.meets,
+    level: state.facts.level,
+    lacks: lacksOf(state),
+    shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
+    noOverlay: state.network.failure?.slice(0, 300),
+    fullDisk: diskToRecord(state),
+    fullDataDisks: dataDisksToRecord(state, held),
+    proxyFails: state.local.proxyFault !== null || undefined,
+    proxyFault: state.local.proxyFault?.slice(0, 300),
+    proxyImage:
+      state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
+    locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
+    failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
+    missingVolumes: missingOf(state),
+    ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
+  };
+}
+
+const missingOf = ({ local: { missingVolumes: names } }: State): HostBody['missingVolumes'] =>
+  names.length > 0 ? names.slice(0, 20).map((name) => name.slice(0, 300)) : undefined;
+
+/**
+ * Returns the requirements that this host lacks. Sorted, so that the record changes only with its content.
+ */
+function lacksOf({ local }: State): HostBody['lacks'] {
+  const missing = [...local.requirements.known]
+    .flatMap(([requirement, isHere]) => (isHere ? [] : requirement))
+    .sort();
+  return missing.length > 0 ? shortenLacks(missing) : undefined;
+}
+
+/**
+ * True if released claims are at least half of this host's claims and more than `releasesKept`. Then a new epoch is
+ * worth its rows (see gossip/collect.ts).
+ */
+export function hasManyReleases({ table, self, config, services }: State): boolean {
+  // The next run of a scheduled job would write its claims again, so they are worth no epoch.
+  const claims = claimsOfOrigin(table, self).filter(
+    ({ row }) => !services.get(slotService(row.id))?.schedule,
+  );
+  const released = claims.filter(({ body }) => body.run === RUN.released).length;
+  return released >= config.tunables.releasesKept && released * 2 >= claims.length;
+}
+
+/**
+ * Takes a higher epoch and writes everything about this host again under it, since the epoch
+ * voids the older rows (rule R5).
+ */
+export function republishOwn(state: State, epoch: number): void {
+  state.meta.epoch = epoch;
+  state.out.mustPersist = true;
+  // Go above the incarnations used before the store was lost. Otherwise old accusations would still count.
+  const { membership } = state;
+  if (membership.twin.incarnation >= membership.incarnation)
+    membership.incarnation = membership.twin.incarnation + 1;
+  const host = describeHost(state, ownerBody(state.table, 'host', state.self, 'self'));
+  const chain = { chain: state.identity.chain };
+  // Read all own rows first: the certificate of the new epoch voids them.
+  const forgets = hasManyReleases(state);
+  const claims = claimsOfOrigin(state.table, state.self).filter(
+    ({ body }) => !forgets || body.run !== RUN.released,
+  );
+  const lease = ownerBody(state.table, 'lease', state.self, 'block');
+  const [alerts, probes] = [ownRows(state, 'alert'), ownRows(state, 'probe')];
+  writeRow(state, 'member', state.self, 'chain', chain);
+  writeRow(state, 'host', state.self, 'self', host);
+  if (lease) writeRow(state, 'lease', state.self, 'block', lease);
+  for (const { row, body } of claims) writeRow(state, 'claim', row.id, row.group, body);
+  for (const { row, body } of alerts) writeRow(state, 'alert', row.id, row.group, body);
+  for (const { row, body } of probes) writeRow(state, 'probe', row.id, row.group, body);
+}
+
+/**
+ * Returns this host's own rows about other hosts. Without its objections, a single accuser could fail a host
+ * before they are written again.
+ */
+const ownRows = <K extends 'alert' | 'probe'>(state: State, kind: K): Entry<Bodies[K]>[] =>
+  knownHosts(state)
+    .flatMap((host) => entriesOf(state.table, kind, host))
+    .filter(({ row }) => row.origin === state.self);

@@ -1,0 +1,252 @@
+/**
+ * The own knowledge of this host about each other host. Verdicts follow from this and from the accusations of all
+ * observers.
+ */
+
+import type { HostState } from '../../base/contract/api.ts';
+import type { LinkTarget } from '../../base/effect.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Load } from '../../base/load.ts';
+import type { Millis } from '../../base/time.ts';
+import type { HostBody } from '../../rows/records/host.ts';
+import type { Availability } from '../../rows/records/node.ts';
+import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
+import type { ProbeTarget } from './probe.ts';
+import { createRings, type Rings } from './rings.ts';
+import { createTwin, type TwinState } from './twin.ts';
+
+/** Value of `opensAt` after the grace. The slots then stay open, whichever hosts fail later. */
+export const OPEN = Number.NEGATIVE_INFINITY;
+
+export interface PeerState {
+  state: HostState;
+  stateSince: Millis;
+  /** when the last authentic datagram or pong was sent, by this host's clock; null: none since this agent's start */
+  heardAt: Millis | null;
+  /** time added to `heardAt` because this host's own main loop stood still */
+  ownStallMs: Millis;
+  /** source of the last datagram, if it differs from the address in the host's record */
+  heardFrom: { address: string; port: number } | null;
+  /** how long heartbeats have been missing, by the heartbeat machine; 0 when heard */
+  silentMs: Millis;
+  mainAgeMs: Millis;
+  /**
+   * what the host's wall clock showed when this host's monotonic clock began, Unix ms; null: not heard. The own wall
+   * clock would not do: it may be set at any time.
+   */
+  clockOriginMs: Millis | null;
+  rttMs: number | null;
+  load: { load: Load; at: Millis } | null;
+  hostProbe: HostProbe | null;
+  /** when the host last got a ping because it was heard but not connected, or connected but not heard */
+  pingedAt: Millis;
+  /** start of the silence by the longest one that accusers report (own clock); null: not accused */
+  accusedSince: Millis | null;
+  /** when this host first saw the present accusation */
+  accusedAt: Millis | null;
+  /** incarnation in the host's own heartbeats and pongs; above that of its record while a new record is on its way */
+  heardIncarnation: number;
+  /** incarnation at which the host was judged failed; kept until it refutes or is heard */
+  failedIncarnation: number | null;
+  /** when other hosts may take the slots of this failed host; infinite for all others */
+  opensAt: Millis;
+  /** the table's `hostChanges` when the verdict last changed, and the number of changes since without new rows */
+  changedAtHostChanges: number;
+  verdictChanges: number;
+  /**
+   * boot and engine start in the host's last record, and when this host first saw them: claims of an older boot get
+   * time to be resumed (rule C4)
+   */
+  lastStart: Pick<HostBody, 'name' | 'boot' | 'engineStart'> | null;
+  lastStartAt: Millis;
+  /** the present start of its agent, and when its record arrived (rule V18) */
+  agentStart: { nonce: string | undefined; at: Millis };
+  endpoints: Map<string, EndpointProbe>;
+}
+
+/** A probe of a silent host under way: TCP connects and a ping. */
+export interface HostProbe {
+  startedAt: Millis;
+  refusals: number;
+  /** true if the host's kernel answered the last connect */
+  isAnswered: boolean;
+  nextProbeAt: Millis;
+  probing: boolean;
+  pauseMs: Millis;
+}
+
+export interface EndpointProbe {
+  misses: number;
+  deadSince: Millis | null;
+  /** the container's own address has answered this host during the present outage */
+  hasAnswered?: true;
+  /** an observer reports that it still reaches that address (rule V21) */
+  isReached?: boolean;
+}
+
+/** Lists that are read constantly and change seldom. */
+export interface View {
+  /** counts the views of this core */
+  readonly serial: number;
+  /** hosts that have changed with each of the latest views, the newest last (see `changedSince`) */
+  readonly changes: readonly (readonly HostId[])[];
+  readonly known: readonly HostId[];
+  /** hosts in the observer rings */
+  readonly members: readonly HostId[];
+  readonly live: readonly HostId[];
+  /** hosts with any other verdict than `alive`; usually few */
+  readonly notAlive: readonly HostId[];
+  readonly rings: Rings;
+  /** members whose agent is down or stalled, or whose store is read-only: they cannot accuse or object */
+  readonly withoutVote: ReadonlySet<HostId>;
+  /** by host, computed when first asked for */
+  readonly observers: Map<HostId, readonly HostId[]>;
+  /** the same with additional observers, where at most one of the usual ones has a vote */
+  readonly extendedObservers: Map<HostId, readonly HostId[]>;
+  readonly labels: Map<HostId, Record<string, string>>;
+  readonly availabilities: Map<HostId, Availability>;
+}
+
+interface Published {
+  /** the view and the table's `hostChanges` from which links and peers were computed */
+  view: View;
+  hostChanges: number;
+  ring: readonly LinkTarget[];
+  known: readonly LinkTarget[];
+  peers: readonly HeartbeatPeer[];
+  /** hosts among `peers` that get datagrams or are watched */
+  active: readonly HostId[];
+  feed: HeartbeatFeed | null;
+}
+
+const NO_VIEW: View = {
+  serial: 0,
+  changes: [],
+  known: [],
+  members: [],
+  live: [],
+  notAlive: [],
+  rings: createRings([]),
+  withoutVote: new Set(),
+  observers: new Map(),
+  extendedObservers: new Map(),
+  labels: new Map(),
+  availabilities: new Map(),
+};
+
+/** Memory of the search for hosts that have moved (see discovery.ts). */
+interface DiscoveryState {
+  announcedAt: Millis;
+  /** true if another member was heard by multicast: the hosts would find each other after a move */
+  heardAny: boolean;
+  /** hosts that have announced themselves since this host's last turn to do so */
+  heardSinceTurn: Set<HostId>;
+  isWarned: boolean;
+}
+
+export interface MembershipState {
+  twin: TwinState;
+  discovery: DiscoveryState;
+  /** lists that follow from the hosts and their verdicts, and whether they must be computed again (see view.ts) */
+  view: View;
+  isViewOld: boolean;
+  /** hosts whose records, verdicts, addresses or keys have changed since that view */
+  changed: Set<HostId>;
+  /** the table's `hostChanges` when hosts were last judged; null: never */
+  judgedAt: number | null;
+  /** true if no verdict can change without new rows (see doubtful.ts) */
+  isCertain: boolean;
+  /** hosts whose verdicts were not certain when that was last looked at */
+  doubted: readonly HostId[];
+  startedAt: Millis;
+  incarnation: number;
+  /** true once this agent has announced that it is about to end */
+  isAway: boolean;
+  /** true once this host's agent was told to leave because operators removed the host */
+  isDismissed: boolean;
+  lastRefutedAt: Millis;
+  /** since when this host itself is accused; null: it is not */
+  accusedAt: Millis | null;
+  peers: Map<HostId, PeerState>;
+  /** hosts that this one has lately heard itself, or misses or probes. The rest is known only from rows. */
+  near: Set<HostId>;
+  /** the latest `lastStartAt` of all peers */
+  lastStartAt: Millis;
+  /** probes under way, and what each is about */
+  probes: Map<number, ProbeTarget>;
+  nextProbe: number;
+  nextEndpointRoundAt: Millis;
+  /** hosts whose agents have lost their engine, and when this host first saw that */
+  engineGone: Map<HostId, Millis>;
+  /** this host's own endpoints, while its engine is gone */
+  ownEndpoints: Map<string, EndpointProbe>;
+  /**
+   * when the next grace ends. A timer fires then, so that all hosts act at the same moment and not at their next ticks.
+   */
+  nextOpenAt: Millis;
+  /** what was last handed to the shell, so that only changes are sent */
+  published: Published;
+  load: Load;
+  /** the own load that other hosts have heard; it is up to a heartbeat older */
+  sentLoad: Load | null;
+}
+
+export const createMembership = (): MembershipState => ({
+  twin: createTwin(),
+  discovery: {
+    announcedAt: Number.NEGATIVE_INFINITY,
+    heardAny: false,
+    heardSinceTurn: new Set(),
+    isWarned: false,
+  },
+  startedAt: 0,
+  incarnation: 0,
+  isAway: false,
+  isDismissed: false,
+  lastRefutedAt: Number.NEGATIVE_INFINITY,
+  accusedAt: null,
+  peers: new Map(),
+  near: new Set(),
+  lastStartAt: Number.NEGATIVE_INFINITY,
+  view: NO_VIEW,
+  isViewOld: true,
+  changed: new Set(),
+  judgedAt: null,
+  isCertain: false,
+  doubted: [],
+  probes: new Map(),
+  nextProbe: 1,
+  nextEndpointRoundAt: 0,
+  engineGone: new Map(),
+  ownEndpoints: new Map(),
+  nextOpenAt: Number.POSITIVE_INFINITY,
+  published: { view: NO_VIEW, hostChanges: 0, ring: [], known: [], peers: [], active: [], feed: null },
+  load: { cpuMille: 0, memoryMille: 0, containers: 0 },
+  sentLoad: null,
+});
+
+export const createPeer = (now: Millis): PeerState => ({
+  state: 'unknown',
+  stateSince: now,
+  heardAt: null,
+  ownStallMs: 0,
+  heardFrom: null,
+  silentMs: 0,
+  mainAgeMs: 0,
+  clockOriginMs: null,
+  rttMs: null,
+  load: null,
+  hostProbe: null,
+  pingedAt: Number.NEGATIVE_INFINITY,
+  accusedSince: null,
+  accusedAt: null,
+  heardIncarnation: 0,
+  failedIncarnation: null,
+  opensAt: Number.POSITIVE_INFINITY,
+  changedAtHostChanges: 0,
+  verdictChanges: 0,
+  lastStart: null,
+  lastStartAt: now,
+  agentStart: { nonce: undefined, at: now },
+  endpoints: new Map(),
+});

@@ -1,0 +1,49 @@
+/** Lists the members of which a joining host does not know yet that it can work with them. */
+import type { Address, HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { neighboursOf } from './observers.ts';
+import { alertsAbout } from './verdict.ts';
+import { addressOf, hostBody, hostName, hostState, knownHosts } from './view.ts';
+
+export interface Unproven extends Address {
+  host: HostId;
+  name: string;
+  /** `starting`: the member is joining too, or has never had an engine; `down`: other members miss it too */
+  standing: 'live' | 'starting' | 'down';
+  /** false: the member sends no heartbeats to this host, so an open port is proof enough */
+  needsHeartbeats: boolean;
+}
+
+export function unprovenMembers(state: State): Unproven[] {
+  const { observed, observers } = neighboursOf(state);
+  // A mesh in which no host has an engine yet must be checked too.
+  const hasWorker = knownHosts(state).some(
+    (host) => !isStarting(state, host) && hostState(state, host) !== 'left',
+  );
+  return knownHosts(state).flatMap((host) => {
+    const at = addressOf(state, host);
+    if (host === state.self || !at || hostState(state, host) === 'left') return [];
+    const { clockOriginMs = null, rttMs = null } = state.membership.peers.get(host) ?? {};
+    // A round trip shows that this host's own heartbeats arrive too.
+    if (clockOriginMs !== null && (rttMs !== null || !observers.includes(host))) return [];
+    const standing = isDown(state, host)
+      ? 'down'
+      : hasWorker && isStarting(state, host)
+        ? 'starting'
+        : 'live';
+    const needsHeartbeats = standing === 'live' && observed.includes(host);
+    return [{ host, name: hostName(state, host), ...at, standing, needsHeartbeats }];
+  });
+}
+
+/** A joining host starts its engine only after its check. */
+export const isStarting = (state: State, host: HostId): boolean => hostBody(state, host)?.engineStart === '';
+
+/** Accusations of joining hosts do not count, since the fault may be their own. */
+function isDown(state: State, host: HostId): boolean {
+  if (hostBody(state, host)?.away) return true;
+  const isAccused = [...alertsAbout(state, host)].some(
+    ([by, { says }]) => says !== 'alive' && by !== state.self && !isStarting(state, by),
+  );
+  return isAccused && ['failed', 'agent-down', 'stalled'].includes(hostState(state, host));
+}

@@ -1,0 +1,37 @@
+/** What the mesh knows of a tag from its checks of the registry. One duty for each tag holds it, for all stacks. */
+import { hash32 } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import { LAST_DATE_MS } from '../../base/time.ts';
+import { integer, list, object, text } from '../../base/wire/shape.ts';
+import { readDuty } from '../../rows/records/duty.ts';
+import { MAX_PLATFORMS } from '../services/platforms.ts';
+
+export const MAX_LEFT = 100;
+export const MAX_UNFIT = 20;
+export const MAX_CHARACTERS = 500;
+
+const shape = object({
+  at: integer(0, LAST_DATE_MS),
+  /** name of the host that asked */
+  by: text(253),
+  digest: text(140),
+  /** when a check first found this digest */
+  since: integer(0, LAST_DATE_MS),
+  /** none: not known */
+  platforms: list(text(40), MAX_PLATFORMS),
+  /** ids of the services that have left this digest; their history forgets that after ten versions */
+  left: list(text(30), MAX_LEFT),
+  /** services whose hosts cannot run this digest */
+  unfit: list(object({ id: text(30), why: text(MAX_CHARACTERS) }), MAX_UNFIT),
+});
+export type LastCheck = ReturnType<typeof shape>;
+
+export const CHECKS = { type: 'image-check', shape };
+
+/** The name of an image may be too long for a row. */
+export const subjectOf = (tag: string): { name: string; id: string } => ({
+  name: `${tag.slice(-100)}#${hash32(tag).toString(36)}`,
+  id: 'tag',
+});
+
+export const checksOf = ({ table }: State, tag: string) => readDuty(table, CHECKS, subjectOf(tag));

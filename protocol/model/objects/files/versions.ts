@@ -1,0 +1,64 @@
+/** Lists the versions of configs, secrets and logins. `records/object.ts` says how they are stored. */
+import { FILE_KINDS, type FileKind } from '../../../base/contract/files.ts';
+import { tryOr } from '../../../base/failures/try-or.ts';
+import { stampedAt } from '../../../base/time.ts';
+import { flag, integer, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
+import { FILE_GROUPS } from '../../../rows/records/object.ts';
+import { REMOVED } from '../../../rows/records/service.ts';
+import { hasEntry, idsOf, latest, type Table } from '../../../rows/records/table.ts';
+
+/** Each piece fits into one row. */
+export const PIECE_BYTES = 60 * 1024;
+const MAX_PIECES = 100;
+
+const shape = object({
+  kind: oneOf<FileKind>(...FILE_KINDS),
+  name: text(300),
+  /** the stack whose compose file declares this file; the file is removed with the services that use it */
+  stack: nullable(text(100)),
+  /** the stack of an earlier version, if a command has set this one */
+  formerStack: optional(text(100)),
+  // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
+  bytes: integer(0, MAX_PIECES * PIECE_BYTES),
+  pieces: integer(0, MAX_PIECES),
+  /** the content is a packed folder (`files/folder.ts`) */
+  isFolder: flag,
+});
+
+export interface Version extends ReturnType<typeof shape> {
+  id: string;
+}
+
+/**
+ * Cache of versions by table, since placement reads them constantly. `at`: when the table's services last
+ * changed.
+ */
+const known = new WeakMap<Table, { at: number; found: readonly Version[] }>();
+
+/** All versions, the newest first. */
+export function versions(table: Table): readonly Version[] {
+  const held = known.get(table);
+  if (held?.at === table.servicesChangedAt) return held.found;
+  const found = idsOf(table, 'service')
+    .flatMap((id) => readVersion(table, id) ?? [])
+    .sort((a, b) => stampedAt(b.id) - stampedAt(a.id) || (a.id < b.id ? 1 : -1));
+  known.set(table, { at: table.servicesChangedAt, found });
+  return found;
+}
+
+/** Undefined if there is no such version any more. Members may write anything, so an unreadable one counts as missing. */
+export function readVersion(table: Table, id: string): Version | undefined {
+  const about = latest(table, 'service', id, FILE_GROUPS.about);
+  if (!about || hasEntry(table, 'service', id, REMOVED)) return undefined;
+  return tryOr(undefined, () => ({ id, ...shape(about.body.value, '') }));
+}
+
+/** Returns the stack whose compose file declares this file, also after commands have set its content. */
+export const declaringStack = (table: Table, kind: FileKind, name: string): string | undefined =>
+  versionsOf(table, kind, name).flatMap(({ stack, formerStack }) => stack ?? formerStack ?? [])[0];
+
+export const versionsOf = (table: Table, kind: FileKind, name: string): Version[] =>
+  versions(table).filter((version) => version.kind === kind && version.name === name);
+
+export const newestOf = (table: Table, kind: FileKind, name: string): Version | undefined =>
+  versions(table).find((version) => version.kind === kind && version.name === name);

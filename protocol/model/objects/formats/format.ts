@@ -1,0 +1,27 @@
+/** A format says in which rows the objects of a type are stored. Only `store.ts` uses formats. */
+
+import type { State } from '../../../base/state.ts';
+import type { Hlc } from '../../../base/time.ts';
+import type { Row } from '../../../rows/records/row.ts';
+import type { ObjectType } from '../type.ts';
+
+/** An object that this host holds, readable or not. Several may have one name. */
+export interface Held {
+  id: string;
+  name: string;
+  /** when the content was written */
+  stamp: Hlc;
+  /** the row that names the object; other content always has another such row */
+  row: Row;
+}
+
+export interface Format {
+  held(state: State, type: ObjectType): readonly Held[];
+  /** Returns the unchecked content; undefined if a row or the key is missing. May throw for damaged content. */
+  open(state: State, type: ObjectType, held: Held): unknown;
+  /** Returns why other hosts would refuse the rows, or null. */
+  misfit(state: State, type: ObjectType, name: string, value: unknown): string | null;
+  /** `namesakes`: the objects that have this name now, the one that counts first */
+  write(state: State, type: ObjectType, name: string, value: unknown, namesakes: readonly Held[]): void;
+  end(state: State, held: Held): void;
+}

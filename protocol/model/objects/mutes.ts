@@ -1,0 +1,12 @@
+/** Reads the mutes of troubles and the dismissals of risks. */
+import type { State } from '../../base/state.ts';
+import { list } from './store.ts';
+import { mute } from './types/mute.ts';
+
+/** Returns the end of each one that lasts, by `KIND:SUBJECT`. */
+export const mutesOf = (state: State): Map<string, number> =>
+  new Map(
+    list(state, mute).flatMap(({ name, value }) =>
+      value && value.until > state.wall ? [[name, value.until]] : [],
+    ),
+  );

@@ -1,0 +1,49 @@
+/** The declaration of a type of object. `index.ts` lists all types, and `store.ts` reads and writes their objects. */
+
+import { FILE_NAME } from '../../base/formats/files.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import type { Check } from '../../base/wire/shape.ts';
+
+export interface ObjectType<T = unknown> {
+  /** the word for this type in rows, backups and messages */
+  type: string;
+  /** A field that is added later must be `optional`: an object that fails this check counts as missing. */
+  shape: Check<T>;
+  names: Names;
+  /** the object that counts if both sides of a partition have made one name */
+  equalNames: 'older' | 'newer';
+  /** hosts that can read the content besides operator hosts (rule S1); null: it is not encrypted. Never change between the two. */
+  sealedFor: Readers | null;
+  /** the work that a change causes on every host: evaluating all services, or also judging all hosts again */
+  wakes: 'nothing' | 'services' | 'hosts';
+  /** A backup without keys has only the names of sealed objects. */
+  isInBackups: boolean;
+  /** limit on the number of names, since all objects share the watermark row with services (rule W1) */
+  most?: number;
+  /** limit on the encoded content; absent: it must fit into one row */
+  mostBytes?: number;
+  /** A new object removes the object of this type that has the same name. */
+  ends?: ObjectType;
+  /** the rows of a type that is older than the group `Object`; a new type names none */
+  format?: 'file' | 'document' | 'network' | 'label';
+}
+
+interface Names {
+  pattern: RegExp;
+  /** ends the message about a wrong name */
+  advice: string;
+}
+
+export const PLAIN_NAMES: Names = {
+  pattern: FILE_NAME,
+  advice: "use letters, digits, '_', '.' and '-', at most 100",
+};
+
+/** True if this worker may read the object with this id. */
+type Readers = (state: State, host: HostId, id: string) => boolean;
+
+export const OPERATORS: Readers = () => false;
+export const ALL_HOSTS: Readers = () => true;
+
+export type ValueOf<Type> = Type extends ObjectType<infer T> ? T : never;

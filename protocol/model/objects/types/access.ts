@@ -1,0 +1,41 @@
+/** An access rule, and the domain of the published console. */
+
+import { integer, list, nullable, object, text } from '../../../base/wire/shape.ts';
+import { hasProxy } from '../../../membership/verdict/proxies.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+
+/** `hash`: of bcrypt; `headers`: those that a task gets from the answer of the service that is asked */
+const shape = object({
+  allow: list(text(50), 200),
+  users: list(object({ name: text(64), hash: text(100) }), 50),
+  ask: nullable(object({ service: text(63), port: integer(1, 65_535), path: text(200) })),
+  headers: list(text(100), 10),
+});
+export type Rule = ReturnType<typeof shape>;
+
+export const signsIn = ({ users, ask }: Rule): boolean => users.length > 0 || ask !== null;
+
+export const access: ObjectType<Rule> = {
+  type: 'access-rule',
+  shape,
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: hasProxy,
+  // The service that is asked gets a backend.
+  wakes: 'services',
+  isInBackups: true,
+  most: 100,
+};
+
+/** The name of the only object of its type. */
+export const CONSOLE = 'console';
+
+export const publishedConsole: ObjectType<{ domain: string; rule: string }> = {
+  type: 'published-console',
+  shape: object({ domain: text(253), rule: text(100) }),
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: true,
+};

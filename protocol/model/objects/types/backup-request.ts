@@ -1,0 +1,13 @@
+/** An operator's latest request for a backup now, under the name of the stack or volume. */
+import { flag, object, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+
+export const backupRequest: ObjectType<{ id: string; plan: string; mayInit: boolean }> = {
+  type: 'backup-request',
+  shape: object({ id: text(64), plan: text(64), mayInit: flag }),
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+};

@@ -1,0 +1,41 @@
+/** The invites that hosts have made, and those that operators have removed. No object has the key of an invite. */
+import { flag, integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+
+/** So many invites fit into one row. */
+export const MAX_INVITES = 500;
+
+const note = object({
+  id: text(25),
+  role: oneOf('operator', 'worker'),
+  expiresAt: integer(),
+  uses: optional(integer(1)),
+  /** the last rotation that its host had heard of (rule T6) */
+  rotation: integer(),
+  /** true for a join token of Docker's API */
+  isToken: optional(flag),
+});
+export type InviteNote = Pick<ReturnType<typeof note>, 'id' | 'role' | 'expiresAt' | 'rotation'> &
+  Partial<ReturnType<typeof note>>;
+
+const COMMON = {
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+} as const;
+
+/** The invites of one host, the newest last, under that host's id. They share one row, so no client can pile up rows. */
+export const madeInvites: ObjectType<InviteNote[]> = {
+  ...COMMON,
+  type: 'invite-list',
+  shape: list(note, MAX_INVITES),
+};
+
+/** The name is the id of the invite. */
+export const removedInvite: ObjectType<{ expiresAt: number }> = {
+  ...COMMON,
+  type: 'removed-invite',
+  shape: object({ expiresAt: integer() }),
+};

@@ -1,0 +1,15 @@
+/** A muted trouble or a dismissed risk, under the name `KIND:SUBJECT` (rule U9). */
+import { object } from '../../../base/wire/shape.ts';
+import type { ObjectType } from '../type.ts';
+import { moment } from './shapes.ts';
+
+export const mute: ObjectType<{ until: number }> = {
+  type: 'mute',
+  shape: object({ until: moment }),
+  names: { pattern: /^[a-z-]+:.{1,500}$/, advice: 'write KIND:SUBJECT' },
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+  most: 500,
+};

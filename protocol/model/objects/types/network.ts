@@ -1,0 +1,34 @@
+/**
+ * A network that an operator has made. Services need none, since a network is a name that they share, but Docker's clients make one
+ * before they use it.
+ */
+import type { NetworkInput } from '../../../base/contract/backup.ts';
+import { flag, object, optional, text } from '../../../base/wire/shape.ts';
+import type { ObjectType } from '../type.ts';
+import { labelsCheck } from './shapes.ts';
+
+const fields = object({
+  name: text(200),
+  labels: labelsCheck,
+  isInternal: flag,
+  isAttachable: flag,
+  options: optional(labelsCheck),
+});
+
+export const network: ObjectType<NetworkInput> = {
+  type: 'network',
+  shape: (value, path) => {
+    const { options, ...rest } = fields(value, path);
+    return { ...rest, ...(options && { options }) };
+  },
+  names: {
+    pattern: /^[a-zA-Z0-9][\w.-]{0,199}$/,
+    advice: "use letters, digits, '_', '.' or '-', at most 200",
+  },
+  equalNames: 'older',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: true,
+  most: 500,
+  format: 'network',
+};

@@ -1,0 +1,45 @@
+/** An ACME order that is under way, by the name of its domain. After a restore, orders are placed again. */
+
+import { MAX_BYTES } from '../../../base/formats/files.ts';
+import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
+import { hasProxy } from '../../../membership/verdict/proxies.ts';
+import type { ObjectType } from '../type.ts';
+import { DOMAIN_NAMES, moment, pem, url } from './shapes.ts';
+
+/** Characters of a CA's message that fit into an order. */
+export const MAX_FAULT = 16_000;
+
+const shape = object({
+  authority: url,
+  /** thumbprint of the account that can continue the order */
+  account: text(100),
+  /** private key of the ordered certificate */
+  key: pem,
+  /** address of the order; null: the next try makes a new one */
+  url: nullable(url),
+  /** tries that were begun, tries that the CA refused, and tries that were interrupted */
+  tries: integer(),
+  refusals: integer(),
+  breaks: integer(),
+  at: moment,
+  /** why the last try failed; null: it is still going on. `text` is shortened, and `whole` is not. */
+  fault: nullable(object({ text: text(), whole: optional(text(MAX_FAULT)), isRefusal: flag })),
+  /** when the first try failed; release 0.2 has not stored that */
+  failingSince: optional(moment),
+  /** serial number of the certificate that an operator wants renewed now */
+  replaces: optional(text()),
+  /** the CA has asked for a pause until this time */
+  limitedUntil: moment,
+});
+
+export const order: ObjectType<ReturnType<typeof shape>> = {
+  type: 'order',
+  shape,
+  names: DOMAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: hasProxy,
+  wakes: 'nothing',
+  isInBackups: false,
+  mostBytes: MAX_BYTES.order,
+  format: 'document',
+};

@@ -1,0 +1,37 @@
+/** The last deploys of a stack that have changed something, the oldest first, under the stack's name (rule C51). */
+import { integer, list, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { moment } from './shapes.ts';
+
+const deploy = object({
+  number: integer(),
+  at: moment,
+  by: text(253),
+  caller: nullable(text(300)),
+  /** equal for deploys that ask for the same containers */
+  sum: text(40),
+  services: list(
+    object({
+      id: text(80),
+      service: text(300),
+      result: oneOf('created', 'updated', 'removed'),
+      changes: list(text(300)),
+      /** numbers of its versions before and after the deploy, if that has renewed its containers */
+      versions: optional(list(integer(), 2)),
+      /** what has changed besides the containers */
+      rest: list(text(300)),
+    }),
+  ),
+});
+
+export type StoredDeploy = ReturnType<typeof deploy>;
+
+export const stackDeploys: ObjectType<StoredDeploy[]> = {
+  type: 'stack-deploys',
+  shape: list(deploy),
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+};

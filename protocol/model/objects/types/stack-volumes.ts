@@ -1,0 +1,23 @@
+/** The volumes that a stack has created for a deployer or with `--expires`, and its expiry, under the stack's name (rules A8, A9). */
+import { integer, list, nullable, object, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { moment } from './shapes.ts';
+
+export const MAX_VOLUMES = 400;
+
+/** `volumes`: as specifications name them; `forMs`: the time that each deploy gives */
+const shape = object({
+  volumes: list(text(120), MAX_VOLUMES),
+  expiry: nullable(object({ at: moment, forMs: integer(1) })),
+});
+export type StackVolumes = ReturnType<typeof shape>;
+
+export const stackVolumes: ObjectType<StackVolumes> = {
+  type: 'stack-volumes',
+  shape,
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'services',
+  isInBackups: false,
+};

@@ -1,0 +1,30 @@
+/** One takeover of a volume, and the writes that it gave up. It stays, so that nothing is told twice (rule F10). */
+import { flag, integer, nullable, object, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { moment } from './shapes.ts';
+
+const shape = object({
+  volume: text(200),
+  stamp: integer(),
+  /** the names of the new and the former owner, and the id of the former one */
+  to: text(300),
+  from: text(300),
+  fromId: text(40),
+  /** the moment of the standby, and that at which the former owner was lost; null: not known */
+  since: nullable(moment),
+  until: nullable(moment),
+  /** a person has accepted the loss, or also that the former owner's data stays unused */
+  isLossAccepted: flag,
+  isDataAccepted: flag,
+});
+export type Takeover = ReturnType<typeof shape>;
+
+export const takeover: ObjectType<Takeover> = {
+  type: 'takeover',
+  shape,
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+};

@@ -1,0 +1,106 @@
+/**
+ * Computes which tasks of a scheduled job are wanted now, from its runs and the clock. So no host has to start a run, and
+ * between runs the job is like a service that is scaled to 0 (rules J1 to J3).
+ */
+
+import { type Slot, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hlcWall, type Millis, stampedAt } from '../../base/time.ts';
+import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
+import { changedAt } from '../services/auto-release.ts';
+import { previousVersion } from '../services/history.ts';
+import { concurrencyOf, GROUPS, isAtStop, isGlobal, type Service, stopChangedAt } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
+import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
+import { type Run, runsOf } from './runs.ts';
+import { jobTime, ticksAround } from './ticks.ts';
+
+/** A task that is wanted now. */
+export interface DueTask extends Pick<Run, 'at' | 'isManual' | 'tasks'> {
+  slot: Slot;
+  /** `running`: a host has begun it. `queued`: other tasks of its run have begun. `due`: none has. */
+  stage: 'running' | 'queued' | 'due';
+  /** the job has had no run and no end of a task since this time */
+  idleSince: Millis;
+}
+
+/** `slots`: those that the specification asks for. Each host of a global job keeps the schedule by itself. */
+export function dueTasks(state: State, service: Service, slots: readonly Slot[]): DueTask[] {
+  const { schedule } = service;
+  if (!schedule || isAtStop(service)) return [];
+  const now = jobTime(state);
+  const job = { service, schedule, now, since: scheduledSince(state, service, schedule) };
+  const runs = runsOf(state, service, now);
+  if (!isGlobal(service.spec)) return dueAmong(state, job, slots.slice(0, MAX_RUN_TASKS), runs);
+  const byHost = Map.groupBy(runs, ({ index }) => index);
+  return slots.flatMap((slot) => dueAmong(state, job, [slot], byHost.get(slotIndex(slot)) ?? []));
+}
+
+interface Job {
+  service: Service;
+  schedule: Schedule;
+  now: Millis;
+  /** ticks and requests before this time do not count */
+  since: Millis;
+}
+
+function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly Run[]): DueTask[] {
+  const { service, schedule, now, since } = job;
+  const concurrency = concurrencyOf(service.spec);
+  const last = runs.filter(({ at }) => at === runs[0]?.at);
+  const idleSince = Math.max(since, ...last.map(({ at, endedAt = 0 }) => Math.max(at, endedAt)));
+  const task = (
+    { at, isManual, tasks }: Pick<Run, 'at' | 'isManual' | 'tasks'>,
+    stage: DueTask['stage'],
+  ) => ({
+    at,
+    isManual,
+    tasks,
+    stage,
+    idleSince,
+  });
+  const running = runs.filter(({ result }) => result === 'running');
+  const [first] = last;
+  const queued =
+    first && now < first.startedAt + schedule.timeoutMs
+      ? slots
+          .slice(0, first.tasks)
+          .filter((slot) => ![...last, ...running].some(({ index }) => index === slotIndex(slot)))
+      : [];
+  if (first && running.length + queued.length > 0)
+    return [
+      ...slots.flatMap((slot) => {
+        const run = running.find(({ index }) => index === slotIndex(slot));
+        return run ? { slot, ...task(run, 'running') } : [];
+      }),
+      ...queued
+        .slice(0, Math.max(0, concurrency - running.length))
+        .map((slot) => ({ slot, ...task(first, 'queued') })),
+    ];
+  const tick = ticksAround(state.calendar, schedule, now).latest;
+  const asked = requestedAt(state, job);
+  const at = Math.max(tick > idleSince ? tick : 0, asked > (first?.at ?? 0) ? asked : 0);
+  const run = { at, isManual: at === asked || undefined, tasks: slots.length };
+  return at === 0 ? [] : slots.slice(0, concurrency).map((slot) => ({ slot, ...task(run, 'due') }));
+}
+
+/** Returns the time of the latest run that an operator has asked for; 0: there is none. */
+function requestedAt({ table, config }: State, { service, now, since }: Job): Millis {
+  const at = groupRow(table, service.id, RUN_NOW_GROUP)?.body.value;
+  if (typeof at !== 'number' || !Number.isSafeInteger(at)) return 0;
+  return at >= since && at <= now + config.tunables.maxClockSkewMs ? at : 0;
+}
+
+/** A tick survives an update that keeps the schedule for this long, since its task may still pull its image. */
+const HANDOVER_MS = 60_000;
+
+/** Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have ended a pause (rule J2). */
+function scheduledSince({ table }: State, service: Service, { expression, zone }: Schedule): Millis {
+  const deployedAt = service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation));
+  const former = previousVersion(table, service.id);
+  const before = former && scheduleOf(former.task);
+  const isKept = before?.expression === expression && before.zone === zone;
+  const scaledAt = hlcWall(groupRow(table, service.id, GROUPS.mode)?.row.hlc ?? 0);
+  const since = isKept ? Math.max(service.createdAt, deployedAt - HANDOVER_MS) : deployedAt;
+  return Math.max(since, scaledAt - HANDOVER_MS, stopChangedAt(table, service.id));
+}

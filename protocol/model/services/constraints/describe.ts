@@ -1,0 +1,45 @@
+/** Returns the facts about a host that constraints can name. */
+
+import { ROLE_LABEL } from '../../../base/formats/labels.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { State } from '../../../base/state.ts';
+import { confirmedLabels } from '../../../membership/verdict/confirmed.ts';
+import { hostBody, hostName, knownHosts, labelsOf } from '../../../membership/verdict/view.ts';
+import { CLONES } from '../options/clone.ts';
+import type { Described } from './parse.ts';
+
+export function describeHost(state: State, host: HostId): Described {
+  const body = hostBody(state, host);
+  const meets = body?.meets ?? [];
+  return {
+    host,
+    name: hostName(state, host),
+    labels: labelsOf(state, host),
+    // A host names its needs at its start, before it knows whether its kernel takes the firewall (rule Q2).
+    meets: body?.noOverlay === undefined ? meets : meets.filter((need) => need !== CLONES),
+    os: body?.os ?? '',
+    arch: body?.arch ?? '',
+    engineLabels: body?.engineLabels ?? {},
+    hasRole: (role) => hasRole(state, host, role),
+  };
+}
+
+/** Swarm's roles of hosts, which services written for it name in their constraints. */
+const ROLES = ['manager', 'worker'];
+
+/**
+ * By default each host has both roles. If any host has the label `role=manager` or `role=worker`, only hosts
+ * with that label have that role. A host demoted by `docker node demote` counts as labelled `worker`, and is
+ * no manager.
+ */
+function hasRole(state: State, host: HostId, role: string): boolean {
+  if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
+  const isLabelled = (one: HostId): boolean => roleIn(labelsOf(state, one)) === role;
+  // Otherwise a worker that calls itself a manager would keep the managers' tasks off all operator hosts (rule S3).
+  const excludesOthers = (one: HostId): boolean =>
+    isLabelled(one) && (role === 'worker' || roleIn(confirmedLabels(state, one)) === role);
+  return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(excludesOthers));
+}
+
+export const roleIn = (labels: Record<string, string>): string | undefined =>
+  (labels[ROLE_LABEL] || labels['role'])?.toLowerCase();

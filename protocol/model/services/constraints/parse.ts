@@ -1,0 +1,112 @@
+/**
+ * Parses Docker's constraint expressions: `node.hostname==x`, `node.labels.disk!=ssd`. Each subject has its own file and a place
+ * in the list below.
+ */
+
+import { NEEDS_LABEL } from '../../../base/formats/labels.ts';
+import type { HostId } from '../../../base/identity.ts';
+import { engineLabel } from './engine-label.ts';
+import { needs } from './needs.ts';
+import { nodeHostname } from './node-hostname.ts';
+import { nodeId } from './node-id.ts';
+import { nodeLabel } from './node-label.ts';
+import { imagePlatforms, nodeArch, nodeOs } from './node-platform.ts';
+import { nodeRole } from './node-role.ts';
+
+/** The facts about a host that expressions can compare. */
+export interface Described {
+  host: HostId;
+  name: string;
+  labels: Record<string, string>;
+  /** features of its version of shoal that services may need (rule D10) */
+  meets: readonly string[];
+  os: string;
+  arch: string;
+  engineLabels: Record<string, string>;
+  /** Swarm's roles: `manager`, `worker` */
+  hasRole(role: string): boolean;
+}
+
+/** The left side of an expression. */
+export interface Subject {
+  /** the subject as operators write it, for error messages; null: only shoal writes it */
+  form: string | null;
+  matches(subject: string): boolean;
+  /** `isWanted`: true for `==`, false for `!=` */
+  value(host: Described, subject: string, wanted: string, isWanted: boolean): string;
+  /** the compared value in words, as something that a host has: `the label disk=ssd` */
+  words(subject: string, value: string): string;
+}
+
+const SUBJECTS: Subject[] = [
+  nodeHostname,
+  nodeId,
+  needs,
+  nodeLabel,
+  nodeRole,
+  nodeOs,
+  nodeArch,
+  imagePlatforms,
+  engineLabel,
+];
+
+export interface Expression {
+  subject: string;
+  operator: '==' | '!=';
+  value: string;
+  read: (host: Described) => string;
+  words: string;
+  /** true if shoal has added the constraint, and no operator */
+  isDerived: boolean;
+}
+
+const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
+/** Lowers the case of a subject, except for the name of a label. */
+const withoutCapitals = (subject: string): string =>
+  subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
+
+/** All but the simplest constraints are stored with this prefix. Hosts of 0.4 compare that form at each deploy (rule D10). */
+const STORED_PREFIX = `node.labels.${NEEDS_LABEL}==`;
+const STORED_AS_IS = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
+
+export const storedConstraint = (text: string): string =>
+  STORED_AS_IS.test(text) ? text : `${STORED_PREFIX}${text}`;
+
+/** The constraint as people write it. */
+export const plainConstraint = (stored: string): string =>
+  stored.startsWith(STORED_PREFIX) && FORM.test(stored.slice(STORED_PREFIX.length))
+    ? stored.slice(STORED_PREFIX.length)
+    : stored;
+
+/** Returns the parsed expression, or one line that says what is wrong and what is allowed. */
+export function parseConstraint(text: string): Expression | { why: string } {
+  const match = FORM.exec(plainConstraint(text));
+  if (!match) return { why: `constraint '${text}' is not SUBJECT==VALUE or SUBJECT!=VALUE` };
+  const [, written = '', operator = '', value = ''] = match;
+  const subject = withoutCapitals(written);
+  const found = findSubject(subject);
+  if (!found) {
+    const forms = SUBJECTS.flatMap((candidate) => candidate.form ?? []).join(', ');
+    return { why: `constraint '${text}': subject '${written}' is not supported, write ${forms}` };
+  }
+  return {
+    subject,
+    operator: operator === '!=' ? '!=' : '==',
+    value,
+    read: (host) => found.value(host, subject, value, operator === '=='),
+    words: found.words(subject, value),
+    isDerived: found.form === null,
+  };
+}
+
+export const isMet = ({ read, value, operator }: Expression, host: Described): boolean =>
+  (read(host).toLowerCase() === value.toLowerCase()) === (operator === '==');
+
+const findSubject = (subject: string): Subject | undefined =>
+  SUBJECTS.find((candidate) => candidate.matches(subject));
+
+/** Returns the host's value of an attribute, such as `node.labels.zone`; undefined if there is no such attribute. */
+export function attributeOf(host: Described, attribute: string): string | undefined {
+  const subject = withoutCapitals(attribute);
+  return findSubject(subject)?.value(host, subject, '', true);
+}

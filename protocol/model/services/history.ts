@@ -1,0 +1,307 @@
+/**
+ * Former versions of a service, that is, of its container settings. The last ten are kept, each in its own
+ * field group. `rollback --to` returns to one of them, and containers of an equal version need no replacement
+ * (rule C23).
+ */
+
+import type { VersionInfo } from '../../base/contract/api.ts';
+import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { isoText, LAST_DATE_MS } from '../../base/time.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { integer, list, object, optional, plain, text } from '../../base/wire/shape.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import {
+  currentGeneration,
+  ENDPOINT_GROUP,
+  type Generation,
+  HOST_PORTS_GROUP,
+  returnedGeneration,
+  TASK_GROUP,
+} from '../../rows/records/generation.ts';
+import { type Return, returnFrom } from '../../rows/records/rollout.ts';
+import { entriesOf, latest, type Table } from '../../rows/records/table.ts';
+import { rowSizeFault } from '../../rows/records/write.ts';
+import { changedAt } from './auto-release.ts';
+import { changesOfMade, type Made } from './changes.ts';
+import { isReadable } from './check.ts';
+import { withNeeds, withoutNeeds } from './needs.ts';
+import { pinnedTask, sharedPortsOf, UPDATE_GROUP } from './parts.ts';
+
+const KEPT = 10;
+const GROUP = 'Former.';
+const GROUPS = Array.from({ length: KEPT }, (_, at) => `${GROUP}${at}`);
+/**
+ * the container settings before the last change, `{ task, hostPorts }`
+ */
+export const PREVIOUS_GROUP = 'Previous';
+
+export const isOfThePast = (group: string): boolean => group === PREVIOUS_GROUP || group.startsWith(GROUP);
+
+const MAX_GENERATIONS = 40;
+/** stands for the author of an automatic rollback */
+const NOBODY = '';
+
+const shape = object({
+  number: integer(1, 2 ** 40),
+  at: integer(0, LAST_DATE_MS),
+  /** name of the host where the operator changed it, or `NOBODY` */
+  by: text(253),
+  /** stamps of the generations that had this version */
+  generations: list(text(80), MAX_GENERATIONS),
+  task: plain,
+  hostPorts: list(plain),
+  shared: optional(list(plain)),
+});
+
+interface Version extends Made {
+  number: number;
+  at: number | null;
+  by: string | null;
+  generations: Generation[];
+  /** why the service has rolled back from this version automatically */
+  failed?: string;
+}
+
+/** Former versions, oldest first. Members may write anything, so unreadable values are skipped. */
+function formerVersions(table: Table, id: string): (Version & { group: string })[] {
+  const found = GROUPS.flatMap((group) => {
+    const value = latest(table, 'service', id, group)?.body.value;
+    if (value === undefined || value === null) return [];
+    try {
+      const { task, hostPorts, shared, ...about } = shape(value, group);
+      const made = readMade(task, hostPorts, shared);
+      return made ? [{ ...about, ...made, group }] : [];
+    } catch {
+      return [];
+    }
+  });
+  return found.sort((a, b) => a.number - b.number || (a.at ?? 0) - (b.at ?? 0));
+}
+
+/** Null if this version cannot read the value. */
+export function readMade(task: unknown, hostPorts: unknown, shared?: unknown): Made | null {
+  const spec = { Name: 'any', TaskTemplate: task, EndpointSpec: { Ports: hostPorts } };
+  const others = { ...spec, EndpointSpec: { Ports: shared } };
+  if (!isReadable(spec)) return null;
+  const made = { task: withoutNeeds(spec.TaskTemplate), hostPorts: spec.EndpointSpec?.Ports ?? [] };
+  return shared && isReadable(others) ? { ...made, shared: sharedPortsOf(others) } : made;
+}
+
+/** Returns the settings that the service's containers are made of now; null while the service is being created. */
+export const madeOf = (table: Table, id: string): Made | null => wantedForms(table, id)[0] ?? null;
+
+export interface GoneBack extends Return {
+  version: Made;
+}
+
+/**
+ * Returns the former version to which a service has rolled back after a failed update; undefined if it has
+ * not rolled back.
+ */
+export function goneBack(table: Table, id: string): GoneBack | undefined {
+  const back = returnFrom(table, id, currentGeneration(table, id), ({ to }) =>
+    mayWorkerReturn(table, id, to),
+  );
+  const version = back && versionOf(table, id, back.to);
+  return version && { ...back, version };
+}
+
+/** True if `to` is the version just before the written one, and the service asks to roll back to it (rule T12). */
+export function mayWorkerReturn(table: Table, id: string, to: Generation): boolean {
+  if (!asksRollback(latest(table, 'service', id, UPDATE_GROUP)?.body.value)) return false;
+  const former = formerVersions(table, id);
+  // An update to a former version goes by RollbackConfig, which never rolls back.
+  const isRollback = writtenForms(table, id).some((form) => former.some((one) => isSameMade(form, one)));
+  return !isRollback && (former.at(-1)?.generations.includes(to) ?? false);
+}
+
+export const asksRollback = (updateConfig: unknown): boolean =>
+  Object(updateConfig).FailureAction === 'rollback';
+
+const versionOf = (table: Table, id: string, generation: Generation): Made | undefined =>
+  formerVersions(table, id).find(({ generations }) => generations.includes(generation));
+
+/** Generations of former versions that are still kept, the latest version last. */
+export const keptGenerations = (table: Table, id: string): Generation[] =>
+  formerVersions(table, id).flatMap(({ generations }) => generations);
+
+/** Returns the generation before which no version is kept; empty while the history has room. */
+export function keptFrom(table: Table, id: string): Generation {
+  const former = formerVersions(table, id);
+  return former.length < KEPT ? '' : (former.flatMap(({ generations }) => generations).sort()[0] ?? '');
+}
+
+function wantedForms(table: Table, id: string): Made[] {
+  const back = goneBack(table, id);
+  return back ? [back.version] : writtenForms(table, id);
+}
+
+/**
+ * Returns the version that operators wrote in two forms: with the digest that was pinned later, and as first
+ * written. Containers of both forms are up to date.
+ */
+function writtenForms(table: Table, id: string): Made[] {
+  const task = latest(table, 'service', id, TASK_GROUP);
+  if (!task) return [];
+  const hostPorts = latest(table, 'service', id, HOST_PORTS_GROUP)?.body.value ?? [];
+  const shared = Object(latest(table, 'service', id, ENDPOINT_GROUP)?.body.value)['Shared'] ?? [];
+  const templates = new Set([pinnedTask(table, id, task), task.body.value]);
+  return [...templates].flatMap((template) => readMade(template, hostPorts, shared) ?? []);
+}
+
+/** Returns a test whether a version equals the wanted one. */
+function isWantedAgain(table: Table, id: string): (version: Made) => boolean {
+  const forms = wantedForms(table, id);
+  return (version) => forms.some((form) => isSameMade(form, version));
+}
+
+/** The version before the last change, from the only group that release 0.1 has stored. */
+export function previousVersion(table: Table, id: string): Made | null {
+  const value = latest(table, 'service', id, PREVIOUS_GROUP)?.body.value;
+  if (typeof value !== 'object' || value === null || !('task' in value) || !('hostPorts' in value))
+    return null;
+  return readMade(value.task, value.hostPorts, Object(value)['shared']);
+}
+
+/** Returns the container settings of each version that a rollback can return to, oldest first. */
+export function keptVersions(table: Table, id: string): Made[] {
+  const previous = previousVersion(table, id);
+  return [...formerVersions(table, id), ...(previous ? [previous] : [])];
+}
+
+/** All versions, oldest first; the last one is the wanted one. */
+export function versionsOf(state: State, id: string): Version[] {
+  const { table } = state;
+  const made = madeOf(table, id);
+  if (!made) return [];
+  const versions: Version[] = formerVersions(table, id);
+  const next = (): number => (versions.at(-1)?.number ?? 0) + 1;
+  const previous = previousVersion(table, id);
+  const isKnown =
+    previous === null ||
+    isWantedAgain(table, id)(previous) ||
+    versions.some((version) => isSameMade(version, previous));
+  if (!isKnown) versions.push({ ...previous, number: next(), at: null, by: null, generations: [] });
+  const rows = [TASK_GROUP, HOST_PORTS_GROUP].flatMap((group) => latest(table, 'service', id, group) ?? []);
+  const [newest] = rows.map(({ row }) => row).sort((a, b) => b.hlc - a.hlc);
+  const about = {
+    number: next(),
+    at: newest ? Math.min(LAST_DATE_MS, changedAt(table, id, newest.hlc)) : null,
+    by: newest ? hostName(state, newest.origin) : null,
+  };
+  const generation = currentGeneration(table, id);
+  const back = goneBack(table, id);
+  const [written] = back ? writtenForms(table, id) : [];
+  if (!back || !written) return [...versions, { ...made, ...about, generations: [generation] }];
+  versions.push({ ...written, ...about, generations: [generation], failed: back.why });
+  const generations = [returnedGeneration(generation)];
+  return [...versions, { ...made, number: next(), at: back.at, by: NOBODY, generations }];
+}
+
+export const isSameMade = (a: Made, b: Made): boolean =>
+  sameValue(a.task, b.task) && sameValue(a.hostPorts, b.hostPorts);
+
+/** True if only `ForceUpdate` differs. That restarts containers but is no new version. */
+export const isOnlyForced = (a: Made, b: Made): boolean =>
+  isSameMade({ ...a, task: { ...a.task, ForceUpdate: 0 } }, { ...b, task: { ...b.task, ForceUpdate: 0 } });
+
+/** The row that will keep the wanted version when another replaces it; null if the version is too large for a row. */
+export function formerRow(state: State, id: string): { group: string; value: unknown } | null {
+  const current = versionsOf(state, id).at(-1);
+  if (!current) return null;
+  const kept = formerVersions(state.table, id);
+  const same = kept.find(isWantedAgain(state.table, id));
+  const free = GROUPS.find((group) => !kept.some((version) => version.group === group));
+  const group = same?.group ?? free ?? kept[0]?.group ?? GROUP;
+  const generations = [...alikeGenerations(state.table, id), ...current.generations].slice(-MAX_GENERATIONS);
+  const value = { ...current, task: withNeeds(current.task), generations };
+  return rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value })
+    ? null
+    : { group, value };
+}
+
+/** Older generations whose containers are made exactly as wanted now. These containers need not be replaced. */
+export const alikeGenerations = (table: Table, id: string): readonly Generation[] =>
+  formerVersions(table, id)
+    .filter(isWantedAgain(table, id))
+    .flatMap(({ generations }) => generations);
+
+/** True if the service returns to a former version. The repeat of a release that has gone back by itself is no rollback. */
+export const isRollback = (
+  table: Table,
+  { id, alike, back }: { id: string; alike: readonly Generation[]; back?: unknown },
+): boolean =>
+  back !== undefined ||
+  (alike.length > 0 &&
+    !formerVersions(table, id).filter(isWantedAgain(table, id)).some(hasGoneBack(table, id)));
+
+const hasGoneBack =
+  (table: Table, id: string) =>
+  ({ generations }: Version): boolean =>
+    entriesOf(table, 'rollout', id).some(({ body }) => generations.includes(body.back?.from ?? ''));
+
+/** The version with this number, for a rollback; null if it is no longer kept. */
+export const versionNumbered = (state: State, id: string, number: number): Made | null =>
+  versionsOf(state, id).find((version) => version.number === number) ?? null;
+
+/** The number under which `historyOf` lists the version of each generation. */
+export function versionNumbers(state: State, id: string): Map<Generation, number> {
+  const versions = versionsOf(state, id);
+  const current = versions.at(-1)?.number ?? 0;
+  const isAgain = isWantedAgain(state.table, id);
+  return new Map(
+    versions.flatMap((version) => {
+      const number = isAgain(version) ? current : version.number;
+      return version.generations.map((generation) => [generation, number] as const);
+    }),
+  );
+}
+
+/** The service's specification with the containers of an earlier generation; null if that version is no longer kept. */
+export function specOf(
+  table: Table,
+  { id, spec }: { id: string; spec: ServiceSpec },
+  generation: Generation,
+): ServiceSpec | null {
+  const made = versionOf(table, id, generation);
+  return made ? withMade(spec, made) : null;
+}
+
+export const withMade = (spec: ServiceSpec, { task, hostPorts, shared }: Made): ServiceSpec => {
+  const isOwn = (port: PortConfig): boolean =>
+    hostPorts.some((one) => one.PublishedPort === port.PublishedPort && one.Protocol === port.Protocol);
+  // Keep the present ports of every host, since they may be newer than this version. Leave out ports that
+  // this version's containers publish themselves.
+  const present = sharedPortsOf(spec).filter((port) => !isOwn(port));
+  const others = present.length > 0 ? present : (shared ?? []);
+  return {
+    ...spec,
+    TaskTemplate: task,
+    EndpointSpec: { ...spec.EndpointSpec, Ports: [...others, ...hostPorts] },
+  };
+};
+
+function builtIdOf({ task }: Made): Pick<VersionInfo, 'builtId'> {
+  const builtId = task.ContainerSpec.Labels?.[BUILT_ID_LABEL];
+  return builtId === undefined ? {} : { builtId };
+}
+
+/** Versions for the API, newest first. If a rollback returned to a version, it is listed once, as the current one. */
+export function historyOf(state: State, id: string): VersionInfo[] {
+  const versions = versionsOf(state, id);
+  const current = versions.at(-1);
+  const isAgain = isWantedAgain(state.table, id);
+  const shown = versions.map((version, at) => ({
+    number: version.number,
+    at: version.at === null ? null : isoText(version.at),
+    by: version.by || null,
+    image: version.task.ContainerSpec.Image,
+    ...builtIdOf(version),
+    changes: at === 0 ? [] : changesOfMade(versions[at - 1]!, version),
+    current: version === current,
+    ...(version.failed !== undefined && { failed: version.failed }),
+  }));
+  return shown.filter((_, at) => versions[at] === current || !isAgain(versions[at]!)).reverse();
+}

@@ -1,0 +1,56 @@
+/**
+ * Keeps the whole specification from before a Docker client changed it. Docker's rollback takes back replicas
+ * and labels too, while the history has only the container settings.
+ */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { type Hlc, hlcWall, stampedAt } from '../../base/time.ts';
+import { entriesOf, latest, type Table } from '../../rows/records/table.ts';
+import { rowSizeFault } from '../../rows/records/write.ts';
+import { isReadable } from './check.ts';
+import { previousVersion, withMade } from './history.ts';
+import { PLATFORMS_GROUP } from './platforms.ts';
+import { GROUPS, type Service } from './read.ts';
+import { RUN_NOW_GROUP } from './schedule.ts';
+import { writeGroup } from './write.ts';
+
+/** Hosts report no events for groups that begin with `Former.`. */
+const GROUP = 'Former.spec';
+
+interface LastEdit {
+  stamp: Hlc;
+  /** the specification that a rollback returns to */
+  before: ServiceSpec | undefined;
+  isRollback: boolean;
+  /** the service has rolled back automatically since this edit */
+  hasFailed: boolean;
+}
+
+/** Describes the last change by an operator, with whatever client. */
+export function lastEdit(table: Table, { id, spec, back, alike, generation }: Service): LastEdit {
+  const rows = entriesOf(table, 'service', id).filter(
+    ({ row }) => ![GROUPS.pin, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(row.group),
+  );
+  const stamp = Math.max(...rows.map(({ row }) => row.hlc));
+  if (back && back.at >= hlcWall(stamp))
+    return { stamp, before: undefined, isRollback: true, hasFailed: true };
+  const entry = latest(table, 'service', id, GROUP);
+  const isFormerAgain = alike.length > 0 && stampedAt(generation) === stamp;
+  const { before, isRollback = isFormerAgain } = Object(entry?.row.hlc === stamp && entry.body.value);
+  const made = previousVersion(table, id);
+  const known = isReadable(before) ? before : made ? withMade(spec, made) : undefined;
+  return { stamp, before: known, isRollback: isRollback === true, hasFailed: false };
+}
+
+/** A specification that is too large for one row is left out. A rollback then takes back the containers alone. */
+export function writeEdit(
+  state: State,
+  id: string,
+  before: ServiceSpec | undefined,
+  isRollback: boolean,
+): void {
+  const value = { before: before ?? null, isRollback };
+  const misfit = rowSizeFault(state.config.tunables, GROUP, { writes: Number.MAX_SAFE_INTEGER, value });
+  writeGroup(state, id, GROUP, misfit ? { isRollback } : value);
+}

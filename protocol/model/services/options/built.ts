@@ -1,0 +1,19 @@
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
+import { text } from '../../../base/wire/shape.ts';
+import type { Option } from './option.ts';
+
+/**
+ * Marks an image that an operator has built and that is in no registry, so hosts get it from each other. The
+ * value is the image id on the host that built it.
+ */
+export const built: Option<string> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${BUILT_ID_LABEL}`,
+  check: text(100),
+  toDocker: () => ({}),
+  needs: 'build',
+  reach: 'mesh',
+};
+
+export const isBuilt = ({ TaskTemplate }: ServiceSpec): boolean =>
+  TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL] !== undefined;

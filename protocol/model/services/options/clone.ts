@@ -1,0 +1,20 @@
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { CLONE_LABEL } from '../../../base/formats/labels.ts';
+import { text } from '../../../base/wire/shape.ts';
+import type { Option } from './option.ts';
+
+/** Need of the tasks of a clone. Only the firewall of the overlay network cuts them off, so hosts without it do not meet it (rule Q2). */
+export const CLONES = 'clones';
+
+/** This option adds nothing here: `network/overlay/address.ts` marks the container, together with its address. */
+export const clone: Option<string> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${CLONE_LABEL}`,
+  check: text(100),
+  toDocker: () => ({}),
+  needs: CLONES,
+  reach: 'mesh',
+};
+
+/** Returns the stack that the service was cloned from; undefined if it is no clone. */
+export const cloneOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>
+  TaskTemplate.ContainerSpec.Labels?.[CLONE_LABEL];

@@ -1,0 +1,37 @@
+import type { ContainerOptions } from '../../../base/engine.ts';
+
+/** The fields of Docker's HostConfig that can conflict with other options. */
+interface Values {
+  NanoCpus?: number;
+  CpuQuota?: number;
+  CpuPeriod?: number;
+  Memory?: number;
+  MemorySwap?: number;
+  UTSMode?: string;
+}
+
+/**
+ * Combinations of values that Docker refuses. Docker itself would report them only once a host starts the
+ * task.
+ */
+const CONFLICTS: {
+  why: string;
+  isIn(options: ContainerOptions, host: Values): boolean;
+}[] = [
+  {
+    why: 'a limit of CPUs (cpus) and CpuQuota or CpuPeriod exclude each other: keep one',
+    isIn: (_, { NanoCpus, CpuQuota, CpuPeriod }) => Boolean(NanoCpus && (CpuQuota || CpuPeriod)),
+  },
+  {
+    why: 'MemorySwap (memswap_limit) is memory and swap together, so it cannot be less than the limit of memory',
+    isIn: (_, { Memory = 0, MemorySwap = 0 }) => MemorySwap > 0 && Memory > MemorySwap,
+  },
+  {
+    why: "a host name and the host's own (uts: host) exclude each other: keep one",
+    isIn: ({ Hostname }, { UTSMode }) => UTSMode === 'host' && Boolean(Hostname),
+  },
+];
+
+/** Returns one line about options that exclude each other, or null. */
+export const conflictIn = (options: ContainerOptions): string | null =>
+  CONFLICTS.find(({ isIn }) => isIn(options, (options.HostConfig ?? {}) as Values))?.why ?? null;

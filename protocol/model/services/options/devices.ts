@@ -1,0 +1,11 @@
+import { list, matching, object, text } from '../../../base/wire/shape.ts';
+import { created } from './created.ts';
+
+const permissions = matching(3, /^[rwm]+$/, 'letters of rwm');
+
+export const devices = created(
+  'HostConfig.Devices',
+  list(object({ PathOnHost: text(4_096), PathInContainer: text(4_096), CgroupPermissions: permissions })),
+  'devices',
+  { requirements: (all) => all.map(({ PathOnHost }) => `path:${PathOnHost}` as const) },
+);

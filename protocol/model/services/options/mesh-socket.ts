@@ -1,0 +1,50 @@
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../base/formats/labels.ts';
+import { isSocketPath } from '../../../base/formats/socket.ts';
+import { oneOf } from '../../../base/wire/shape.ts';
+import type { Mount } from './mounts.ts';
+import type { Option } from './option.ts';
+
+/**
+ * The container gets the mesh's socket where it mounts Docker's. Each deploy writes this label, so a service that was stored without it
+ * keeps the engine's socket (rule A1).
+ */
+export const meshSocket: Option<'true' | 'read-only'> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${MESH_SOCKET_LABEL}`,
+  check: oneOf('true', 'read-only'),
+  toDocker: () => ({}),
+  needs: 'mesh_socket',
+};
+
+/**
+ * The socket only reads (rule A3). `shoal.mesh-socket` repeats the value: agents that do not know this label refuse that one, and so
+ * cannot store the service without its need.
+ */
+export const readOnlySocket: Option<'read-only'> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_LABEL}`,
+  check: oneOf('read-only'),
+  toDocker: () => ({}),
+  needs: 'read_only_socket',
+};
+
+export const asksReadOnly = (labels: Record<string, string> | undefined): boolean =>
+  labels?.[SOCKET_LABEL] !== undefined;
+
+export function mountsOf(spec: ServiceSpec): Mount[] {
+  // Nothing has checked the mounts of a specification from a backup.
+  const given: unknown = Object(spec.TaskTemplate.ContainerSpec)['Mounts'];
+  return Array.isArray(given) ? given.filter((mount) => typeof mount === 'object' && mount !== null) : [];
+}
+
+export const isDockerSocket = (mount: Mount): boolean => mount.Type === 'bind' && isSocketPath(mount.Source);
+
+/** Sets or removes the label in a checked specification. */
+export function withMeshSocket(spec: ServiceSpec): ServiceSpec {
+  const container = spec.TaskTemplate.ContainerSpec;
+  const { [MESH_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
+  const isWanted = mountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
+  const wanted = isWanted ? (others[SOCKET_LABEL] ?? 'true') : undefined;
+  if (wanted === held) return spec;
+  const Labels = wanted === undefined ? others : { ...others, [MESH_SOCKET_LABEL]: wanted };
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Labels } } };
+}

@@ -1,0 +1,220 @@
+import type { TaskTemplate } from '../../../base/contract/spec.ts';
+import type { Requirement, VolumePlan } from '../../../base/engine.ts';
+import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../../base/formats/folder.ts';
+import { VOLUME_NAME } from '../../../base/formats/spec.ts';
+import { hasTemplate, withSlot } from '../../../base/formats/templates.ts';
+import {
+  type Check,
+  dictionary,
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  only,
+  optional,
+  plain,
+  readStored,
+  ShapeError,
+  text,
+} from '../../../base/wire/shape.ts';
+import { isVolumeName } from '../../../rows/records/volume.ts';
+import type { Option } from './option.ts';
+
+interface VolumeMount {
+  Type: 'volume';
+  /** empty: the engine makes a volume for each container, which ends with it */
+  Source: string;
+  Target: string;
+  ReadOnly?: boolean | undefined;
+  VolumeOptions?: VolumeOptions | undefined;
+}
+
+interface VolumeOptions {
+  NoCopy?: boolean | undefined;
+  /** subdirectory to mount instead of the whole volume */
+  Subpath?: string | undefined;
+  Labels?: Record<string, string> | undefined;
+  DriverConfig?: VolumeDriver | undefined;
+}
+
+/** Driver of Docker, `local` by default, and its options. */
+interface VolumeDriver {
+  Name?: string | undefined;
+  Options?: Record<string, string> | undefined;
+}
+
+/** One bind mount. */
+interface BindMount {
+  Type: 'bind';
+  Source: string;
+  Target: string;
+  ReadOnly?: boolean | undefined;
+  BindOptions?: { Propagation?: Propagation | undefined } | undefined;
+}
+
+/** One tmpfs mount. */
+interface MemoryMount {
+  Type: 'tmpfs';
+  Target: string;
+  TmpfsOptions?: TmpfsOptions | undefined;
+}
+
+interface TmpfsOptions {
+  SizeBytes?: number | undefined;
+  Mode?: number | undefined;
+  /** such as `[['noexec'], ['uid', '1000']]` */
+  Options?: string[][] | undefined;
+}
+
+export type Mount = VolumeMount | BindMount | MemoryMount;
+
+type Propagation = (typeof PROPAGATIONS)[number];
+
+const name: Check<string> = (value, path) => {
+  const read = text(100)(value ?? '', path);
+  if (read === '' || VOLUME_NAME.test(withSlot(read, '1'))) return read;
+  throw new ShapeError(`${path}: expected the name of a volume: letters, digits, '_', '.' or '-'`);
+};
+
+const folder = only(text(4_096), (read) => read.startsWith('/'), 'a path that begins with /');
+
+const source: Check<string> = (value, path) => {
+  const read = cleanPath(folder(value, path));
+  if (isVolumeName(read)) return read;
+  throw new ShapeError(`${path}: expected a shorter path, without control characters`);
+};
+
+/** The engine refuses a path that leaves the volume, but only once the task starts. */
+const subpath = only(
+  text(4_096),
+  (read) => !read.startsWith('/') && !read.split('/').includes('..'),
+  'a folder in the volume, such as data/db',
+);
+
+/** Options are joined by commas for the engine. */
+const word = only(text(100), (read) => !read.includes(','), 'text without a comma');
+
+const KINDS: { [K in Mount['Type']]: Check<Extract<Mount, { Type: K }>> } = {
+  volume: object({
+    Type: oneOf('volume'),
+    Source: name,
+    Target: folder,
+    ReadOnly: optional(flag),
+    VolumeOptions: optional(
+      object({
+        NoCopy: optional(flag),
+        Subpath: optional(subpath),
+        Labels: optional(dictionary(text(4_096))),
+        DriverConfig: optional(
+          object({ Name: optional(text(200)), Options: optional(dictionary(text(4_096), 100)) }),
+        ),
+      }),
+    ),
+  }),
+  bind: object({
+    Type: oneOf('bind'),
+    Source: source,
+    Target: folder,
+    ReadOnly: optional(flag),
+    BindOptions: optional(object({ Propagation: optional(oneOf(...PROPAGATIONS)) })),
+  }),
+  tmpfs: object({
+    Type: oneOf('tmpfs'),
+    Target: folder,
+    TmpfsOptions: optional(
+      object({
+        SizeBytes: optional(integer()),
+        Mode: optional(integer(0, 0o7777)),
+        Options: optional(list(list(word, 2), 50)),
+      }),
+    ),
+  }),
+};
+
+export const isAnonymous = (mount: Partial<Mount> | null): boolean =>
+  mount?.Type === 'volume' && !mount.Source;
+
+export const hasAnonymousVolumes = ({ ContainerSpec: { Mounts } }: TaskTemplate): boolean =>
+  Array.isArray(Mounts) && Mounts.some(isAnonymous);
+
+const mount: Check<Mount> = (value, path) => {
+  const read = KINDS[oneOf('volume', 'bind', 'tmpfs')(plain(value, path)['Type'], `${path}.Type`)](
+    value,
+    path,
+  );
+  if (read.Type === 'volume' && isAnonymous(read) && (read.ReadOnly || read.VolumeOptions?.Subpath))
+    throw new ShapeError(`${path}.Source: expected a name, since a new volume has nothing to read`);
+  return read;
+};
+
+const tmpfsText = ({ SizeBytes, Mode, Options = [] }: TmpfsOptions): string =>
+  [
+    ...(SizeBytes ? [`size=${SizeBytes}`] : []),
+    ...(Mode ? [`mode=${Mode.toString(8)}`] : []),
+    ...Options.map((words) => words.join('=')),
+  ].join(',');
+
+/** Driver and options of the volume that is mounted; undefined: it is a plain folder of the engine. */
+export function driverOf(mount: Mount): VolumePlan['made'] {
+  const { Name, Options = {} } = (mount.Type === 'volume' && mount.VolumeOptions?.DriverConfig) || {};
+  const driver = Name || 'local';
+  return driver === 'local' && Object.keys(Options).length === 0 ? undefined : { driver, options: Options };
+}
+
+/** The folder of the host that a volume is made of: `type: none, o: bind, device: /srv/data`. */
+export function deviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER): string | undefined {
+  const { o = '', device = '' } = options;
+  const isBind = driver === 'local' && o.split(',').some((word) => word === 'bind' || word === 'rbind');
+  return isBind && device.startsWith('/') ? cleanPath(device) : undefined;
+}
+
+/** The file or folder of the host that a mount leads to: the source of a bind mount, or the `device` of a volume. */
+export const folderOf = (mount: Mount): string | undefined =>
+  mount.Type === 'bind' ? mount.Source : deviceOf(driverOf(mount));
+
+export const allMountsIn = ({ ContainerSpec }: TaskTemplate): Mount[] =>
+  readStored(mounts.check, ContainerSpec['Mounts'], mounts.key) ?? [];
+
+/** True if every host reaches the same files, since a file server or a plugin has them. */
+export const isRemote = (made: VolumePlan['made']): boolean =>
+  made !== undefined && isOnServer(made.driver, made.options['type']);
+
+/** Lists paths that must already exist on the host: read-only bind mounts, system paths, and the `device` of a volume. */
+const pathsNeededBy = (mount: Mount): string[] => {
+  if (mount.Type === 'bind')
+    return (mount.ReadOnly || isSystemPath(mount.Source)) && !hasTemplate(mount.Source) ? [mount.Source] : [];
+  return [deviceOf(driverOf(mount)) ?? []].flat();
+};
+
+const NO_DRIVER = { driver: 'local', options: {} };
+
+/** The agent has made a named volume, with its driver and labels, before the container is created. */
+const withoutDriver = (mount: Mount): Mount => {
+  if (mount.Type !== 'volume' || !mount.VolumeOptions || isAnonymous(mount)) return mount;
+  const { VolumeOptions, ...rest } = mount;
+  const { NoCopy, Subpath } = VolumeOptions;
+  const kept = { ...(NoCopy !== undefined && { NoCopy }), ...(Subpath && { Subpath }) };
+  return Object.keys(kept).length > 0 ? { ...rest, VolumeOptions: kept } : rest;
+};
+
+export const mounts: Option<Mount[]> = {
+  key: 'TaskTemplate.ContainerSpec.Mounts',
+  check: list(mount),
+  toDocker: (given) => {
+    const Mounts = given.filter(({ Type }) => Type !== 'tmpfs').map(withoutDriver);
+    // Older engines take options such as `uid` only here, not in `Mounts`.
+    const Tmpfs = given.flatMap((one) =>
+      one.Type === 'tmpfs' ? [[one.Target, tmpfsText(one.TmpfsOptions ?? {})]] : [],
+    );
+    return {
+      HostConfig: {
+        ...(Mounts.length > 0 && { Mounts }),
+        ...(Tmpfs.length > 0 && { Tmpfs: Object.fromEntries(Tmpfs) }),
+      },
+    };
+  },
+  needs: 'volumes',
+  requirements: (given) => given.flatMap(pathsNeededBy).map((path): Requirement => `path:${path}`),
+  reach: 'named',
+};

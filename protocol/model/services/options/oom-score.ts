@@ -1,0 +1,10 @@
+import { integer } from '../../../base/wire/shape.ts';
+import type { Option } from './option.ts';
+
+export const oomScore: Option<number> = {
+  key: 'TaskTemplate.ContainerSpec.OomScoreAdj',
+  check: integer(-1_000, 1_000),
+  toDocker: (OomScoreAdj) => ({ HostConfig: { OomScoreAdj } }),
+  needs: 'oom_score_adj',
+  reach: { of: (score) => (score < 0 ? 'mesh' : 'stack') },
+};

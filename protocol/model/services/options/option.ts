@@ -1,0 +1,24 @@
+import type { ContainerOptions, Requirement } from '../../../base/engine.ts';
+import type { Check } from '../../../base/wire/shape.ts';
+
+/** The reach of a setting. A deployer may change a `stack` setting, must leave a `mesh` setting as it is, and may not change a service with a `host` setting (rule A7). */
+export type Reach = 'stack' | 'mesh' | 'host';
+
+/** A key of the specification that shoal passes to the engine. */
+export interface Option<T> {
+  /** path of the key in Docker's ServiceSpec */
+  key: string;
+  /** refuses wrong values, and drops keys of objects that `toDocker` does not read */
+  check: Check<T>;
+  /** returns the part of Docker's container-create body that this value stands for */
+  toDocker(value: T): ContainerOptions;
+  /**
+   * Name of the option in the constraint that a service with it is stored with (`../needs.ts`). A new option that hosts of the
+   * previous release would ignore needs one, which keeps its tasks away from them.
+   */
+  needs?: string;
+  /** host requirements for this value; a host that does not meet them does not bid */
+  requirements?(value: T): Requirement[];
+  /** Absent: `host`. `named`: `protocol/control/users/` judges the things that the value names. */
+  reach?: Reach | 'named' | { of(value: T): Reach };
+}

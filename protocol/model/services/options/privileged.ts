@@ -1,0 +1,11 @@
+import { PRIVILEGED_LABEL } from '../../../base/formats/labels.ts';
+import { oneOf } from '../../../base/wire/shape.ts';
+import type { Option } from './option.ts';
+
+export const privileged: Option<'true' | 'false'> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${PRIVILEGED_LABEL}`,
+  check: oneOf('true', 'false'),
+  toDocker: (value) => ({ HostConfig: { Privileged: value === 'true' } }),
+  needs: 'privileged',
+  reach: { of: (value) => (value === 'false' ? 'stack' : 'host') },
+};

@@ -1,0 +1,48 @@
+import { fromBase64url } from '../../../base/wire/base64url.ts';
+import { flag, object, oneOf, only, optional, text } from '../../../base/wire/shape.ts';
+import type { Option } from './option.ts';
+
+interface Privileges {
+  NoNewPrivileges?: boolean | undefined;
+  SELinuxContext?: { Disable?: boolean | undefined } | undefined;
+  /** `Profile`: only for `custom`, JSON in base64 */
+  Seccomp?:
+    | { Mode?: 'default' | 'unconfined' | 'custom' | undefined; Profile?: string | undefined }
+    | undefined;
+  AppArmor?: { Mode?: 'default' | 'disabled' | undefined } | undefined;
+}
+
+/** Decodes a profile, in which non-ASCII characters are escaped; undefined if the text is not base64. */
+const textOf = (base64 = ''): string | undefined => {
+  const bytes = fromBase64url(base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, ''));
+  return bytes && Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
+};
+
+const profile = only(text(60_000), (read) => textOf(read)?.startsWith('{'), 'a profile as JSON in base64');
+
+export const NO_NEW_PRIVILEGES = /^no-new-privileges(?:[=:](?:true|false))?$/;
+
+const securityOptions = ({ NoNewPrivileges, SELinuxContext, Seccomp, AppArmor }: Privileges): string[] => [
+  ...(NoNewPrivileges ? ['no-new-privileges=true'] : []),
+  ...(SELinuxContext?.Disable ? ['label=disable'] : []),
+  ...(Seccomp?.Mode === 'unconfined' ? ['seccomp=unconfined'] : []),
+  ...(Seccomp?.Mode === 'custom' ? [`seccomp=${textOf(Seccomp.Profile) ?? ''}`] : []),
+  ...(AppArmor?.Mode === 'disabled' ? ['apparmor=unconfined'] : []),
+];
+
+export const privileges: Option<Privileges> = {
+  key: 'TaskTemplate.ContainerSpec.Privileges',
+  check: object({
+    NoNewPrivileges: optional(flag),
+    SELinuxContext: optional(object({ Disable: optional(flag) })),
+    Seccomp: optional(
+      object({ Mode: optional(oneOf('default', 'unconfined', 'custom')), Profile: optional(profile) }),
+    ),
+    AppArmor: optional(object({ Mode: optional(oneOf('default', 'disabled')) })),
+  }),
+  toDocker: (value) => ({ HostConfig: { SecurityOpt: securityOptions(value) } }),
+  needs: 'security_opt',
+  reach: {
+    of: (value) => (securityOptions(value).every((one) => NO_NEW_PRIVILEGES.test(one)) ? 'stack' : 'host'),
+  },
+};

@@ -1,0 +1,57 @@
+/** Reads single parts of a service's specification and rows. */
+
+import type { PortConfig, ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
+import { stampText } from '../../base/time.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import type { ServiceBody } from '../../rows/records/service.ts';
+import { latest, type Table } from '../../rows/records/table.ts';
+
+export const PIN_GROUP = 'Pin';
+
+/** The task template, with the image's digest if that was found after the template was written. */
+export function pinnedTask(table: Table, id: string, task: Entry<ServiceBody>): unknown {
+  const pin = latest(table, 'service', id, PIN_GROUP)?.body.value;
+  const template = task.body.value;
+  if (!isObject(pin) || pin['of'] !== stampOf(task) || !isObject(template)) return template;
+  const container = template['ContainerSpec'];
+  return isObject(container)
+    ? { ...template, ContainerSpec: { ...container, Image: pin['image'] } }
+    : template;
+}
+
+export const stampOf = ({ row }: Entry<ServiceBody>): string => stampText(row.hlc, row.origin);
+
+export const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+type Moded = Pick<ServiceSpec, 'Mode'>;
+
+/** Clients may send null for the modes that a service does not have. */
+export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
+/** Tasks of a job run to their end, and start again only after a failure. */
+export const isJob = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
+
+export const modeOf = (spec: Moded) =>
+  `${isGlobal(spec) ? 'global' : 'replicated'}${isJob(spec) ? '-job' : ''}` as const;
+
+export function replicasOf({ Mode }: Moded): number {
+  const job = Mode?.ReplicatedJob;
+  return job ? (job.TotalCompletions ?? job.MaxConcurrent ?? 1) : (Mode?.Replicated?.Replicas ?? 1);
+}
+
+/** The number of tasks that may run at a time. */
+export const concurrencyOf = ({ Mode }: Moded): number =>
+  Mode?.ReplicatedJob ? Math.max(1, Mode.ReplicatedJob.MaxConcurrent ?? 1) : Number.POSITIVE_INFINITY;
+
+/** The mode of the service with another number of tasks. */
+export const scaledTo = ({ Mode }: Moded, tasks: number): ServiceMode =>
+  Mode?.ReplicatedJob
+    ? { ReplicatedJob: { ...Mode.ReplicatedJob, TotalCompletions: tasks } }
+    : { Replicated: { Replicas: tasks } };
+export const portsOf = (spec: ServiceSpec): PortConfig[] => spec.EndpointSpec?.Ports ?? [];
+
+/** Ports that are open on every host, whatever host the tasks run on. */
+export const sharedPortsOf = (spec: Pick<ServiceSpec, 'EndpointSpec'>): PortConfig[] =>
+  (spec.EndpointSpec?.Ports ?? []).filter((port) => port.PublishMode !== 'host');
+
+export const UPDATE_GROUP = 'UpdateConfig';

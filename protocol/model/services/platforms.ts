@@ -1,0 +1,36 @@
+/**
+ * The platforms of a service's images (rule N23). They have a field group of their own, so storing them replaces no container.
+ * The group lists the images of former versions too, for rollbacks.
+ */
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { list, object, readStored, text } from '../../base/wire/shape.ts';
+import { latest, type Table } from '../../rows/records/table.ts';
+import { platformConstraint } from './constraints/node-platform.ts';
+import { containerOptions } from './options/index.ts';
+
+export const PLATFORMS_GROUP = 'Platforms';
+/** The versions of a history, the present one, and one that waits. */
+export const MAX_IMAGES = 12;
+export const MAX_PLATFORMS = 20;
+
+/** No platforms: the image rules out no host. */
+interface ImagePlatforms {
+  image: string;
+  platforms: string[];
+}
+
+const shape = list(object({ image: text(500), platforms: list(text(40), MAX_PLATFORMS) }), MAX_IMAGES);
+
+/** The latest image comes first. */
+export function storedPlatforms(table: Table, id: string): ImagePlatforms[] {
+  const value = latest(table, 'service', id, PLATFORMS_GROUP)?.body.value;
+  return (value ? readStored(shape, value, PLATFORMS_GROUP) : undefined) ?? [];
+}
+
+/** The constraint that keeps the tasks on hosts which run their image. With `platform` a host may emulate it, and judges that itself. */
+export function platformConstraints(table: Table, id: string, spec: ServiceSpec): string[] {
+  const { Image } = spec.TaskTemplate.ContainerSpec;
+  const platforms = storedPlatforms(table, id).find(({ image }) => image === Image)?.platforms ?? [];
+  if (platforms.length === 0 || containerOptions(spec).platform !== undefined) return [];
+  return [platformConstraint(platforms)];
+}

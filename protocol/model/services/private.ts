@@ -1,0 +1,44 @@
+/** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that such a host serves none (rule E17). */
+
+import { DOMAINS_LABEL, EXPOSED_LABEL, LOCK_LABEL } from '../../base/formats/labels.ts';
+import { labelGroup } from '../../rows/records/label.ts';
+import { latest, type Table } from '../../rows/records/table.ts';
+
+type Labels = Readonly<Record<string, string>>;
+
+const GROUPS = {
+  [LOCK_LABEL]: 'Access',
+  [DOMAINS_LABEL]: 'PrivateDomains',
+  [EXPOSED_LABEL]: 'PrivateExposed',
+};
+
+const textIn = (table: Table, id: string, group: string): string | undefined => {
+  const value = latest(table, 'service', id, group)?.body.value;
+  return typeof value === 'string' ? value : undefined;
+};
+
+/** Returns the stamp of the last change of the rule, or of its routes. */
+export const lockStamp = (table: Table, id: string): number =>
+  Math.max(...Object.values(GROUPS).map((group) => latest(table, 'service', id, group)?.row.hlc ?? 0));
+
+export const isPrivateGroup = (group: string): boolean => Object.values(GROUPS).includes(group);
+
+/** The routes count only with their rule, whichever row arrives first. */
+export function privateLabels(table: Table, id: string): Labels {
+  if (textIn(table, id, GROUPS[LOCK_LABEL]) === undefined) return {};
+  const all = Object.entries(GROUPS).map(([label, group]) => [label, textIn(table, id, group)]);
+  return Object.fromEntries(all.filter(([, text]) => text !== undefined));
+}
+
+/** Returns the field group of each label, with its value. */
+export function labelGroups(labels: Labels): [group: string, value: string | undefined][] {
+  const isPrivate = (key: string): boolean => LOCK_LABEL in labels && Object.hasOwn(GROUPS, key);
+  return [
+    ...Object.entries(GROUPS).map(([key, group]) => [group, isPrivate(key) ? labels[key] : undefined]),
+    ...Object.entries(labels).flatMap(([key, value]) => (isPrivate(key) ? [] : [[labelGroup(key), value]])),
+  ] as [string, string | undefined][];
+}
+
+/** True if a label of the service would give such a host a route. */
+export const hasOpenLabels = (table: Table, id: string): boolean =>
+  [DOMAINS_LABEL, EXPOSED_LABEL].some((label) => textIn(table, id, labelGroup(label)));

@@ -1,0 +1,28 @@
+/** Gives other folders the rows of a service. They do not name the stored kind, which objects have too (rule O1). */
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import { isOverwritten } from '../../rows/records/overwritten.ts';
+import type { Row } from '../../rows/records/row.ts';
+import type { ServiceBody } from '../../rows/records/service.ts';
+import { entriesOf, entryOf, idsOf, latest, type Table } from '../../rows/records/table.ts';
+
+type Group = Entry<ServiceBody>;
+
+/** True for the rows of services and of objects. */
+export const isServiceRow = ({ kind }: Pick<Row, 'kind'>): boolean => kind === 'service';
+
+export const serviceRows = (table: Table, id: string): readonly Group[] => entriesOf(table, 'service', id);
+
+/** Returns the newest row of a field group. */
+export const groupRow = (table: Table, id: string, group: string): Group | undefined =>
+  latest(table, 'service', id, group);
+
+export const groupRowBy = (table: Table, id: string, group: string, origin: HostId): Group | undefined =>
+  entryOf(table, 'service', id, group, origin);
+
+export const isServiceOverwritten = (state: State, id: string, groups: string[]): boolean =>
+  isOverwritten(state, 'service', id, groups);
+
+/** True once any service or object was stored, even if it has been removed since. */
+export const hasServiceRows = (table: Table): boolean => idsOf(table, 'service').length > 0;

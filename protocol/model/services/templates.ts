@@ -1,0 +1,29 @@
+/** The texts of a service that may have templates: variables, the host name, labels of containers, and mounts. */
+import type { TaskTemplate } from '../../base/contract/spec.ts';
+import { hasTemplate, mountFault, templateFault } from '../../base/formats/templates.ts';
+import { isObject } from './parts.ts';
+
+const mountsIn = ({ ContainerSpec }: TaskTemplate): Record<string, unknown>[] => {
+  const mounts = ContainerSpec['Mounts'];
+  return Array.isArray(mounts) ? mounts.filter(isObject) : [];
+};
+
+const textsOf = (task: TaskTemplate): string[] => {
+  const { Env, Hostname, Labels } = task.ContainerSpec;
+  // A member may have stored any value as the hostname.
+  const name = typeof Hostname === 'string' ? Hostname : '';
+  return [...(Env ?? []), name, ...Object.values(Labels ?? {}), ...textsIn(task, 'Target')];
+};
+
+const textsIn = (task: TaskTemplate, key: 'Source' | 'Target'): string[] =>
+  mountsIn(task).flatMap((mount) => (typeof mount[key] === 'string' ? mount[key] : []));
+
+export const usesTemplates = (task: TaskTemplate): boolean =>
+  [...textsOf(task), ...textsIn(task, 'Source')].some(hasTemplate);
+
+/** Returns one line about the first template that no host could fill in, or null. */
+export const wrongTemplate = (task: TaskTemplate): string | null =>
+  [
+    ...textsOf(task).map(templateFault),
+    ...textsIn(task, 'Source').map((source) => templateFault(source) ?? mountFault(source)),
+  ].find((fault) => fault !== undefined) ?? null;

@@ -1,0 +1,94 @@
+/** Reads how a service is to be updated: Docker's UpdateConfig, or RollbackConfig during a rollback. */
+
+import type { Tunables } from '../../base/config.ts';
+import { fromNanos, type Millis } from '../../base/time.ts';
+import {
+  type Check,
+  integer,
+  object,
+  oneOf,
+  optional,
+  readStored,
+  ShapeError,
+} from '../../base/wire/shape.ts';
+import { isJob } from './parts.ts';
+import type { Service } from './read.ts';
+
+const share: Check<number> = (value, path) => {
+  if (typeof value === 'number' && value >= 0 && value <= 1) return value;
+  throw new ShapeError(`${path}: expected a share from 0 to 1`);
+};
+
+/** Times are in nanoseconds, as everywhere in Docker's API. */
+const common = {
+  Parallelism: optional(integer()),
+  Delay: optional(integer()),
+  Monitor: optional(integer()),
+  MaxFailureRatio: optional(share),
+  Order: optional(oneOf('stop-first', 'start-first')),
+};
+export const updateConfig = object({
+  ...common,
+  FailureAction: optional(oneOf('pause', 'continue', 'rollback')),
+});
+export const rollbackConfig = object({ ...common, FailureAction: optional(oneOf('pause', 'continue')) });
+
+export interface UpdatePolicy {
+  /** most tasks that are replaced at a time */
+  parallelism: number;
+  /** pause after each task */
+  delayMs: Millis;
+  /** how long new tasks are watched; undefined: as long as by default */
+  monitorMs: Millis | undefined;
+  /** `wait`: the update goes on once the task is healthy after all */
+  onFailure: 'wait' | 'pause' | 'continue' | 'rollback';
+  /** share of the tasks that may fail before the failure action applies */
+  maxFailureRatio: number;
+  /** the old task ends before the new one starts */
+  isStopFirst: boolean;
+}
+
+/** The policy of services that have no update settings (rule P8). */
+const DEFAULT: UpdatePolicy = {
+  parallelism: 1,
+  delayMs: 0,
+  monitorMs: undefined,
+  onFailure: 'wait',
+  maxFailureRatio: 0,
+  isStopFirst: false,
+};
+
+/** An update to a former version is a rollback, whether an operator or a failed update caused it. */
+export const configGroupOf = ({ alike }: Pick<Service, 'alike'>): 'UpdateConfig' | 'RollbackConfig' =>
+  alike.length > 0 ? 'RollbackConfig' : 'UpdateConfig';
+
+export function updatePolicyOf(service: Pick<Service, 'spec' | 'alike'>): UpdatePolicy {
+  const given = service.spec[configGroupOf(service)];
+  const config = given && readStored(updateConfig, given, '');
+  // Two versions of a job would do the same work at once.
+  const isStopFirst = config?.Order === 'stop-first' || isJob(service.spec);
+  if (!config || Object.values(config).every((value) => value === undefined))
+    return { ...DEFAULT, isStopFirst };
+  // Docker's defaults apply to services that have any update setting.
+  const { Parallelism = 1, Delay = 0, Monitor, FailureAction = 'pause', MaxFailureRatio = 0 } = config;
+  return {
+    parallelism: Parallelism || Number.POSITIVE_INFINITY,
+    delayMs: fromNanos(Delay),
+    monitorMs: Monitor ? fromNanos(Monitor) : undefined,
+    onFailure: FailureAction,
+    maxFailureRatio: MaxFailureRatio,
+    isStopFirst,
+  };
+}
+
+export interface WatchTimes {
+  /** the first new task of an update is watched this long after it has become healthy */
+  firstMs: Millis;
+  /** the same for every later one, and for the tasks of a first deploy */
+  laterMs: Millis;
+}
+
+export function watchTimesOf(service: Service, { firstTaskMs, laterTaskMs }: Tunables): WatchTimes {
+  const asked = service.monitorMs ?? updatePolicyOf(service).monitorMs;
+  return { firstMs: asked ?? firstTaskMs, laterMs: asked ?? laterTaskMs };
+}

@@ -1,0 +1,58 @@
+/** Writes single rows of services and of objects. A service's specification is written by `change/apply.ts`. */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { hlcTick, stampText } from '../../base/time.ts';
+import { REMOVED } from '../../rows/records/service.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { writeAt } from '../../rows/records/write.ts';
+import { withNeeds } from './needs.ts';
+import { labelGroups } from './private.ts';
+import { GROUPS, hostPortsOf, otherKeysOf, sharedPortsOf } from './read.ts';
+
+/** Call this once before the writes of a command: they all share one stamp. */
+export function beginCommand(state: State): void {
+  state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
+}
+
+/** Returns the id for a new service or object: the stamp of its creation (rule R3). */
+export function newId(state: State): string {
+  state.meta.hlc += 1;
+  return stampText(state.meta.hlc, state.self);
+}
+
+/** Undefined removes a label. */
+export function withLabels(spec: ServiceSpec, changes: Record<string, string | undefined>): ServiceSpec {
+  const all = Object.entries({ ...spec.Labels, ...changes }).filter(([, value]) => value !== undefined);
+  return { ...spec, Labels: Object.fromEntries(all) as Record<string, string> };
+}
+
+export function removeService(state: State, id: string): void {
+  writeGroup(state, id, REMOVED, true);
+}
+
+export function writeGroup(state: State, id: string, group: string, value: unknown): void {
+  const own = entriesOf(state.table, 'service', id).filter((entry) => entry.row.origin === state.self);
+  const writes = Math.max(0, ...own.map((entry) => entry.body.writes)) + 1;
+  writeAt(state, 'service', id, group, { writes, value });
+}
+
+/** Splits a specification into its field groups. */
+export function groupsOf(spec: ServiceSpec): Map<string, unknown> {
+  const { Ports: _ports, ...endpoint } = spec.EndpointSpec ?? {};
+  const shared = sharedPortsOf(spec);
+  const endpointValue = shared.length > 0 ? { ...endpoint, Shared: shared } : endpoint;
+  const hostPorts = hostPortsOf(spec);
+  const other = otherKeysOf(spec);
+  return new Map<string, unknown>([
+    [GROUPS.task, withNeeds(spec.TaskTemplate, spec)],
+    [GROUPS.mode, spec.Mode ?? { Replicated: { Replicas: 1 } }],
+    [GROUPS.update, spec.UpdateConfig],
+    [GROUPS.rollback, spec.RollbackConfig],
+    [GROUPS.networks, spec.Networks],
+    [GROUPS.endpoint, Object.keys(endpointValue).length > 0 ? endpointValue : undefined],
+    [GROUPS.hostPorts, hostPorts.length > 0 ? hostPorts : undefined],
+    [GROUPS.other, Object.keys(other).length > 0 ? other : undefined],
+    ...labelGroups(spec.Labels ?? {}),
+  ]);
+}

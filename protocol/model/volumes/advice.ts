@@ -1,0 +1,110 @@
+/** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
+
+import { isFolder } from '../../base/formats/folder.ts';
+import { isSetAside } from '../../base/formats/standby.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { isoText } from '../../base/time.ts';
+import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { backupSettingsOf } from '../services/backups.ts';
+import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
+import { isOnEachHost, namesOfVolumes } from './known.ts';
+import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
+import { takeoverAdvice } from './standbys.ts';
+
+/** True for a host that no task may wait for, since it does not come back by itself. */
+export const isOut = (state: State, host: HostId): boolean =>
+  isRemovedHost(state.table, host) || hostState(state, host) === 'left';
+
+/**
+ * Returns the time since which tasks have not used the copy on `host`, as in `2026-03-01 14:05 UTC`. Records tell only the last
+ * change of the home, so a copy that an earlier move left behind is older still.
+ */
+export function unusedSince(state: State, volume: string, host: HostId): string {
+  const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
+  const time = isoText(Math.max(made, homeSince(state, volume)));
+  return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
+}
+
+/** Names the other copies with their age and the command that chooses each. Null: `lost` has the only copy. */
+export function olderCopies(state: State, volume: string, lost: HostId): string | null {
+  const others = holdersOf(state, volume).filter((host) => host !== lost && !isOut(state, host));
+  const ways = others.map((host) => {
+    const name = hostName(state, host);
+    const since = unusedSince(state, volume, host);
+    return `\`shoal volume use ${volume} ${name}\` goes back to the older copy on ${name}, which lacks all writes since ${since}`;
+  });
+  return ways.length > 0 ? ways.join('; ') : null;
+}
+
+/** A standby comes first, since it is younger than any copy that a move has left behind. */
+const otherData = (state: State, volume: string, lost: HostId): string | null =>
+  takeoverAdvice(state, volume) ?? olderCopies(state, volume, lost);
+
+/** Matches the error of an engine that lacks a volume. */
+const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missing.*$/;
+
+/** Completes the error about a missing volume, since the engine does not know the copies of other hosts. Other texts stay as they are. */
+export function withMissingAdvice(state: State, text: string, host: HostId | undefined): string {
+  return text.replace(MISSING, (_, volume: string) => {
+    const what = `${isFolder(volume) ? 'bind mount' : 'volume'} ${volume} is missing: is its disk mounted?`;
+    const lost = host ?? homeOf(state, volume);
+    if (lost === null) return what;
+    const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task begin empty`;
+    // The other copies of a global service belong to its other tasks.
+    const older = isOnEachHost(state, volume) ? null : otherData(state, volume, lost);
+    return `${what} If its data is lost, \`shoal volume restore ${volume}\` reads a backup, or ${older ?? anew}`;
+  });
+}
+
+/** Backups leave out a volume with a driver or options. */
+const hasScheduledBackup = (state: State, volume: string): boolean =>
+  usersOf(state, volume)
+    .filter(({ spec }) => !madeOf(spec).some(([source, made]) => made && isOfSource(source, volume)))
+    .flatMap(({ spec }) => backupSettingsOf(spec))
+    .some(({ volume: only, exclude = [] }) =>
+      only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume),
+    );
+
+/** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
+export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
+  const again = rejoinAdvice(state, volume, lost);
+  const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
+  const at = hasScheduledBackup(state, volume) ? ' --at latest' : '';
+  const rest = `\`shoal volume restore ${volume}${at} --host HOST\` reads a backup${other ? `, or ${other}` : ''}`;
+  return again ? `${again}; if that is a new machine, ${rest}` : rest;
+}
+
+/** A host that joins again has a new id, and its Docker still has the volume. */
+export function rejoinAdvice(state: State, volume: string, lost: HostId): string | null {
+  const name = hostName(state, lost);
+  const again = presentHosts(state).find((host) => host !== lost && hostName(state, host) === name);
+  if (again === undefined || !isOut(state, lost)) return null;
+  return `${name} has joined again, and \`shoal volume use ${volume} ${hostWord(state, again)}\` goes on with its data`;
+}
+
+/** Returns the word by which commands find the copy of this host: its name, unless another copy has that too. */
+export function hostOfCopy(state: State, volume: string, host: HostId): string {
+  const name = hostName(state, host);
+  return copiesOf(state, volume).some(({ row }) => row.group !== host && hostName(state, row.group) === name)
+    ? host
+    : name;
+}
+
+export const forgetAdvice = (state: State, volume: string, lost: HostId): string =>
+  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` lets its task begin empty`;
+
+/** Lists the volumes whose data in use is on this host. */
+export const volumesAt = (state: State, host: HostId): string[] =>
+  namesOfVolumes(state)
+    .filter((name) => homeOf(state, name) === host && isCreated(state, name))
+    .filter((name) => !isRemoteVolume(state, name) && !isOnEachHost(state, name));
+
+/** Tells, one line for each volume, which data a removed host takes with it. */
+export const lostHomeNotes = (state: State, host: HostId): string[] =>
+  volumesAt(state, host).map((volume) =>
+    isSetAside(volume)
+      ? `the set-aside data ${volume} stays on ${hostName(state, host)}: no task needs it`
+      : `the data of ${volume} is on ${hostName(state, host)}: ${lostHomeAdvice(state, volume, host)}`,
+  );

@@ -1,0 +1,103 @@
+/** Names and records set-aside volumes, and pairs those of former owners with their takeovers (rules F5, F10). */
+
+import { isSetAside } from '../../base/formats/standby.ts';
+import type { HostId } from '../../base/identity.ts';
+import { hash32 } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import { isoText, LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import type { Aside } from '../../rows/records/copy.ts';
+import { entriesOf, idsOf } from '../../rows/records/table.ts';
+import { volumeId } from '../../rows/records/volume.ts';
+import { writeRow } from '../../rows/records/write.ts';
+import { list, put } from '../objects/store.ts';
+import { type Takeover, takeover } from '../objects/types/takeover.ts';
+import { homeOf, ownCopy } from './home.ts';
+import { copyHostnames } from './hostnames.ts';
+
+/** Leaves room for the end of a set-aside name. */
+const MAX_STEM = 98;
+
+/** Returns `NAME-aside-20260301-140500`, with the first second from `at` on that `isFree`, and that no other host has used. */
+export function asideName(
+  state: State,
+  volume: string,
+  at: Millis,
+  isFree = (_: Aside | undefined) => true,
+): string {
+  const digits = isoText(at).replace(/\D/g, '').slice(-17);
+  const name = `${volume.slice(0, MAX_STEM)}-aside-${digits.slice(0, 8)}-${digits.slice(8, 14)}`;
+  const own = ownCopy(state, name);
+  const isTaken = own ? !isFree(own.aside) : entriesOf(state.table, 'copy', volumeId(name)).length > 0;
+  return isTaken ? asideName(state, volume, at + 1_000, isFree) : name;
+}
+
+/** The way back for the volume of a global service, which has no home that could be taken over. */
+export const copyBack = (aside: string, volume: string, host: string): string =>
+  `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the former files`;
+
+export function noteAside(state: State, name: string, { at, ...rest }: Aside): null {
+  const aside = { ...rest, at: Math.min(LAST_DATE_MS, Math.max(0, Math.ceil(at))) };
+  const own = ownCopy(state, name);
+  if (own?.gone === false && sameValue(own.aside, aside)) return null;
+  const since = own?.gone === false ? own.since : Math.max(state.wall, (own?.since ?? 0) + 1);
+  if (!own) copyHostnames(state, aside.of, name);
+  writeRow(state, 'copy', volumeId(name), state.self, { since, gone: false, aside });
+  return null;
+}
+
+export interface SetAside extends Aside {
+  name: string;
+  host: HostId;
+  isGone: boolean;
+}
+
+/** Null for other volumes, and for those that an older version has set aside. A move takes the description along. */
+export function asideOf(state: State, name: string): SetAside | null {
+  const rows = isSetAside(name) ? entriesOf(state.table, 'copy', volumeId(name)) : [];
+  const first = rows.find(({ body }) => body.aside);
+  if (!first?.body.aside) return null;
+  const isGone = rows.every(({ body }) => body.gone) || homeOf(state, name) === null;
+  return { ...first.body.aside, name, host: homeOf(state, name) ?? first.row.origin, isGone };
+}
+
+export const allAside = (state: State): SetAside[] =>
+  idsOf(state.table, 'copy').flatMap((name) => asideOf(state, name) ?? []);
+
+export const nameOfTakeover = ({ volume, stamp }: Pick<Takeover, 'volume' | 'stamp'>): string =>
+  `${stamp}-${hash32(volume).toString(36)}`;
+
+export const recordTakeover = (state: State, one: Takeover): unknown =>
+  put(state, takeover, nameOfTakeover(one), one);
+
+export const recordedTakeovers = (state: State): Takeover[] =>
+  list(state, takeover).flatMap(({ value }) => value ?? []);
+
+/** A takeover, with the former owner's data once that is set aside. */
+export type Taken = Takeover & { aside: SetAside | undefined };
+
+/** Lists the takeovers that no person has dealt with. An older version records none, so its takeover counts once the data is set aside. */
+export function openTakeovers(state: State): Taken[] {
+  const all = new Map<string, Taken>(
+    recordedTakeovers(state).map((one) => [nameOfTakeover(one), { ...one, aside: undefined }]),
+  );
+  for (const aside of allAside(state)) {
+    const { of: volume, takeover: stamp, host } = aside;
+    if (stamp === undefined) continue;
+    const name = nameOfTakeover({ volume, stamp });
+    const bare = {
+      volume,
+      stamp,
+      from: hostName(state, host),
+      fromId: host,
+      to: 'another host',
+      since: null,
+      until: null,
+    };
+    all.set(name, { ...bare, isLossAccepted: false, isDataAccepted: false, ...all.get(name), aside });
+  }
+  return [...all.values()].filter((one) =>
+    one.aside ? !one.aside.isGone && !one.isDataAccepted : !one.isLossAccepted,
+  );
+}

@@ -1,0 +1,39 @@
+/** Lists the files and folders of hosts that tasks mount (rules D25, D26). */
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { FolderPlan } from '../../base/engine.ts';
+import { isFolder, isSystemPath, isVolatilePath } from '../../base/formats/folder.ts';
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { allMountsIn, deviceOf, folderOf } from '../services/options/mounts.ts';
+import { mountPointOf, sharedFoldersOf } from '../services/shared-folders.ts';
+import { homeOf } from './home.ts';
+import { freeVolumesOf, volumesOf } from './of-slot.ts';
+
+/** Returns the sources of bind mounts, and the folders that volumes bind. Each host has its own system paths, so those hold no data. */
+export function foldersOf(spec: ServiceSpec): FolderPlan[] {
+  const shared = sharedFoldersOf(spec);
+  const byPath = Map.groupBy(allMountsIn(spec.TaskTemplate), folderOf);
+  return [...byPath].flatMap(([path, mounts]) => {
+    if (path === undefined || isVolatilePath(path)) return [];
+    const isWritten =
+      !isSystemPath(path) && mounts.some((mount) => mount.Type !== 'tmpfs' && !mount.ReadOnly);
+    return { path, isWritten, ...(shared.includes(path) && { sharedAt: mountPointOf(spec, path) }) };
+  });
+}
+
+/** Names the volumes of this host's tasks, each by its folder if it binds one. A task that a full disk keeps from running counts too. */
+export function dataOnHost(state: State): string[] {
+  const working = new Set([...state.local.work.values()].map(({ slot }) => slot));
+  const slots = new Set([...working, ...[...state.services.values()].flatMap((service) => service.slots)]);
+  const volumes = [...slots].flatMap((slot) => {
+    const service = state.services.get(slotService(slot));
+    if (!service) return [];
+    const own = volumesOf(state, service, slot);
+    return working.has(slot)
+      ? [...own, ...freeVolumesOf(service, slot)]
+      : own.filter(({ name }) => homeOf(state, name) === state.self);
+  });
+  return [
+    ...new Set(volumes.map(({ name, how }) => (isFolder(name) ? name : (deviceOf(how.made) ?? name)))),
+  ].sort();
+}

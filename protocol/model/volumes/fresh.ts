@@ -1,0 +1,44 @@
+/** Tells a volume that a command will create from one that may have data already (rules A8, A9). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { EXTERNAL_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { hostState } from '../../membership/verdict/view.ts';
+import { copiesOf, homeOf } from './home.ts';
+import { namesOfVolumes } from './known.ts';
+import { isOfSource, madeOf, nameOfReplica } from './of-slot.ts';
+import type { VolumeFindings } from './search.ts';
+
+/** Lists the volumes of all replicas that the records know with data, or with a host that is to create them. */
+export const recordedVolumes = (state: State, source: string): string[] =>
+  namesOfVolumes(state).filter(
+    (name) => isOfSource(source, name) && (homeOf(state, name) !== null || copiesOf(state, name).length > 0),
+  );
+
+/** Lists the volumes that hosts have although no record says so (rule D3). */
+export const foundVolumes = (findings: VolumeFindings | undefined): string[] =>
+  Object.entries(findings?.found ?? {}).flatMap(([name, hosts]) => (hosts.length > 0 ? name : []));
+
+/** A failed host gets no task, so its silence does no harm. */
+export const isUnanswered = (state: State, findings: VolumeFindings | undefined): boolean =>
+  Object.keys(findings?.found ?? {}).length > 0 &&
+  findings?.silent.some((host) => hostState(state, host) === 'alive') === true;
+
+/** False also if nobody has looked for the volume, as for a global service. */
+export const isFresh = (state: State, findings: VolumeFindings | undefined, source: string): boolean =>
+  Object.hasOwn(findings?.found ?? {}, nameOfReplica(source, 1)) &&
+  !isUnanswered(state, findings) &&
+  !foundVolumes(findings).some((name) => isOfSource(source, name)) &&
+  recordedVolumes(state, source).length === 0;
+
+/** Leaves out external volumes, and those whose files lie elsewhere. */
+export const plainVolumes = (spec: ServiceSpec): string[] =>
+  madeOf(spec).flatMap(([name, made]) =>
+    made || spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(name) ? [] : name,
+  );
+
+export const UNANSWERED = failure(
+  'UNREACHABLE',
+  'a host has not said in time whether it has the new volumes already: try again',
+);

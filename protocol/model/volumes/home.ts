@@ -1,0 +1,256 @@
+/** Tells on which host the data of a task is: the home of its volumes. */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { Hlc, Millis } from '../../base/time.ts';
+import { hostState } from '../../membership/verdict/view.ts';
+import type { CopyBody } from '../../rows/records/copy.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { entriesOf, entryOf, latest, ownerBody } from '../../rows/records/table.ts';
+import { MAX_FORGOTTEN, type VolumeBody, volumeId } from '../../rows/records/volume.ts';
+import { writeAt, writeRow } from '../../rows/records/write.ts';
+import { slotsWith } from '../services/groups.ts';
+import { isRemote } from '../services/options/mounts.ts';
+import { isGlobal, type Service } from '../services/read.ts';
+import { homeRows, latestHome, takeoverIn } from './home-row.ts';
+import { foldersReadBy, hasVolumes, volumesOf } from './of-slot.ts';
+
+/** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
+function homeRow(state: State, volume: string): VolumeBody | undefined {
+  const rows = homeRows(state.table, volume);
+  const last = rows[0]?.body;
+  if (!last || last.filled) return last;
+  const hasCopy = (host: HostId | null): boolean =>
+    copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last, copy));
+  const filled = rows.find(({ body }) => body.filled && hasCopy(body.host));
+  return filled ? { ...last, host: filled.body.host, since: filled.body.since, filled: true } : last;
+}
+
+/** Copies of a volume, the oldest first. */
+export const copiesOf = ({ table }: State, volume: string): Entry<CopyBody>[] =>
+  entriesOf(table, 'copy', volumeId(volume))
+    .filter(({ body }) => !body.gone)
+    .toSorted((a, b) => a.body.since - b.body.since || (a.row.origin < b.row.origin ? -1 : 1));
+
+const isForgotten = (home: VolumeBody | undefined, { row, body }: Entry<CopyBody>): boolean =>
+  home?.forgotten.some(([host, since]) => host === row.group && since === body.since) ?? false;
+
+/** Hosts whose copies count, the oldest copy first. */
+export function holdersOf(state: State, volume: string): HostId[] {
+  const home = homeRow(state, volume);
+  return copiesOf(state, volume)
+    .filter((copy) => !isForgotten(home, copy))
+    .map(({ row }) => row.group);
+}
+
+/**
+ * Returns the only host on which tasks with this volume may run; null: any host. If the chosen host was lost
+ * before it created the volume, it has no data, and the choice is void. If both sides of a partition have
+ * created the volume, the older copy counts (rule D4).
+ */
+export function homeOf(state: State, volume: string): HostId | null {
+  const filled = filledHome(state, volume);
+  if (filled !== null) return filled;
+  const chosen = homeRow(state, volume)?.host ?? null;
+  const [oldest] = holdersOf(state, volume);
+  if (oldest !== undefined || chosen === null) return oldest ?? null;
+  return isGone(state, chosen) || hasDeclined(state, volume, chosen) ? null : chosen;
+}
+
+/** The home that had the volume when it was chosen: found by a search, or named by an operator. */
+export function filledHome(state: State, volume: string): HostId | null {
+  const home = homeRow(state, volume);
+  return home?.filled ? home.host : null;
+}
+
+/** Returns true if some host has the volume, as far as this host knows. */
+export const isCreated = (state: State, volume: string): boolean =>
+  filledHome(state, volume) !== null || holdersOf(state, volume).length > 0;
+
+/** Returns the time at which the home was chosen, in Unix ms. */
+export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
+
+/** Sets the home of a volume; null: any host. `filled`: that host has the data already. */
+export function writeHome(
+  state: State,
+  volume: string,
+  host: HostId | null,
+  filled: boolean,
+  how: Pick<VolumeBody, 'movedFrom'> = {},
+): void {
+  const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
+  const isShared = homeRow(state, volume)?.isShared ?? null;
+  writeAt(state, 'volume', volumeId(volume), 'home', {
+    host,
+    since: state.wall,
+    filled,
+    forgotten,
+    isShared,
+    ...how,
+  });
+}
+
+/** Records whether all tasks share this volume, or each replica has its own. */
+export function writeSharing(state: State, volume: string, isShared: boolean): void {
+  const home = homeRow(state, volume) ?? { host: null, since: state.wall, filled: false, forgotten: [] };
+  writeAt(state, 'volume', volumeId(volume), 'home', { ...home, isShared });
+}
+
+/**
+ * Gives up the copy of the host `lost`. The oldest other copy takes its place; if there is none, tasks begin
+ * with an empty volume.
+ */
+export function giveUpCopy(state: State, volume: string, lost: HostId): void {
+  const home = homeRow(state, volume);
+  const given = copiesOf(state, volume)
+    .filter(({ row }) => row.group === lost)
+    .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
+  const others = holdersOf(state, volume).filter((holder) => holder !== lost);
+  const isHome = home?.host === undefined || home.host === null || home.host === lost;
+  writeAt(state, 'volume', volumeId(volume), 'home', {
+    ...(!isHome && home),
+    host: isHome ? (others[0] ?? null) : home.host,
+    // The time tells how old the other copies are, so it changes only with the home.
+    since: isHome ? state.wall : home.since,
+    filled: isHome ? others.length > 0 : home.filled,
+    forgotten: [...(home?.forgotten ?? []), ...given].slice(-MAX_FORGOTTEN),
+    // A new volume of this name may serve other services.
+    isShared: others.length > 0 ? (home?.isShared ?? null) : null,
+  });
+}
+
+/**
+ * Returns true if the host has reported, since it was chosen, that it has no such volume. Stamps give the
+ * order, since a row's stamp is later than the stamps of all rows that its writer knew.
+ */
+function hasDeclined({ table }: State, volume: string, host: HostId): boolean {
+  const id = volumeId(volume);
+  const copy = entryOf(table, 'copy', id, host, host);
+  const home = latest(table, 'volume', id, 'home');
+  return copy !== undefined && home !== undefined && copy.body.gone && copy.row.hlc >= home.row.hlc;
+}
+
+function isGone(state: State, host: HostId): boolean {
+  if (isRemovedHost(state.table, host) || hostState(state, host) === 'left') return true;
+  const opensAt = state.membership.peers.get(host)?.opensAt;
+  return hostState(state, host) === 'failed' && opensAt !== undefined && state.now >= opensAt;
+}
+
+/**
+ * Returns the hosts other than `host` that have data which this slot or a co-located slot reads or writes. A
+ * global service has its own data on each host. `except`: volumes to ignore.
+ */
+export function homesElsewhere(
+  state: State,
+  service: Service,
+  slot: Slot,
+  host: HostId,
+  except: readonly string[] = [],
+): HostId[] {
+  if (isGlobal(service.spec)) return [];
+  return slotsWith(state, slot).flatMap((one) => {
+    const user = one === slot ? service : state.services.get(slotService(one));
+    return user ? homesOf(state, user, one, except).filter((home) => home !== host) : [];
+  });
+}
+
+const homesOf = (state: State, service: Service, slot: Slot, except: readonly string[]): HostId[] =>
+  [...volumesOf(state, service, slot).map(({ name }) => name), ...foldersReadBy(state, service)].flatMap(
+    (name) => (except.includes(name) ? [] : (homeOf(state, name) ?? [])),
+  );
+
+/**
+ * Returns true if a task runs on a copy that does not count, as after a partition, and the host with the
+ * valid copy is alive. The task then serves until that host has taken over.
+ */
+export const isAwayFromData = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
+  (hasVolumes(service) || state.groups.has(slot)) &&
+  homesElsewhere(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
+
+/**
+ * Returns true if the volume was on this host before, so it must still exist. An empty volume in its place
+ * would hide a fault (rule D2).
+ */
+export function hasData(state: State, volume: string): boolean {
+  return isNoted(state, volume) || filledHome(state, volume) === state.self;
+}
+
+export const ownCopy = ({ table, self }: State, volume: string): CopyBody | undefined =>
+  ownerBody(table, 'copy', volumeId(volume), self, self);
+
+const isNoted = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
+
+/** Returns the stamp of the volume's last takeover, or 0. */
+export const lastTakeover = ({ table }: State, volume: string): Hlc => takeoverIn(latestHome(table, volume));
+
+/** True if the host has a copy from before the last takeover, which it must set aside (rule F5). */
+export function isSuperseded(state: State, volume: string, host: HostId): boolean {
+  const copy = ownerBody(state.table, 'copy', volumeId(volume), host, host);
+  if (!copy || copy.gone || (copy.takeover ?? 0) >= lastTakeover(state, volume)) return false;
+  return homeOf(state, volume) !== host;
+}
+
+/** Records a new copy on this host. Its time differs from that of the copy before, whatever the clock does (rule F6). */
+export function writeCopy(
+  state: State,
+  volume: string,
+  takeover = lastTakeover(state, volume),
+  at = state.wall,
+): void {
+  const since = Math.max(at, (ownCopy(state, volume)?.since ?? 0) + 1);
+  writeRow(state, 'copy', volumeId(volume), state.self, {
+    since,
+    gone: false,
+    takeover: takeover || undefined,
+  });
+}
+
+function writeGone(state: State, volume: string): void {
+  const { since = 0, takeover, aside } = ownCopy(state, volume) ?? {};
+  writeRow(state, 'copy', volumeId(volume), state.self, {
+    since: Math.max(since, state.wall),
+    gone: true,
+    takeover,
+    aside,
+  });
+}
+
+/**
+ * Records this host's copies of the volumes of a running container. A copy that was given up counts again
+ * when a task runs on it, unless a standby has taken its place. A volume on a file server has no copy on any host.
+ */
+export function noteCopies(state: State, service: Service, slot: Slot): void {
+  for (const { name, how } of volumesOf(state, service, slot)) {
+    if (isRemote(how.made) || holdersOf(state, name).includes(state.self)) continue;
+    if (isSuperseded(state, name, state.self) && !isGlobal(service.spec)) continue;
+    const isHome = (homeOf(state, name) ?? state.self) === state.self && !homeRow(state, name)?.isStandby;
+    if (isHome || lastTakeover(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
+    else if (!isNoted(state, name) && homeOf(state, name) !== state.self) writeCopy(state, name, 0);
+  }
+}
+
+/** Records that this host has deleted its copy, so the next task may begin with an empty volume. */
+export function noteGone(state: State, volume: string): null {
+  if (isNoted(state, volume)) writeGone(state, volume);
+  return null;
+}
+
+/**
+ * Gives up being the home of volumes that this host has not created, because it could not start their task.
+ * Another host may then create them. Keeps volumes that another task of this host needs.
+ */
+export function declineHomes(state: State, service: Service, slot: Slot): void {
+  for (const { name } of volumesOf(state, service, slot)) {
+    if (homeOf(state, name) !== state.self || hasData(state, name) || isNeededHere(state, name, slot))
+      continue;
+    writeGone(state, name);
+  }
+}
+
+const isNeededHere = (state: State, volume: string, except: Slot): boolean =>
+  [...state.local.work.values()].some(({ slot }) => {
+    const service = slot === except ? undefined : state.services.get(slotService(slot));
+    return service !== undefined && volumesOf(state, service, slot).some(({ name }) => name === volume);
+  });

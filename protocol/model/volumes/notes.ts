@@ -1,0 +1,40 @@
+/**
+ * Returns notes for a deploy: which hosts may write volumes on file servers, and which changes of a volume
+ * have no effect.
+ */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { isRemote } from '../services/options/mounts.ts';
+import { isGlobal } from '../services/read.ts';
+import { isCreated } from './home.ts';
+import { freeSourcesOf, madeOf, remoteVolumesOf } from './of-slot.ts';
+
+export function volumeNotes(state: State, held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+  const remote = remoteVolumesOf({ spec });
+  const isOnServer = (source: string): boolean =>
+    madeOf(spec).some(([name, made]) => name === source && isRemote(made));
+  // Each host runs a task of a global service.
+  const free = isGlobal(spec) ? remote : freeSourcesOf(spec).filter(isOnServer);
+  const alone = isGlobal(spec) ? [] : remote;
+  const before = new Map(held ? madeOf(held) : []);
+  const changed = madeOf(spec).filter(
+    ([name, made]) =>
+      before.has(name) &&
+      !sameValue(before.get(name) ?? null, made ?? null) &&
+      (free.includes(name) || isCreated(state, name)),
+  );
+  return [
+    ...(free.length > 0 ? [`several hosts may write ${free.join(', ')} at the same time`] : []),
+    ...(alone.length > 0
+      ? [
+          `one host at a time writes ${alone.join(', ')}: if that host is lost, \`shoal host remove\` lets another one take over`,
+        ]
+      : []),
+    ...changed.map(
+      ([name]) =>
+        `volume ${name} exists, so its new driver options have no effect until \`shoal volume rm ${name}\` and a new deploy. That deletes its data, unless it is on a file server or in the folder of a \`device\``,
+    ),
+  ].map((text) => `${spec.Name}: ${text}`);
+}

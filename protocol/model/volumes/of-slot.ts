@@ -1,0 +1,266 @@
+/** Tells which volumes a task has. */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { VolumePlan } from '../../base/engine.ts';
+import { isFolder, isSystemPath } from '../../base/formats/folder.ts';
+import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
+import { hasTemplate, withSlot } from '../../base/formats/templates.ts';
+import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { readStored } from '../../base/wire/shape.ts';
+import type { UnnamedUse } from '../../rows/records/copy.ts';
+import { entriesOf, idsOf, latest } from '../../rows/records/table.ts';
+import { joinsOf } from '../services/options/joins.ts';
+import {
+  allMountsIn,
+  driverOf,
+  folderOf,
+  hasAnonymousVolumes,
+  isAnonymous,
+  isRemote,
+  type Mount,
+  mounts,
+} from '../services/options/mounts.ts';
+import { isGlobal, replicasOf, type Service } from '../services/read.ts';
+import { sharedFoldersOf } from '../services/shared-folders.ts';
+
+export interface SlotVolume {
+  /** name in the specification */
+  source: string;
+  /** name on the host, and id of its records */
+  name: string;
+  /** how the engine creates the volume */
+  how: Pick<VolumePlan, 'labels' | 'made'>;
+}
+
+type DataMount = Exclude<Mount, { Type: 'tmpfs' }>;
+
+/** Cache of parsed mounts, keyed by the specification's `Mounts` value, since they are read constantly. */
+const known = new WeakMap<object, readonly DataMount[]>();
+
+/** Returns the mounts whose data belongs to the task: named volumes, and writable bind mounts (rule D6). */
+const mountsOf = (spec: ServiceSpec): readonly DataMount[] =>
+  allMountsOf(spec).filter((mount) => !isFree(spec, mount));
+
+/**
+ * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rules D7, D26).
+ */
+const isFree = (spec: ServiceSpec, mount: DataMount): boolean =>
+  sharedFoldersOf(spec).includes(folderOf(mount) ?? '') ||
+  (isRemote(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_LABEL] === 'true'));
+
+const labelsOf = (mount: DataMount): Record<string, string> | undefined =>
+  mount.Type === 'volume' ? mount.VolumeOptions?.Labels : undefined;
+
+function allMountsOf(spec: ServiceSpec): readonly DataMount[] {
+  const held = spec.TaskTemplate.ContainerSpec['Mounts'];
+  if (typeof held !== 'object' || held === null) return [];
+  const read = known.get(held) ?? readMounts(held);
+  known.set(held, read);
+  return read;
+}
+
+const readMounts = (held: object): readonly DataMount[] =>
+  (readStored(mounts.check, held, mounts.key) ?? [])
+    .filter((mount) => mount.Type !== 'tmpfs')
+    .filter((mount) => !isAnonymous(mount))
+    .filter(({ Type, Source, ReadOnly }) => Type === 'volume' || !(ReadOnly || isSystemPath(Source)));
+
+const howToMake = (mount: DataMount): SlotVolume['how'] => {
+  const labels = labelsOf(mount);
+  const made = driverOf(mount);
+  return { ...(labels && { labels }), ...(made && { made }) };
+};
+
+/** Names of volumes as a specification has them. */
+export const sourcesOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ Source }) => Source);
+
+/** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
+export const systemPathsOf = ({ TaskTemplate }: ServiceSpec): string[] =>
+  allMountsIn(TaskTemplate).flatMap((mount) =>
+    mount.Type === 'bind' && !mount.ReadOnly && isSystemPath(mount.Source) ? mount.Source : [],
+  );
+
+/** Names of volumes as a specification has them, by their path in the container. */
+export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
+  new Map(mountsOf(spec).map(({ Target, Source }) => [Target, Source]));
+
+export const hasVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => mountsOf(spec).length > 0;
+
+/** True also for volumes on a file server and for volumes without a name, which tie no task to a host. */
+export const writesData = (service: Pick<Service, 'spec'>): boolean =>
+  writesVolumes(service) ||
+  hasAnonymousVolumes(service.spec.TaskTemplate) ||
+  allMountsOf(service.spec).some(({ ReadOnly }) => ReadOnly !== true);
+
+export const writesVolumes = ({ spec }: Pick<Service, 'spec'>): boolean =>
+  mountsOf(spec).some(({ ReadOnly }) => ReadOnly !== true) ||
+  joinsOf(spec).some(({ part, isReadOnly }) => part === 'volumes' && !isReadOnly);
+
+/**
+ * Returns the volumes of a slot. A volume that only one service names exists once per replica, so that no two
+ * tasks write the same volume. A shared volume or a bind mount exists once for all tasks (rule D9).
+ */
+export function volumesOf(state: State, service: Service, slot: Slot): SlotVolume[] {
+  const index = indexOf(service.spec, slot);
+  return mountsOf(service.spec).map((mount) => ({
+    source: mount.Source,
+    name: isShared(state, mount.Source) ? mount.Source : nameOfReplica(mount.Source, index),
+    how: howToMake(mount),
+  }));
+}
+
+/** Names of the volumes that the task mounts for writing, as its host has them. */
+export function writtenVolumesOf(state: State, service: Service, slot: Slot): string[] {
+  const mounts = mountsOf(service.spec);
+  return volumesOf(state, service, slot).flatMap(({ name }, at) => (mounts[at]?.ReadOnly ? [] : name));
+}
+
+const indexOf = (spec: ServiceSpec, slot: Slot): number => (isGlobal(spec) ? 1 : Number(slotIndex(slot)));
+
+/** Returns the volumes of a specification that several hosts may write at once. */
+export const freeSourcesOf = (spec: ServiceSpec): string[] =>
+  allMountsOf(spec).flatMap((mount) => (isFree(spec, mount) ? mount.Source : []));
+
+/**
+ * Returns the task's volumes that several hosts may write at once, and that the task can mount on any host.
+ */
+export const freeVolumesOf = ({ spec }: Pick<Service, 'spec'>, slot: Slot): SlotVolume[] =>
+  allMountsOf(spec)
+    .filter((mount) => isFree(spec, mount))
+    .map((mount) => {
+      const source = mount.Source;
+      const name = hasTemplate(source) ? nameOfReplica(source, indexOf(spec, slot)) : source;
+      return { source, name, how: howToMake(mount) };
+    });
+
+/** Drivers of the volumes in a specification, by the names of the volumes. */
+export const madeOf = (spec: ServiceSpec): [name: string, made: VolumePlan['made']][] =>
+  allMountsOf(spec).flatMap((mount) => (mount.Type === 'volume' ? [[mount.Source, driverOf(mount)]] : []));
+
+/** Volumes of this service that every host reaches, but only one may write. */
+export const remoteVolumesOf = ({ spec }: Pick<Service, 'spec'>): string[] =>
+  mountsOf(spec).flatMap((mount) => (isRemote(driverOf(mount)) ? nameOfReplica(mount.Source, 1) : []));
+
+export const isRemoteVolume = (state: State, volume: string): boolean =>
+  usersOf(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
+
+/**
+ * Returns the volume name of a replica. `{{.Task.Slot}}` in the name marks where the replica's number goes.
+ */
+export const nameOfReplica = (source: string, index: number): string => {
+  if (hasTemplate(source)) return withSlot(source, String(index));
+  return index === 1 ? source : `${source}.${index}`;
+};
+
+const isOfReplica = (volume: string, source: string): boolean => {
+  if (!hasTemplate(source))
+    return (
+      !isFolder(source) && volume.startsWith(`${source}.`) && /^\d+$/.test(volume.slice(source.length + 1))
+    );
+  const [before = '', ...after] = withSlot(source, '\0').split('\0');
+  const index = /^\d+/.exec(volume.slice(before.length))?.[0];
+  return index !== undefined && volume === [before, ...after].join(index);
+};
+
+const specsIn = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
+
+/** Returns whether all tasks share the volume, as settled when it was made; null: not settled yet. */
+export const heldSharing = ({ table }: State, source: string): boolean | null =>
+  hasTemplate(source)
+    ? false
+    : isFolder(source) || (latest(table, 'volume', source, 'home')?.body.isShared ?? null);
+
+const isShared = (state: State, source: string): boolean =>
+  heldSharing(state, source) ?? mustShare(specsIn(state), source);
+
+/**
+ * Returns true if the volume must be shared: several services name it, it is external, or it has driver
+ * options. Volumes with the same options may contain the same data, as on a file server. One-off commands do not
+ * count, since they use the volume of the first replica.
+ */
+function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
+  const users = specs.filter(
+    (spec) => spec.Labels?.[ONE_OFF_LABEL] === undefined && sourcesOf(spec).includes(source),
+  );
+  return (
+    users.length > 1 ||
+    users.some(
+      (spec) =>
+        spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(source) ||
+        mountsOf(spec).some((mount) => mount.Source === source && driverOf(mount) !== undefined),
+    )
+  );
+}
+
+/**
+ * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes, unless a
+ * service asks for one. Otherwise a new service could make three databases write one volume, and removing a service could leave
+ * another service's replicas with empty volumes.
+ */
+export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
+  if (hasTemplate(source)) return false;
+  if (heldSharing(state, source) === true || specs.some((spec) => asksToShare(spec, source))) return true;
+  return ownVolumesOf(state, source).length === 0 && mustShare(specs, source);
+}
+
+const asksToShare = (spec: ServiceSpec, source: string): boolean =>
+  mountsOf(spec).some((mount) => mount.Source === source && labelsOf(mount)?.[SAME_HOST_LABEL] === 'true');
+
+/** Returns the volumes that further replicas have in place of `source`. */
+export const ownVolumesOf = ({ table }: State, source: string): string[] =>
+  idsOf(table, 'volume')
+    .filter((name) => isOfReplica(name, source) && latest(table, 'volume', name, 'home')?.body.host !== null)
+    .sort();
+
+/** Services that have this volume, or had it when they ran more tasks. */
+export function usersOf(state: State, volume: string): Service[] {
+  const slot = slotOfUnnamed(state, volume);
+  return [...state.services.values()].filter(
+    ({ id, spec }) =>
+      (slot && id === slotService(slot)) ||
+      allMountsOf(spec).some(({ Source }) => isOfSource(Source, volume)),
+  );
+}
+
+const recordedUse = ({ table }: State, volume: string): UnnamedUse | undefined =>
+  entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
+
+/** Tells which task has or had a volume without a name. Undefined for other volumes, and once a service names this one (rule D18). */
+export function unnamedUseOf(state: State, volume: string): UnnamedUse | undefined {
+  const use = recordedUse(state, volume);
+  return use && !specsIn(state).some((spec) => sourcesOf(spec).includes(volume)) ? use : undefined;
+}
+
+function slotOfUnnamed(state: State, volume: string): Slot | undefined {
+  const use = recordedUse(state, volume);
+  return use?.isFormer === false ? use.slot : undefined;
+}
+
+/**
+ * Returns true if `volume` is the volume named `source` in a specification, or a replica's volume of that
+ * name.
+ */
+export const isOfSource = (source: string, volume: string): boolean =>
+  volume === source || isOfReplica(volume, source);
+
+/** Returns true if a task of the service has this volume now. */
+export const isUsedBy = (state: State, service: Service, volume: string): boolean =>
+  service.slots.some((slot) =>
+    [...volumesOf(state, service, slot), ...freeVolumesOf(service, slot)].some(({ name }) => name === volume),
+  ) ||
+  service.slots.includes(slotOfUnnamed(state, volume) ?? '') ||
+  (isGlobal(service.spec) && (sourcesOf(service.spec).includes(volume) || !!slotOfUnnamed(state, volume)));
+
+/** Returns the bind mounts that this service reads and that another service writes on a single host. */
+export const foldersReadBy = (state: State, { requirements }: Service): string[] =>
+  requirements
+    .flatMap((requirement) => (requirement.startsWith(PATH) ? requirement.slice(PATH.length) : []))
+    .filter((path) => {
+      const writers = usersOf(state, path);
+      return (
+        writers.length > 0 &&
+        !writers.some(({ spec }) => isGlobal(spec) || sharedFoldersOf(spec).includes(path))
+      );
+    });
+const PATH = 'path:';

@@ -1,0 +1,46 @@
+/** Tells an operator which replicas share a volume and which have one each (rule D9). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { SAME_HOST_LABEL } from '../../base/formats/labels.ts';
+import { hasTemplate } from '../../base/formats/templates.ts';
+import type { State } from '../../base/state.ts';
+import { isRemovedService } from '../../rows/records/service.ts';
+import { idOfName, isGlobal, replicasOf } from '../services/read.ts';
+import { decideSharing, heldSharing, nameOfReplica, ownVolumesOf, sourcesOf } from './of-slot.ts';
+import { succeededBy } from './writers.ts';
+
+/**
+ * Call this before the command chooses homes. `held`: the service's specification so far. `changed`: all
+ * specifications that the command stores.
+ */
+export function replicaNotes(
+  state: State,
+  held: ServiceSpec | undefined,
+  spec: ServiceSpec,
+  changed: readonly ServiceSpec[] = [spec],
+): string[] {
+  if (isGlobal(spec)) return [];
+  // A service that is removed or renamed shares nothing with its successor.
+  const former = succeededBy(state, idOfName(state.table, spec.Name) ?? '');
+  const others = [...state.services.values()]
+    .filter(({ id }) => !former.includes(id) && !isRemovedService(state.table, id))
+    .filter(({ ownName }) => changed.every(({ Name }) => Name !== ownName));
+  const all = [...changed, ...others.map((other) => other.spec)];
+  // A name with `{{.Task.Slot}}` asks for one volume a replica.
+  const sources = [...new Set(sourcesOf(spec))].filter((source) => !hasTemplate(source));
+  return sources.flatMap((source) => {
+    const own = ownVolumesOf(state, source);
+    if (decideSharing(state, source, all)) {
+      if (heldSharing(state, source) === true || own.length === 0) return [];
+      return `${spec.Name}: all replicas use ${source} from now on; files that only ${own.join(', ')} has stay there until \`shoal volume rm\``;
+    }
+    const isNew = !held || !sourcesOf(held).includes(source);
+    if (replicasOf(spec) > 1 && (isNew || replicasOf(spec) > replicasOf(held)))
+      return `${spec.Name}: each replica has a volume of its own (${source}, ${nameOfReplica(source, 2)} ...), and a new one starts empty; ${SHARE}`;
+    return isNew && own.length > 0
+      ? `${spec.Name} sees the files of ${source}, but not those that other replicas keep in ${own.join(', ')}; ${SHARE}`
+      : [];
+  });
+}
+
+const SHARE = `to share one on a single host, write \`x-shoal: {same_host: true}\` at the volume (for \`docker stack deploy\`, its label \`${SAME_HOST_LABEL}: "true"\`)`;

@@ -1,0 +1,110 @@
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { FolderFindings, Writer } from '../../base/engine.ts';
+import { EXTERNAL_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Command } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { sortedNames } from '../../membership/verdict/view.ts';
+import { isVolumeName } from '../../rows/records/volume.ts';
+import { checkStored } from '../services/check.ts';
+import { findService, isFailure } from '../services/find.ts';
+import { isGlobal, replicasOf, scaledTo } from '../services/read.ts';
+import { homeOf } from './home.ts';
+import { decideSharing, isOfSource, nameOfReplica, remoteVolumesOf, sourcesOf } from './of-slot.ts';
+
+/** The hosts' answers just before a command. */
+export interface VolumeFindings {
+  /** hosts that have a volume, by its name */
+  found: Record<string, HostId[]>;
+  /** hosts on which a volume that they have holds no data, by its name */
+  empty?: Record<string, HostId[]>;
+  /** `external` volumes of a deploy that no host has */
+  absent?: string[];
+  /** hosts that lack an `external` volume of a deploy, by its name */
+  lacking?: Record<string, HostId[]>;
+  /** volumes of Compose projects that have the key of a new volume, whatever the name of the project */
+  ofCompose?: { name: string; host: HostId }[];
+  /** hosts that did not answer */
+  silent: HostId[];
+  /** running containers that write volumes of a deploy (rule D16) */
+  writers?: (Writer & { host: HostId })[];
+  /** the bind mounts of a deploy (rules D25, D26) */
+  folders?: (FolderFindings & { host: HostId })[];
+  /** hosts that did not answer about those */
+  unjudged?: HostId[];
+}
+
+/**
+ * Returns the volumes that the command needs and that have no home yet. A global service has volumes on each
+ * host, so it needs no search.
+ */
+export function volumesToFind(state: State, command: Command): string[] {
+  const changed = specsAfter(state, command);
+  const names = new Set(changed.map(({ Name }) => Name));
+  const others = [...state.services.values()].filter(({ ownName }) => !names.has(ownName));
+  const all = [...changed, ...others.map(({ spec }) => spec)];
+  const needed = changed.filter((spec) => !isGlobal(spec)).flatMap((spec) => volumesIn(state, spec, all));
+  return [...new Set(needed)].filter((name) => homeOf(state, name) === null);
+}
+
+/** Returns the hosts that have the volume, and data in it. */
+export const filledHosts = ({ found, empty }: VolumeFindings, name: string): HostId[] =>
+  (found[name] ?? []).filter((host) => !empty?.[name]?.includes(host));
+
+/** Returns the `external` volumes of a deploy that no record tells of, so that some host must have them. A restore brings its own data. */
+export function externalToFind(state: State, command: Command): string[] {
+  if (command.command !== 'deploy' || command.exact) return [];
+  const sources = specsAfter(state, command).flatMap(
+    ({ Labels }) => Labels?.[EXTERNAL_LABEL]?.split(',') ?? [],
+  );
+  const names = sources.map((source) => nameOfReplica(source, 1));
+  return [...new Set(names)].filter((name) => isVolumeName(name) && homeOf(state, name) === null);
+}
+
+/** Returns all volumes of a deploy, whose present writers the operator is to hear of. */
+export function volumesDeployed(state: State, command: Command): string[] {
+  const specs = command.command === 'deploy' ? specsAfter(state, command) : [];
+  return [...new Set(specs.flatMap((spec) => volumesIn(state, spec, specs)))];
+}
+
+/** Specifications that the command creates or changes, as far as volumes depend on them. */
+export function specsAfter(state: State, command: Command): ServiceSpec[] {
+  if (command.command === 'deploy')
+    return command.services.flatMap((candidate) => {
+      const checked = checkStored(candidate);
+      return 'why' in checked ? [] : checked.spec;
+    });
+  if (command.command !== 'scale' && command.command !== 'update') return [];
+  const service = findService(state, command.service);
+  if (isFailure(service)) return [];
+  const tasks = command.command === 'scale' ? command.replicas : command.change.replicas;
+  return [{ ...service.spec, ...(tasks !== undefined && { Mode: scaledTo(service.spec, tasks) }) }];
+}
+
+function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[] {
+  const remote = remoteVolumesOf({ spec });
+  return sourcesOf(spec).flatMap((source) => {
+    // Do not search for a volume on a file server: every host reaches the same files, whether its engine
+    // lists the volume or not.
+    if (remote.includes(nameOfReplica(source, 1))) return [];
+    const length = decideSharing(state, source, all) ? Math.min(1, replicasOf(spec)) : replicasOf(spec);
+    return Array.from({ length }, (_, at) => nameOfReplica(source, at + 1));
+  });
+}
+
+/** Names the hosts that may have older data of this service, one line for the operator. */
+export function silenceNotes(
+  state: State,
+  spec: ServiceSpec,
+  findings: VolumeFindings | undefined,
+): string[] {
+  if (!findings || findings.silent.length === 0) return [];
+  const sources = sourcesOf(spec);
+  const isOfSpec = (name: string): boolean => sources.some((source) => isOfSource(source, name));
+  const names = Object.keys(findings.found).filter((name) => isOfSpec(name) && !findings.found[name]?.length);
+  if (names.length === 0) return [];
+  const hosts = sortedNames(state, findings.silent);
+  return [
+    `${spec.Name}: ${hosts.join(', ')} did not answer, and may have data in ${names.join(', ')}: \`shoal volume use\` would choose it`,
+  ];
+}

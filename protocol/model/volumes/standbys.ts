@@ -1,0 +1,83 @@
+/** Reads from the rows which hosts have standby copies of a volume, and what a takeover would give up. */
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { hostName, hostState, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import type { Standby, StandbyBody, StandbyPlan } from '../../rows/records/standby.ts';
+import { entriesOf, ownerBody } from '../../rows/records/table.ts';
+import { volumeId } from '../../rows/records/volume.ts';
+import { spanText } from '../../rows/trust/certificate.ts';
+import { slotsWith } from '../services/groups.ts';
+import { homeOf } from './home.ts';
+import { volumesOf } from './of-slot.ts';
+
+export const standbyRow = ({ table }: State, volume: string, host: HostId): StandbyBody | undefined =>
+  ownerBody(table, 'standby', volumeId(volume), host, host);
+
+/** Returns the keepers that the volume's home has chosen. */
+export function planOf(state: State, volume: string): StandbyPlan | null {
+  const home = homeOf(state, volume);
+  return (home !== null && standbyRow(state, volume, home)?.plan) || null;
+}
+
+/** True for a host that is failed or out of the mesh. Tasks run on while only an agent is down. */
+export const isLostHost = (state: State, host: HostId): boolean =>
+  ['failed', 'left'].includes(hostState(state, host)) || isRemovedHost(state.table, host);
+
+export interface KnownStandby extends Standby {
+  host: HostId;
+  lostMs: Millis;
+}
+
+/** Lists the whole standbys on members of the mesh, the youngest first. */
+export function standbysOf(state: State, volume: string): KnownStandby[] {
+  const home = homeOf(state, volume);
+  const known = entriesOf(state.table, 'standby', volumeId(volume)).flatMap(({ row, body: { held } }) => {
+    const host = row.origin;
+    if (!held || isRemovedHost(state.table, host) || hostState(state, host) === 'left') return [];
+    // The row of a keeper that is away tells nothing about the time since.
+    const isHeard = liveHosts(state).includes(host);
+    const isValid = isHeard && (held.isCurrent || (home !== null && isLostHost(state, home)));
+    const lostMs = (isValid ? held.lostMs : null) ?? Math.max(0, Math.ceil(state.wall - held.takenAt));
+    return { ...held, host, lostMs };
+  });
+  return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
+}
+
+/** Returns the standby that a takeover should use: the youngest one on a live host, and if possible on one that can start the tasks. */
+export function bestStandby(state: State, volume: string): KnownStandby | null {
+  const home = homeOf(state, volume);
+  const live = standbysOf(state, volume).filter(
+    ({ host }) => host !== home && liveHosts(state).includes(host),
+  );
+  return live.find(({ host, fault }) => !isDrained(state, host) && !fault) ?? live[0] ?? null;
+}
+
+/** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
+export const volumeToTakeOver = (state: State, slot: Slot): string | undefined =>
+  slotsWith(state, slot)
+    .flatMap((one) => {
+      const service = state.services.get(slotService(one));
+      return service ? volumesOf(state, service, one) : [];
+    })
+    .find(({ name }) => bestStandby(state, name) !== null)?.name;
+
+/** Says which writes a takeover gives up. A failed owner may only be cut off, so nobody knows its later writes. */
+export function lossText(state: State, volume: string, lostMs: Millis): string {
+  const home = homeOf(state, volume);
+  const span = lostMs < 300_000 ? `${Math.ceil(lostMs / 1_000)} s` : spanText(lostMs + 30_000);
+  const before = home !== null && isLostHost(state, home) ? ` before ${hostName(state, home)} was lost` : '';
+  return `at most the last ${span} of writes${before}`;
+}
+
+/** Names the command that takes over, and what it gives up. Null: no live host has a standby. */
+export function takeoverAdvice(state: State, volume: string): string | null {
+  const best = bestStandby(state, volume);
+  if (!best) return null;
+  const command = `\`shoal volume use ${volume} ${hostWord(state, best.host)}\``;
+  const fault = best.fault && best.fault !== best.waits ? `; but ${best.fault}` : '';
+  const auto = best.waits === null ? '' : `; the automatic takeover waits, since ${best.waits}`;
+  return `${command} takes over with a standby copy, and gives up ${lossText(state, volume, best.lostMs)}${fault}${auto}`;
+}

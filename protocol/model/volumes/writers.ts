@@ -1,0 +1,125 @@
+/**
+ * Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such
+ * containers right before each start, since most of them are none of this host's tasks.
+ */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { SoleWriter, Writer } from '../../base/engine.ts';
+import { repositoryOf } from '../../base/formats/image-name.ts';
+import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_LABEL } from '../../base/formats/labels.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isGlobal, type Service } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
+import { writtenVolumesOf } from './of-slot.ts';
+import { areStrangers } from './strangers.ts';
+
+/** The field group with the ids of services that had left the compose file when this one came, and that write its volumes. */
+export const SUCCEEDS_GROUP = 'Succeeds';
+
+export function succeededBy({ table }: State, id: string): string[] {
+  const ids = groupRow(table, id, SUCCEEDS_GROUP)?.body.value;
+  return Array.isArray(ids) ? ids.filter((one) => typeof one === 'string') : [];
+}
+
+/** True if other writers never keep the service's tasks from starting. */
+const allowsOthers = ({ Labels }: ServiceSpec): boolean =>
+  Labels?.[OTHER_WRITERS_LABEL] === 'true' || Labels?.[ONE_OFF_LABEL] !== undefined;
+
+/**
+ * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
+ * beside that container, and waiting for them now would turn an update into an outage. `unnamed`: the task's volumes without a name.
+ */
+export function soleWriterOf(
+  state: State,
+  service: Service,
+  slot: Slot,
+  inherited: readonly string[] = [],
+  unnamed: readonly string[] = [],
+): SoleWriter | undefined {
+  const volumes = [...writtenVolumesOf(state, service, slot), ...unnamed].filter(
+    (volume) => !inherited.includes(volume),
+  );
+  if (volumes.length === 0 || allowsOthers(service.spec)) return undefined;
+  const { id, ownName, stack, spec } = service;
+  const others = [...state.services.values()].filter(
+    (other) => other.id !== id && (other.stack === stack || other.ownName === ownName),
+  );
+  const isOfFile = (other: Service): boolean =>
+    other.stack === stack &&
+    other.ownName !== ownName &&
+    !areStrangers(state, id, other.id) &&
+    !succeededBy(state, id).includes(other.id) &&
+    !succeededBy(state, other.id).includes(id);
+  return {
+    volumes,
+    slot: isGlobal(spec) ? null : slot,
+    service: id,
+    name: ownName,
+    stack,
+    image: spec.TaskTemplate.ContainerSpec.Image,
+    partners: others.filter(isOfFile).map((other) => other.id),
+    living: Object.fromEntries(others.map((other) => [other.id, other.name])),
+  };
+}
+
+/** Describes a container by its labels. */
+export const writerOf = (
+  container: string,
+  image: string,
+  labels: Readonly<Record<string, string>>,
+  volumes: string[],
+): Writer => ({
+  container,
+  image,
+  volumes,
+  claim: labels[CLAIM_LABEL] ?? null,
+  service: labels[SERVICE_LABEL] ?? null,
+  stack: labels[STACK_LABEL] ?? labels['com.docker.compose.project'] ?? null,
+  isOneOff: labels[ONE_OFF_LABEL] !== undefined,
+});
+
+export const sharedVolume = (task: SoleWriter, writer: Writer): string | undefined =>
+  task.volumes.find((volume) => writer.volumes.includes(volume));
+
+/** True for the containers that share volumes with the task by design: other replicas, services of its file, commands of `shoal run`. */
+export function isPartner(task: SoleWriter, { claim, isOneOff }: Writer): boolean {
+  if (claim === null) return false;
+  const { slot } = splitClaimId(claim);
+  const id = slotService(slot);
+  return (
+    isOneOff ||
+    task.partners.includes(id) ||
+    (id === task.service && task.slot !== null && slot !== task.slot)
+  );
+}
+
+/** Returns why the task waits, in one line with what to do. Null: it may start. */
+export function whyBlocked(task: SoleWriter, writers: readonly Writer[]): string | null {
+  for (const writer of writers) {
+    const volume = sharedVolume(task, writer);
+    const cause = volume === undefined || isPartner(task, writer) ? null : causeOf(task, writer);
+    if (cause !== null)
+      return `waits for container ${writer.container}, which writes ${volume} too: ${cause}`;
+  }
+  return null;
+}
+
+function causeOf(task: SoleWriter, { container, image, claim, service, stack }: Writer): string | null {
+  const id = claim === null ? null : slotService(splitClaimId(claim).slot);
+  const living = id === null ? undefined : task.living[id];
+  const isOfStack = stack !== null && stack === task.stack;
+  const isOfName = id === task.service || service?.replace(/~\d+$/, '') === task.name;
+  if (living !== undefined && isOfName)
+    return `two sides of a partition have deployed ${task.name}, so remove one: \`shoal rm ${living === task.name ? `${living}~2` : living}\``;
+  if (living !== undefined && isOfStack)
+    return `one of the two services has left the compose file, so remove it by \`shoal deploy --prune\`, or deploy both together`;
+  if (id !== null && (isOfName || isOfStack))
+    return `it is a former task; if it does not end by itself, run \`docker stop ${container}\` on this host`;
+  if (isOfStack)
+    return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first; \`shoal deploy --replace-compose\` replaces a Compose project`;
+  return repositoryOf(image) === repositoryOf(task.image)
+    ? 'it runs the same image, so stop it first, or write `x-shoal: {allow_other_writers: true}`'
+    : null;
+}

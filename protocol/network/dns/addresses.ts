@@ -1,0 +1,95 @@
+/** Derives the addresses of a service from the state, for DNS and for the kernel (rule L3). */
+
+import { claimStatus } from '../../auction/claims/status.ts';
+import { lastingSlots } from '../../auction/placement/slots.ts';
+import { MAX_SLOT_ADDRESSES } from '../../base/addresses/service-block.ts';
+import type { HostId } from '../../base/identity.ts';
+import { hash32 } from '../../base/random.ts';
+import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { leasesOf } from '../../model/leases.ts';
+import { saysDnsrr, saysVip } from '../../model/services/addresses.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { volumesOf, writesVolumes } from '../../model/volumes/of-slot.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import type { Leases } from '../overlay/state.ts';
+import type { Translation } from '../overlay/translations.ts';
+import { plainAddress } from './entries.ts';
+import { slotTasks, takingTasks } from './leads.ts';
+import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';
+
+/** `hosts`: those with a task that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
+export function addressesOf(
+  state: State,
+  service: Service,
+  hosts: readonly HostId[],
+): ZoneAddresses | undefined {
+  const { block, spec } = service;
+  if (block === null || !state.config.network) return undefined;
+  // The addresses of a stopped service stay, since it serves until its dependants have ended.
+  const desired = lastingSlots(state, service).map(slotIndex);
+  // A service that is scaled to 0 answers as with one replica, so that its clients can start.
+  const wanted = isGlobal(spec)
+    ? [...new Set([...desired, ...hosts])].sort()
+    : desired.length > 0
+      ? desired
+      : ['1'];
+  const isLarge = wanted.length > MAX_SLOT_ADDRESSES;
+  const isSharded = !isLarge && hasVolumePerReplica(state, service);
+  const slots = wanted.slice(0, MAX_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
+    const number = isGlobal(spec) ? hostNumbers(leasesOf(state)).get(index) : Number(index);
+    const slot = isGlobal(spec) ? hostName(state, index) : index;
+    const isAway = isSharded && isOnLostHost(state, slotOf(service.id, index));
+    return number ? [{ slot, number, ...(isAway && { isAway }) }] : [];
+  });
+  const isWhole =
+    saysVip(spec) || isLarge || slots.length === 0 || (slots.length === 1 && !isGlobal(spec) && !isSharded);
+  return { block, gives: saysDnsrr(spec) ? 'containers' : isWhole ? 'service' : 'slots', slots, isSharded };
+}
+
+/** The second replica of a service has a volume of its own exactly if that volume has another name than in the specification. */
+const hasVolumePerReplica = (state: State, service: Service): boolean =>
+  writesVolumes(service) &&
+  (isGlobal(service.spec) ||
+    volumesOf(state, service, slotOf(service.id, 2)).some(({ name, source }) => name !== source));
+
+function isOnLostHost(state: State, slot: Slot): boolean {
+  const started = entriesOf(state.table, 'claim', slot).filter(({ body }) => body.run >= RUN.started);
+  return started.length > 0 && started.every((claim) => !claimStatus(state, claim).counts);
+}
+
+const numbered = new WeakMap<Leases, Map<HostId, number>>();
+
+/** Numbers the hosts for the addresses of global services. If two hashes are equal, the host with the older lease keeps its number. */
+function hostNumbers(leases: Leases): ReadonlyMap<HostId, number> {
+  const known = numbered.get(leases);
+  if (known) return known;
+  const hosts = new Map<number, HostId>();
+  for (const host of [...leases.of.keys()].slice(0, MAX_SLOT_ADDRESSES)) {
+    let number = 1 + (hash32(host) % MAX_SLOT_ADDRESSES);
+    while (hosts.has(number)) number = 1 + (number % MAX_SLOT_ADDRESSES);
+    hosts.set(number, host);
+  }
+  const numbers = new Map([...hosts].map(([number, host]) => [host, number]));
+  numbered.set(leases, numbers);
+  return numbers;
+}
+
+/** Tells the kernel about all addresses of the block, since a program may hold one that the name gave at any earlier time. */
+export function translationOf(service: ZoneService): Translation | null {
+  if (!service.addresses) return null;
+  const { block, slots, isSharded } = service.addresses;
+  const taking = takingTasks(service);
+  const own = slotTasks(service, taking);
+  return {
+    block,
+    slots: slots.flatMap(({ slot, number }): Translation['slots'] => {
+      const task = own.get(slot);
+      return task ? [[number, plainAddress(task.containerAddress)]] : [];
+    }),
+    to: taking.map(({ containerAddress }) => plainAddress(containerAddress)),
+    isSharded,
+  };
+}

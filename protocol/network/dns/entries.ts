@@ -1,0 +1,73 @@
+/** Derives where the ports on every host and the domains lead: to the same tasks that DNS answers with. */
+import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
+import { lockText } from '../../base/formats/access.ts';
+import { slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { list } from '../../model/objects/store.ts';
+import { access } from '../../model/objects/types/access.ts';
+import { isOnHostNetwork, isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
+import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { optionsOf, routedPorts, routesOf } from '../domains/routes.ts';
+import type { Backend } from '../overlay/backends.ts';
+import type { Entry } from '../overlay/entries.ts';
+import type { ZoneService, ZoneTask } from './zone-view.ts';
+
+/** Suspect tasks, those that this host cannot reach, and those that do not listen yet, are left out while others remain (rules V4, C32). */
+function servingTasks({ tasks }: ZoneService): ZoneTask[] {
+  const sure = tasks.filter(({ suspect, lost }) => !suspect && !lost);
+  const listening = sure.filter(({ isNotListening }) => !isNotListening);
+  return [listening, sure].find(({ length }) => length > 0) ?? tasks;
+}
+
+/** The text becomes part of commands, and another host may have written it in a form that programs read differently. */
+export const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
+
+export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
+  const ports = sharedPortsOf(spec);
+  if (ports.length === 0) return [];
+  const to = servingTasks(zone)
+    .filter(({ flat }) => flat)
+    .map(({ containerAddress }) => plainAddress(containerAddress))
+    .sort();
+  return ports.flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
+    port > 0 ? [{ protocol: Protocol, port, target, to }] : [],
+  );
+}
+
+export function backendsIn(state: State, { name, spec, slots }: Service, zone: ZoneService): Backend[] {
+  const isHostFlat = Boolean(state.config.network) && state.network.failure === null;
+  const asked = list(state, access).flatMap(({ value }) =>
+    value?.ask?.service === name ? value.ask.port : [],
+  );
+  return [...new Set([...routedPorts(spec), ...asked])].map((port) => {
+    const tasks = servingTasks(zone);
+    const endpointOf = (task: ZoneTask): string[] => {
+      if (isOnHostNetwork(spec)) return endpoint(task.hostAddress, port);
+      const isReached = (isHostFlat && task.flat) || task.host === state.self;
+      if (isReached && task.containerAddress) return endpoint(task.containerAddress, port);
+      if (task.overlayOnly) return [];
+      const open = task.ports.find(({ protocol, target }) => protocol === 'tcp' && target === port);
+      return open?.published ? endpoint(task.hostAddress, open.published) : [];
+    };
+    const isFlat = isHostFlat && isOnMeshNetwork(spec) && tasks.every(({ flat }) => flat);
+    const isSticky = routesOf(spec).some(
+      (one) => one.port === port && optionsOf(spec, one).includes('sticky'),
+    );
+    const bySlot = (slot: string) => {
+      const task = tasks.find((one) => one.slot === slot) ?? tasks.find((one) => one.slot > slot) ?? tasks[0];
+      return [slot, task ? endpointOf(task) : []];
+    };
+    return {
+      port,
+      isFlat,
+      to: tasks.flatMap(endpointOf).sort(),
+      ...(isSticky && {
+        slots: Object.fromEntries([...slots.map(slotIndex), ...tasks.map(({ slot }) => slot)].map(bySlot)),
+      }),
+      ...(lockText(spec) !== undefined && { isLocked: true }),
+    };
+  });
+}
+
+const endpoint = (address: string, port: number): string[] =>
+  parseIpv4(address) === undefined ? [] : [`${plainAddress(address)}:${port}`];

@@ -1,0 +1,39 @@
+/** Gives plain containers on attachable networks their names, and lists the names that they may ask for (rule A4). */
+
+import type { State } from '../../base/state.ts';
+import { hostName, listedAddress } from '../../membership/verdict/view.ts';
+import { type Guest, guestsOf } from '../overlay/guests.ts';
+import { ownedNames } from './owners.ts';
+import type { ZoneService } from './zone-view.ts';
+
+/** Null: no guest has this id. */
+export function zoneGuest(state: State, id: string): ZoneService | null {
+  const guest = guestsOf(state).get(id);
+  if (!guest) return null;
+  const { host, address, networks, resolvers, names } = guest;
+  const [name = id.replaceAll('.', '-'), ...aliases] = names;
+  const place = {
+    host,
+    hostName: hostName(state, host),
+    hostAddress: listedAddress(state, host)?.address ?? '',
+  };
+  return {
+    id,
+    name,
+    fullName: name,
+    networks,
+    aliases,
+    ...(host === state.self && resolvers.length > 0 && { resolvers }),
+    tasks: [{ slot: '1', ...place, containerAddress: address, flat: true, ports: [], suspect: false }],
+  };
+}
+
+/** Lists the names of services and guests on the networks of a guest, with and without the mesh's domain. */
+export function namesAround({ zone, config }: State, { networks }: Guest): string[] {
+  const names = [...zone.services].flatMap(([id, service]) =>
+    service?.networks?.some((name) => networks.includes(name))
+      ? [...ownedNames({ id, service, owners: new Map() })].filter(([, { kind }]) => kind === 'service')
+      : [],
+  );
+  return [...new Set(names.flatMap(([name]) => [name, `${name}.${config.domain}`]))].sort();
+}

@@ -1,0 +1,151 @@
+/** Finds what the zone contains for a question, without any packets. */
+
+import { blockWith } from '../../base/addresses/range.ts';
+import { isServiceBlock } from '../../base/addresses/service-block.ts';
+import { contains, parseIpv4 } from '../../base/addresses/subnet.ts';
+import { type Client, FROM, sharesNetwork } from './client.ts';
+import { lowerCase, relativeTo } from './name.ts';
+import { createOwner, type Owner, type ServiceEntry, type Subject, serviceName, taskName } from './owners.ts';
+import { isLocalhost, isOfSite, isPrivate, reversedAddress } from './special.ts';
+import type { Zone, ZoneNode } from './zone.ts';
+
+/** The result of a search. `ours`: the name is in the mesh's domain, where we are the authority. */
+export type Found =
+  | { kind: 'owner'; ours: boolean; owner: Owner }
+  /** the name exists, but has no records */
+  | { kind: 'empty'; ours: boolean }
+  | { kind: 'missing'; ours: boolean }
+  /** our name, but no view has been loaded yet */
+  | { kind: 'unloaded' }
+  /** a name outside the mesh */
+  | { kind: 'outside' }
+  /** a private name that is not ours; only the site's own resolvers may know it */
+  | { kind: 'site' };
+
+/** Finds a name, given as lower-case text. */
+export function find(zone: Zone, name: string, client: Client): Found {
+  const relative = relativeTo(zone.domain, name);
+  if (relative !== undefined) return zone.loaded ? findOurs(zone, relative, client) : { kind: 'unloaded' };
+  if (isLocalhost(name)) return { kind: 'owner', ours: false, owner: createOwner({ kind: 'loopback' }) };
+  const address = reversedAddress(name);
+  const known = address === undefined ? undefined : nameOfAddress(zone, address, client);
+  if (known !== undefined)
+    return { kind: 'owner', ours: false, owner: createOwner({ kind: 'reverse', name: known }) };
+  const short = findShort(zone, name, client);
+  if (short !== undefined) return short;
+  if (!isPrivate(name)) return { kind: 'outside' };
+  if (address !== undefined && !zone.loaded) return { kind: 'unloaded' };
+  // A parent of our domain must exist: otherwise a resolver would take all names below it for missing (RFC 8020).
+  if (relativeTo(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
+  const isOurs = address === undefined ? zone.nodes.has(name) : isOwnAddress(zone, address);
+  return isOurs || !isOfSite(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
+}
+
+/** Prefix of a service's name that stands for one task or port. */
+const PART = /^(?:\d+|_[^.]+\._(?:tcp|udp))\./;
+
+/** Matches `db` and `db.shop`, the names that containers ask for most. */
+const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
+
+/**
+ * Finds a name of the mesh without its domain, such as `web`, `db.shop` or `_http._tcp.web`: nginx and other programs
+ * use no search domains, and neither does musl on Docker's networks. It must not go to other resolvers, since `.shop`
+ * is a real domain (rule N8).
+ */
+function findShort(zone: Zone, name: string, client: Client): Found | undefined {
+  if (client.from !== FROM.bridge && client.from !== FROM.flat) return undefined;
+  // After this SERVFAIL Docker's resolver asks the agent of another host, which may know.
+  if (!zone.loaded) return MAY_BE_SERVICE.test(name) ? { kind: 'unloaded' } : undefined;
+  // A task that does not run has no name, but its service has one.
+  const isHeld = [name, name.replace(PART, '')].some((known) =>
+    zone.nodes.get(known)?.owners.some(({ subject }) => !isHidden(subject, client)),
+  );
+  // A stack's name has no records, but names below it exist (RFC 8020).
+  const isStack = !name.includes('.') && zone.nodes.has(name);
+  return isHeld || isStack ? { ...findOurs(zone, name, client), ours: false } : undefined;
+}
+
+/** True for addresses of containers, of services and of this host, which no other resolver knows. */
+function isOwnAddress({ flat, localSubnets }: Zone, text: string): boolean {
+  const address = parseIpv4(text) ?? 0;
+  const block = blockWith(text) ?? 0;
+  return flat.has(block) || isServiceBlock(block) || localSubnets.some((subnet) => contains(subnet, address));
+}
+
+function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, { ours: boolean }> {
+  const node = zone.nodes.get(relative);
+  if (node === undefined)
+    return { kind: mayBePortOfIdle(zone, relative, client) ? 'empty' : 'missing', ours: true };
+  const owner = chooseOwner(node, client);
+  return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
+}
+
+/**
+ * True for a port's name of a service without tasks. Such a service shows no ports, so any of them may exist, without
+ * records.
+ */
+function mayBePortOfIdle(zone: Zone, relative: string, client: Client): boolean {
+  const service = /^(?:_[^.]+\.)?_(?:tcp|udp)\.(.+)$/.exec(relative)?.[1];
+  const node = service === undefined ? undefined : zone.nodes.get(service);
+  const subject = node === undefined ? undefined : chooseOwner(node, client)?.subject;
+  return subject?.kind === 'service' && subject.entry.service.tasks.length === 0;
+}
+
+/**
+ * Chooses the owner of a name that several services claim: the best rank, then the older id (rule R3). A bare name
+ * that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the client come
+ * first.
+ */
+function chooseOwner(node: ZoneNode, client: Client): Owner | undefined {
+  const owners = node.owners.filter(({ subject }) => !isHidden(subject, client));
+  if (owners.length <= 1) return owners[0];
+  const ranks = owners.map(({ subject }) => {
+    const isApart = 'entry' in subject && !sharesNetwork(client, subject.entry);
+    return rankOf(subject, client.stack) + (isApart ? RANK.apart : 0);
+  });
+  const best = Math.min(...ranks);
+  const rivals = owners.filter((_, i) => ranks[i] === best);
+  if (isForeignBare(best) && new Set(rivals.map(({ subject }) => stackOf(subject))).size > 1)
+    return undefined;
+  return rivals.reduce((one, other) => (idOf(other.subject) < idOf(one.subject) ? other : one));
+}
+
+/** Otherwise a clone would make the original's short names ambiguous, or answer for them once the original is gone (rule Q1). */
+const isHidden = (subject: Subject, { stack }: Client): boolean =>
+  'entry' in subject &&
+  subject.scope === 'bare' &&
+  subject.entry.service.isClone === true &&
+  stackOf(subject) !== stack;
+
+const idOf = (subject: Subject): string => ('entry' in subject ? subject.entry.id : '');
+const stackOf = (subject: Subject) => ('entry' in subject ? subject.entry.service.stack : undefined);
+
+const RANK = { qualified: 0, ownBare: 1, full: 2, foreignBare: 3, ofTask: 4, apart: 8, ofZone: 16 } as const;
+const isForeignBare = (rank: number): boolean => rank % RANK.ofTask === RANK.foreignBare;
+
+/** Ranks an owner; lower is better. A service comes before a task of the same name, and the client's own stack before others. */
+function rankOf(subject: Subject, clientStack: string | undefined): number {
+  if (!('entry' in subject)) return RANK.ofZone;
+  const ofTask = subject.kind === 'service' ? 0 : RANK.ofTask;
+  if (subject.scope !== 'bare') return ofTask + RANK[subject.scope];
+  const own = clientStack !== undefined && stackOf(subject) === clientStack;
+  return ofTask + (own ? RANK.ownBare : RANK.foreignBare);
+}
+
+/** Finds the name of an address: a host's for every client, a container's only for clients that can reach it. */
+function nameOfAddress(zone: Zone, address: string, client: Client): string | undefined {
+  const host = [...zone.hosts.values()].find((known) => known.alive && known.address === address);
+  if (host !== undefined) return `${lowerCase(host.name)}.hosts`;
+  if (client.from === FROM.outside) return undefined;
+  const task = zone.localTasks.get(address)?.findLast(({ isNamed }) => isNamed);
+  const entry = task?.entry ?? serviceAt(zone, address);
+  if (!entry || !sharesNetwork(client, entry)) return undefined;
+  return task ? taskName(entry.service, task.slot) : serviceName(entry.service);
+}
+
+/** Finds the service that has this address as one of its own. */
+export function serviceAt(zone: Zone, address: string): ServiceEntry | undefined {
+  const block = blockWith(address);
+  if (!isServiceBlock(block)) return undefined;
+  return [...zone.services.values()].find(({ service }) => service.addresses?.block === block);
+}

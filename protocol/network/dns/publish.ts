@@ -1,0 +1,269 @@
+/** Turns live claims and hosts into the zone of the DNS worker, and sends only what has changed. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { isLastResort } from '../../auction/claims/status.ts';
+import { isOutOfService } from '../../auction/placement/rollout-rows.ts';
+import { isDesired, publishedClaim, startingClaim } from '../../auction/placement/slots.ts';
+import { addressIn, type Block, blockWith, isInRange } from '../../base/addresses/range.ts';
+import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
+import { type ListKind, revised } from '../../base/sorted-list.ts';
+import { emit, type State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
+import {
+  changedSince,
+  hostName,
+  hostState,
+  isEverybodyHeard,
+  isKnownHost,
+  labelsOf,
+  listedAddress,
+  viewOf,
+} from '../../membership/verdict/view.ts';
+import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
+import { dnsOf, isLoopback } from '../../model/services/options/dns.ts';
+import { hasNoNetwork, hasOtherNetwork } from '../../model/services/options/network-mode.ts';
+import { isGlobal, portsOf, type Service, shortName } from '../../model/services/read.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOfService } from '../../rows/records/table.ts';
+import { startingHere } from '../overlay/address.ts';
+import { noteBackends } from '../overlay/backends.ts';
+import { aliasesOf, networksOf } from '../overlay/circles.ts';
+import { isEncrypted } from '../overlay/encrypted.ts';
+import { beginEntries, noteEntries } from '../overlay/entries.ts';
+import { guestsOf } from '../overlay/guests.ts';
+import { isNetworkAwaited } from '../overlay/lease.ts';
+import { noteTranslation } from '../overlay/translations.ts';
+import { addressesOf, translationOf } from './addresses.ts';
+import { backendsIn, entriesIn } from './entries.ts';
+import { zoneGuest } from './guests.ts';
+import type { SlotTask } from './state.ts';
+import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
+
+/** Sends the given services, and the host list if it has changed. Nothing is sent before the first view is loaded (rule N7). */
+export function publishZone(state: State, services: Iterable<string>): void {
+  const isFirst = state.zone.serial === 0;
+  if (isFirst && !isViewLoaded(state)) return;
+  beginEntries(state);
+  // Containers have waited for the first answers (rule L6).
+  if (isFirst) state.dirty.works = true;
+  const changed: ZoneDelta['services'] = [];
+  for (const id of isFirst ? allIds(state) : services) {
+    const service = state.services.get(id);
+    const next = service ? zoneService(state, service) : zoneGuest(state, id);
+    if (!service) state.zone.tasks.delete(id);
+    noteEntries(state, id, service && next ? entriesIn(service, next) : null);
+    noteBackends(state, id, service && next ? backendsIn(state, service, next) : []);
+    noteTranslation(state, id, next && translationOf(next));
+    const sent = state.zone.services.get(id);
+    if (next ? sameValue(sent, next) : sent === undefined) continue;
+    if (next) state.zone.services.set(id, next);
+    else state.zone.services.delete(id);
+    changed.push([id, next]);
+  }
+  const hosts = changedHosts(state);
+  const flat = changedFlat(state);
+  if (changed.length === 0 && !hosts && flat === null) return;
+  state.zone.serial += 1;
+  const delta: ZoneDelta = { serial: state.zone.serial, services: changed };
+  emit(state, { kind: 'zone', delta: { ...delta, ...(hosts && { hosts }), ...(flat !== null && { flat }) } });
+}
+
+const allIds = (state: State): Set<string> =>
+  new Set([...state.services.keys(), ...guestsOf(state).keys(), ...state.zone.services.keys()]);
+
+function changedFlat(state: State): Block[] | null {
+  const flat = state.network.up ? leasedBlocks(state) : [];
+  const key = flat.join();
+  if (key === state.zone.flat) return null;
+  state.zone.flat = key;
+  return flat;
+}
+
+/**
+ * Longest wait for the overlay network, which a busy host takes some time to set up. Other hosts answer its containers
+ * meanwhile.
+ */
+const NETWORK_MS = 10_000;
+
+/**
+ * True once the zone is complete enough for answers: the other hosts were heard, and the overlay network is up.
+ * Otherwise clients would believe that missing names do not exist. Both waits have a limit.
+ */
+function isViewLoaded(state: State): boolean {
+  const aliveMs = state.now - state.membership.startedAt;
+  const isOver = aliveMs >= state.config.tunables.resumeAloneMs;
+  // After a reload DNS still answers as the core before this one told it, which is soon out of date.
+  const isReloaded = state.zone.services.size > 0;
+  if (!state.local.isReady && !state.gossip.synced && !(isReloaded && isOver)) return false;
+  const isHeard = isOver || isEverybodyHeard(state);
+  return isHeard && (aliveMs >= NETWORK_MS || !isNetworkAwaited(state));
+}
+
+const HOSTS: ListKind<ZoneHost> = { idOf: ({ id }) => id, isSame: sameValue };
+
+function changedHosts(state: State): readonly ZoneHost[] | null {
+  const { zone } = state;
+  const view = viewOf(state);
+  if (view === zone.view) return null;
+  // The listed address of a host whose agent is down also depends on what was last heard of it.
+  const changed = [...changedSince(view, zone.view), ...view.withoutVote];
+  const hosts = revised(HOSTS, zone.hosts, changed, (host) =>
+    isKnownHost(state, host) ? zoneHost(state, host) : undefined,
+  );
+  const isNews = zone.view === null || hosts !== zone.hosts;
+  Object.assign(zone, { view, hosts });
+  return isNews ? hosts : null;
+}
+
+function zoneService(state: State, service: Service): ZoneService {
+  const own = claimsOfHost(state, state.self).filter(({ row }) => slotService(row.id) === service.id);
+  const listed = hasNoNetwork(service.spec) ? [] : tasksOf(state, service, own);
+  const tasks = listed.filter(({ isStarting }) => !isStarting).map(({ task }) => task);
+  const starting = listed.filter(({ isStarting }) => isStarting).map(({ task }) => task);
+  const addresses = addressesOf(
+    state,
+    service,
+    tasks.map(({ host }) => host),
+  );
+  const { id, name: fullName, stack } = service;
+  const aliases = aliasesOf(service);
+  const resolvers = (dnsOf(service.spec).Nameservers ?? []).filter((address) => !isLoopback(address));
+  const clients = clientsBeside(state, service, own, [...tasks, ...starting]);
+  return {
+    id,
+    name: shortName(service),
+    fullName,
+    ...(stack && { stack }),
+    ...(state.config.network && { networks: networksOf(service) }),
+    ...(aliases.length > 0 && { aliases }),
+    ...(cloneOf(service.spec) !== undefined && { isClone: true }),
+    ...(resolvers.length > 0 && { resolvers }),
+    tasks,
+    ...(starting.length > 0 && { starting }),
+    ...(clients.length > 0 && { clients }),
+    ...(addresses && { addresses }),
+  };
+}
+
+const TASKS: ListKind<SlotTask> = { idOf: ({ slot }) => slot, isSame: sameValue };
+
+/**
+ * Returns the tasks that names lead to. If only some claims have changed since the last call, the other slots are not looked at again:
+ * while a large service starts, that would happen for each of its rows. `own`: this host's claims, which depend on its containers too.
+ */
+function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): readonly SlotTask[] {
+  const view = viewOf(state);
+  const last = state.zone.tasks.get(service.id);
+  // Claims of unattended hosts end merely because time passes.
+  const isValid = last?.view === view && view.withoutVote.size + state.membership.engineGone.size === 0;
+  const claims = isValid ? own : entriesOfService(state.table, service.id);
+  const slots = [...claims.map(({ row }) => row.id), ...(isValid ? last.changed : [])].sort();
+  const list = revised(TASKS, isValid ? last.list : [], slots, (slot) => {
+    const claim = publishedClaim(state, slot) ?? startingClaim(state, slot);
+    return claim && !isLeftOver(state, service, claim)
+      ? { slot, task: zoneTask(state, service, claim), isStarting: claim.body.run !== RUN.healthy }
+      : undefined;
+  });
+  state.zone.tasks.set(service.id, { view, list, changed: new Set() });
+  return list;
+}
+
+/**
+ * True for a surplus task whose host is down or cannot write, and so will not give up its claim soon. A task of a
+ * global service stays in answers, as no other host serves in its place.
+ */
+const isLeftOver = (state: State, service: Service, { row }: ClaimEntry): boolean =>
+  !isGlobal(service.spec) && isUnattended(state, row.origin) && !isDesired(state, service, row.id);
+
+/**
+ * Lists addresses of this host's containers that no published task has: containers that run, and those that may start
+ * at any moment.
+ */
+function clientsBeside(
+  state: State,
+  service: Service,
+  claims: readonly ClaimEntry[],
+  tasks: readonly ZoneTask[],
+): NonNullable<ZoneService['clients']> {
+  const slots = new Map<string | null | undefined, Slot>(startingHere(state, service.id));
+  for (const { state: is, claim, address } of state.local.containers.values())
+    if (is === 'running' && claim.startsWith(`${service.id}.`)) slots.set(address, splitClaimId(claim).slot);
+  for (const { row, body } of claims)
+    if (body.run === RUN.started && !body.container) slots.set(body.address, row.id);
+  for (const { host, containerAddress } of tasks) if (host === state.self) slots.delete(containerAddress);
+  return [...slots]
+    .flatMap(([address, slot]): [string, string][] =>
+      address ? [[address, slotName(state, service, slot)]] : [],
+    )
+    .sort();
+}
+
+/** The label of a slot in names: its number, or for a global service the name of its host. */
+const slotName = (state: State, { spec }: Service, slot: Slot): string =>
+  isGlobal(spec) ? hostName(state, slotIndex(slot)) : slotIndex(slot);
+
+function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
+  const host = claim.row.origin;
+  const task: ZoneTask = {
+    slot: isGlobal(service.spec) ? hostName(state, host) : slotIndex(claim.row.id),
+    host,
+    hostName: hostName(state, host),
+    hostAddress: listedAddress(state, host)?.address ?? '',
+    ports: zonePorts(service, claim),
+    suspect:
+      hostState(state, host) === 'suspect' || isLastResort(state, claim) || isOutOfService(state, claim),
+    ...(claim.body.isNotListening && { isNotListening: true }),
+  };
+  const { address } = claim.body;
+  if (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec))
+    task.overlayOnly = isFlat(state, host, address) && hasOwnPorts(state, service) ? 'ingress' : 'direct';
+  if (!address) return task;
+  if (isFlat(state, host, address)) {
+    const isLost = state.network.up?.lost.includes(blockWith(address) ?? -1);
+    // With encryption no other way is left, so the task is only the last choice (rule X3).
+    const doubt = task.overlayOnly ? { suspect: true } : { lost: true as const };
+    return { ...task, containerAddress: address, flat: true, ...(isLost && doubt) };
+  }
+  return { ...task, containerAddress: address, suspect: task.suspect || isStranded(state, address) };
+}
+
+/** True if the service publishes ports, and this host opens all of them itself. */
+function hasOwnPorts(state: State, { spec }: Service): boolean {
+  const ports = portsOf(spec);
+  const isOpened = blockOf(state, state.self) !== undefined;
+  return (
+    isOpened && ports.some((port) => port.PublishedPort) && ports.every((port) => port.PublishMode !== 'host')
+  );
+}
+
+/** True for an address in a block that its host has lost. The container will get another one. */
+function isStranded(state: State, address: string): boolean {
+  const { range } = leasesOf(state);
+  return range !== null && isInRange(range, blockWith(address) ?? 0);
+}
+
+function zonePorts(service: Service, claim: ClaimEntry): ZonePort[] {
+  return portsOf(service.spec).map((port) => {
+    const protocol = port.Protocol ?? 'tcp';
+    const real = claim.body.ports.find((p) => p.target === port.TargetPort && p.protocol === protocol);
+    const published = (port.PublishMode === 'host' ? real?.published : port.PublishedPort) ?? 0;
+    const zonePort: ZonePort = { protocol, target: port.TargetPort, published };
+    return port.Name ? { ...zonePort, name: port.Name } : zonePort;
+  });
+}
+
+const zoneHost = (state: State, host: string): ZoneHost => ({
+  id: host,
+  name: hostName(state, host),
+  address: listedAddress(state, host)?.address ?? '',
+  alive: host === state.self || !['failed', 'left', 'unknown'].includes(hostState(state, host)),
+  labels: labelsOf(state, host),
+  ...agentOf(state, host),
+});
+
+function agentOf(state: State, host: string): Pick<ZoneHost, 'agentAddress'> {
+  const lease = leasesOf(state).of.get(host);
+  return lease?.settled ? { agentAddress: addressIn(lease.block, 1) } : {};
+}

@@ -1,0 +1,42 @@
+/** The zone that the DNS worker has, to compare with. */
+
+import type { Slot } from '../../base/slot.ts';
+import type { View } from '../../membership/verdict/state.ts';
+import type { ZoneHost, ZoneService, ZoneTask } from './zone-view.ts';
+
+export interface ZoneState {
+  /** null: sent by an earlier core */
+  services: Map<string, ZoneService | null>;
+  /** by service; dropped when more than single slots of it may have changed */
+  tasks: Map<string, Tasks>;
+  hosts: readonly ZoneHost[];
+  /** blocks of the overlay network; '': this host is not on it */
+  flat: string;
+  /** view that the hosts were derived from; null: none yet */
+  view: View | null;
+  serial: number;
+}
+
+interface Tasks {
+  /** view that the list was derived from */
+  view: View;
+  list: readonly SlotTask[];
+  /** slots whose claims have changed since */
+  changed: Set<Slot>;
+}
+
+export interface SlotTask {
+  slot: Slot;
+  task: ZoneTask;
+  isStarting: boolean;
+}
+
+/** `named`: services that an earlier core has sent to DNS, which are all sent again. */
+export const createZoneState = (named: Iterable<string> = []): ZoneState => ({
+  services: new Map([...named].map((id) => [id, null])),
+  tasks: new Map(),
+  hosts: [],
+  flat: '',
+  view: null,
+  serial: 0,
+});

@@ -1,0 +1,101 @@
+/** The mesh in the view of the naming module and the DNS worker. It is derived from live claims, never edited. */
+
+import type { Block } from '../../base/addresses/range.ts';
+import type { HostId } from '../../base/identity.ts';
+
+export interface ZoneTask {
+  /** slot index of a replicated service, or the host's name for a global one */
+  slot: string;
+  host: HostId;
+  hostName: string;
+  hostAddress: string;
+  /** the container's own address; only for clients on the same host (rule N2), unless it is `flat` */
+  containerAddress?: string;
+  /** the address belongs to the overlay network and means the same container everywhere on it */
+  flat?: true;
+  /** this host cannot reach the address, so it counts as if it were not flat */
+  lost?: true;
+  /**
+   * The task runs on another host of an encrypted mesh, so clients on this host never get that host's address (rule X3). `ingress`: this
+   * host's own published ports lead to the service. `direct`: only the container's address does.
+   */
+  overlayOnly?: 'ingress' | 'direct';
+  ports: ZonePort[];
+  /** left out of answers while other tasks remain (rule V4) */
+  suspect: boolean;
+  /** left out of ports and domains while other tasks remain (rule C32) */
+  isNotListening?: true;
+}
+
+/** A port of a task. `published` is the port at the host's address; 0: it is not published. */
+export interface ZonePort {
+  name?: string;
+  protocol: 'tcp' | 'udp';
+  target: number;
+  published: number;
+}
+
+/** A service. Without tasks its name still exists, but has no addresses (NODATA, not NXDOMAIN). */
+export interface ZoneService {
+  id: string;
+  /** name within its stack: `web` in stack `shop`, with the full service name `shop_web` */
+  name: string;
+  /** full service name, which is answered too */
+  fullName: string;
+  stack?: string;
+  /** on the overlay network, only services that share one of these reach each other; absent: all do */
+  networks?: string[];
+  /** part of a clone: only the clone's own tasks find it by a name without its stack */
+  isClone?: true;
+  /** further names within its stack */
+  aliases?: string[];
+  /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */
+  resolvers?: string[];
+  tasks: ZoneTask[];
+  /** tasks that run but are not healthy yet, in slots that have no healthy one (rule N11) */
+  starting?: ZoneTask[];
+  /** this host's containers that are in neither list, since they start or will end soon; they ask for names too */
+  clients?: [address: string, slot: string][];
+  /** absent: the service has no addresses of its own */
+  addresses?: ZoneAddresses;
+}
+
+/** The addresses of a service that outlive its containers (rule L3). */
+export interface ZoneAddresses {
+  block: Block;
+  /** what the name gives to tasks of other services: one address, one for each replica, or those of the containers */
+  gives: 'service' | 'slots' | 'containers';
+  slots: ZoneSlot[];
+  /** each replica has volumes of its own, so no other replica may answer for it */
+  isSharded: boolean;
+}
+
+/** A wanted replica. */
+export interface ZoneSlot {
+  slot: string;
+  /** last byte of its address */
+  number: number;
+  /** its volumes are on a host that is lost */
+  isAway?: true;
+}
+
+export interface ZoneHost {
+  id: HostId;
+  name: string;
+  address: string;
+  /** false for failed and removed hosts, which are left out of answers */
+  alive: boolean;
+  /** sorted by key, so that all hosts give the same answer */
+  labels?: Record<string, string>;
+  /** address on the overlay network at which its agent serves metrics to services */
+  agentAddress?: string;
+}
+
+/** A change for the DNS worker: whole services by id (null: gone), and the whole host list if it has changed. */
+export interface ZoneDelta {
+  serial: number;
+  services: [id: string, service: ZoneService | null][];
+  hosts?: readonly ZoneHost[];
+  /** blocks of the overlay network once this host is on it; []: it is no longer on it */
+  flat?: readonly Block[];
+}

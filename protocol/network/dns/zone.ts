@@ -1,0 +1,247 @@
+/**
+ * The mesh's zone as a tree of names. A delta replaces whole services and touches only their names. Record sets are
+ * built at the first question (`lookup.ts`).
+ */
+
+import type { Block } from '../../base/addresses/range.ts';
+import { parseSubnet, type Subnet } from '../../base/addresses/subnet.ts';
+import type { HostId } from '../../base/identity.ts';
+import { type Clients, createClients, forgetClients } from './client.ts';
+import { encodeName, isName, lowerCase, parentName } from './name.ts';
+import {
+  agentName,
+  createOwner,
+  METRICS_NAME,
+  type Owner,
+  ownedNames,
+  type ServiceEntry,
+  type Subject,
+} from './owners.ts';
+import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
+
+/** A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC 8020). */
+export interface ZoneNode {
+  owners: Owner[];
+  /** number of nodes directly below; the zone's own branches count one more, so that they are never deleted */
+  below: number;
+}
+
+/** A container of a service, as a client or as the owner of a reverse name. */
+export interface KnownTask {
+  entry: ServiceEntry;
+  address: string;
+  slot: string;
+  /** it runs on this host */
+  isHere: boolean;
+  /** false: no answer names it to others, since it has not started yet or will end soon */
+  isNamed: boolean;
+}
+
+export interface Zone {
+  /** lower case, without the final dot */
+  readonly domain: string;
+  readonly domainWire: Uint8Array;
+  /** the host that answers */
+  readonly self: HostId;
+  /** true: names outside the zone are forwarded for clients of the mesh; the server sets it */
+  recursive: boolean;
+  /** false until the first delta: an empty view must not deny names (rule N7) */
+  loaded: boolean;
+  serial: number;
+  /** rises when every record set built so far may be wrong */
+  epoch: number;
+  localSubnets: Subnet[];
+  /** blocks of the overlay network; empty: this host is not on it */
+  flat: ReadonlySet<Block>;
+  nodes: Map<string, ZoneNode>;
+  services: Map<string, ServiceEntry>;
+  hosts: Map<HostId, ZoneHost>;
+  hostAddresses: Set<string>;
+  hostOwners: [name: string, owner: Owner][];
+  /** tasks of this host and of the overlay network by their container's address */
+  localTasks: Map<string, KnownTask[]>;
+  /** clients since the last change, with their replies */
+  readonly clients: Clients;
+}
+
+/**
+ * Makes an empty zone for the mesh's domain, such as `shoal.internal`. `localSubnets` are this host's addresses as
+ * CIDR or plain IPv4: loopback and the container bridges.
+ */
+export function createZone(domain: string, self: HostId, localSubnets: readonly string[] = []): Zone {
+  const text = lowerCase(domain.replace(/\.$/, ''));
+  const wire = encodeName(text);
+  if (text === '' || wire === undefined)
+    throw new Error(
+      `"${domain}" is not a domain name: write labels of 1 to 63 characters with dots between them, such as shoal.internal`,
+    );
+  const zone: Zone = {
+    domain: text,
+    domainWire: wire,
+    self,
+    recursive: false,
+    loaded: false,
+    serial: 0,
+    epoch: 0,
+    localSubnets: [],
+    flat: new Set(),
+    nodes: new Map(),
+    services: new Map(),
+    hosts: new Map(),
+    hostAddresses: new Set(),
+    hostOwners: [],
+    localTasks: new Map(),
+    clients: createClients(),
+  };
+  setLocalSubnets(zone, localSubnets);
+  zone.nodes.set('', { owners: [createOwner({ kind: 'apex' })], below: 1 });
+  for (const branch of ['tasks', 'hosts']) zone.nodes.set(branch, { owners: [], below: 1 });
+  link(zone, 'ns', createOwner({ kind: 'nameserver' }));
+  link(zone, 'dns-version', createOwner({ kind: 'version' }));
+  return zone;
+}
+
+/** Sets the local subnets. IPv6 subnets are ignored, since hosts and containers are known by IPv4 addresses. */
+export function setLocalSubnets(zone: Zone, subnets: readonly string[]): void {
+  zone.localSubnets = subnets.map(parseSubnet).filter((subnet) => subnet !== undefined);
+  forgetClients(zone.clients);
+}
+
+export function applyDelta(zone: Zone, delta: ZoneDelta): void {
+  if (delta.hosts !== undefined) setHosts(zone, delta.hosts);
+  if (delta.flat !== undefined) {
+    zone.flat = new Set(delta.flat);
+    zone.epoch++;
+  }
+  for (const [id, service] of delta.services) setService(zone, id, service);
+  zone.serial = delta.serial % 2 ** 32;
+  zone.nodes.get('')!.owners = [createOwner({ kind: 'apex' })];
+  zone.loaded = true;
+  forgetClients(zone.clients);
+}
+
+/** Returns the whole zone as one delta, for a new copy. */
+export function wholeZone(zone: Zone): ZoneDelta {
+  const services = [...zone.services].map(([id, entry]): [string, ZoneService] => [id, entry.service]);
+  return { serial: zone.serial, services, hosts: [...zone.hosts.values()], flat: [...zone.flat] };
+}
+
+/**
+ * True if the host is known as not alive: its endpoints are never answered (rule V4). A host that is not listed yet
+ * counts as alive.
+ */
+export const isMasked = (zone: Zone, id: HostId): boolean => zone.hosts.get(id)?.alive === false;
+
+function setService(zone: Zone, id: string, service: ZoneService | null): void {
+  const known = zone.services.get(id);
+  if (known !== undefined) forgetLocalTasks(zone, known);
+  if (service === null) {
+    if (known !== undefined) removeOwners(zone, known, () => false);
+    zone.services.delete(id);
+    return;
+  }
+  const renamed = known !== undefined && !sameNames(known.service, service);
+  if (renamed) removeOwners(zone, known, () => false);
+  const entry = known ?? { id, service, owners: new Map<string, Owner>() };
+  entry.service = service;
+  zone.services.set(id, entry);
+  const names = ownedNames(entry);
+  removeOwners(zone, entry, (name) => names.has(name));
+  for (const [name, subject] of names) addOwner(zone, entry, name, subject);
+  for (const task of knownTasks(zone, entry))
+    zone.localTasks.set(task.address, [...(zone.localTasks.get(task.address) ?? []), task]);
+}
+
+function knownTasks({ self }: Zone, entry: ServiceEntry): KnownTask[] {
+  const { tasks, starting = [], clients = [] } = entry.service;
+  const named = [...tasks, ...starting].flatMap(({ containerAddress: address, slot, host, flat }) =>
+    address !== undefined && (host === self || flat)
+      ? { entry, address, slot, isHere: host === self, isNamed: true }
+      : [],
+  );
+  return [
+    ...clients.map(([address, slot]) => ({ entry, address, slot, isHere: true, isNamed: false })),
+    ...named,
+  ];
+}
+
+const sameNames = (one: ZoneService, other: ZoneService): boolean =>
+  one.name === other.name &&
+  one.fullName === other.fullName &&
+  one.stack === other.stack &&
+  one.aliases?.join() === other.aliases?.join();
+
+function forgetLocalTasks(zone: Zone, entry: ServiceEntry): void {
+  for (const { address } of knownTasks(zone, entry)) {
+    const others = zone.localTasks.get(address)?.filter((task) => task.entry !== entry) ?? [];
+    if (others.length > 0) zone.localTasks.set(address, others);
+    else zone.localTasks.delete(address);
+  }
+}
+
+function removeOwners(zone: Zone, entry: ServiceEntry, stays: (name: string) => boolean): void {
+  for (const [name, owner] of entry.owners) {
+    if (stays(name)) continue;
+    entry.owners.delete(name);
+    unlink(zone, name, owner);
+  }
+}
+
+function addOwner(zone: Zone, entry: ServiceEntry, name: string, subject: Subject): void {
+  const known = entry.owners.get(name);
+  if (known !== undefined) {
+    known.sets.clear();
+    return;
+  }
+  const owner = createOwner(subject);
+  if (link(zone, name, owner)) entry.owners.set(name, owner);
+}
+
+function setHosts(zone: Zone, hosts: readonly ZoneHost[]): void {
+  for (const [name, owner] of zone.hostOwners) unlink(zone, name, owner);
+  zone.hosts = new Map(hosts.map((host) => [host.id, host]));
+  zone.hostAddresses = new Set(hosts.map((host) => host.address));
+  zone.epoch++;
+  const byName = Map.groupBy(hosts, (host) => `${lowerCase(host.name)}.hosts`);
+  const subjects = [...byName].flatMap(([name, named]): [string, Subject][] => {
+    const hasAgent = named.some(({ agentAddress }) => agentAddress !== undefined);
+    const agent: [string, Subject] = [agentName(name), { kind: 'agent', hosts: named }];
+    return [[name, { kind: 'host', hosts: named }], ...(hasAgent ? [agent] : [])];
+  });
+  if (subjects.length > byName.size) subjects.push([METRICS_NAME, { kind: 'metrics' }]);
+  zone.hostOwners = subjects
+    .map(([name, subject]): [string, Owner] => [name, createOwner(subject)])
+    .filter(([name, owner]) => link(zone, name, owner));
+}
+
+/** Adds an owner to a name. False: the text cannot be a name in this domain, and the service is reached by its other names. */
+function link(zone: Zone, name: string, owner: Owner): boolean {
+  if (!isName(`${name}.${zone.domain}`)) return false;
+  const node = zone.nodes.get(name);
+  if (node !== undefined) {
+    node.owners.push(owner);
+    return true;
+  }
+  zone.nodes.set(name, { owners: [owner], below: 0 });
+  for (let child = name; child !== ''; child = parentName(child)) {
+    const parent = zone.nodes.get(parentName(child));
+    if (parent !== undefined) {
+      parent.below++;
+      break;
+    }
+    zone.nodes.set(parentName(child), { owners: [], below: 1 });
+  }
+  return true;
+}
+
+function unlink(zone: Zone, name: string, owner: Owner): void {
+  const node = zone.nodes.get(name);
+  if (node === undefined) return;
+  node.owners = node.owners.filter((other) => other !== owner);
+  for (let at = name, bare = node; bare.owners.length === 0 && bare.below === 0; ) {
+    zone.nodes.delete(at);
+    at = parentName(at);
+    bare = zone.nodes.get(at)!;
+    bare.below--;
+  }
+}

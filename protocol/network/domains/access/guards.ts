@@ -1,0 +1,112 @@
+/** Lists what stands behind an access rule, and which proxies have confirmed that (rule E18). */
+
+import type { LockInfo } from '../../../base/contract/access.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { type Lock, lockOf } from '../../../base/formats/access.ts';
+import { DOMAINS_LABEL } from '../../../base/formats/labels.ts';
+import { routeKey } from '../../../base/formats/route.ts';
+import type { HostId } from '../../../base/identity.ts';
+import { hash32 } from '../../../base/random.ts';
+import type { State } from '../../../base/state.ts';
+import { isTooOld } from '../../../membership/verdict/level.ts';
+import { hasProxy } from '../../../membership/verdict/proxies.ts';
+import { hostBody, hostName, hostState, presentHosts } from '../../../membership/verdict/view.ts';
+import { isOperator } from '../../../model/objects/readers.ts';
+import { list } from '../../../model/objects/store.ts';
+import { access, type Rule } from '../../../model/objects/types/access.ts';
+import { specOf } from '../../../model/services/history.ts';
+import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
+import { hasOpenLabels, lockStamp } from '../../../model/services/private.ts';
+import { hostPortsOf, idOfName, portsOf, type Service } from '../../../model/services/read.ts';
+import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
+import { entriesOfService } from '../../../rows/records/table.ts';
+import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
+
+/** A service or the console, with its rule. */
+export interface Guard extends Lock {
+  /** the name of the service, or the domain of the console */
+  name: string;
+  service?: Service;
+  /** null: the rule is missing, or this host lacks its key */
+  value: Rule | null;
+  /** changes with the rule, and with each change of the lock or its routes. A host lists the marks that its proxy has. */
+  mark: number;
+}
+
+function guardWith(state: State, lock: Lock, name: string, service?: Service): Guard {
+  const { id = '', value = null } = list(state, access).find((one) => one.name === lock.rule) ?? {};
+  const about = service ? `${service.id} ${lockStamp(state.table, service.id)}` : name;
+  return { ...lock, name, service, value, mark: hash32(`${about} ${id}`) };
+}
+
+export function guardOf(state: State, service: Service): Guard | undefined {
+  const lock = lockOf(service.spec);
+  return lock && guardWith(state, lock, service.name, service);
+}
+
+export function consoleGuard(state: State): Guard | undefined {
+  const { domain = '', rule } = consoleOf(state) ?? {};
+  return rule === undefined ? undefined : guardWith(state, { rule, except: [] }, domain);
+}
+
+export const guardsOf = (state: State): Guard[] =>
+  [consoleGuard(state), ...[...state.services.values()].map((one) => guardOf(state, one))].flatMap(
+    (one) => one ?? [],
+  );
+
+export const servesConsole = (state: State, host: HostId): boolean =>
+  hasProxy(state, host) && isOperator(state, host) && !isTooOld(state, host);
+
+/** Returns how visitors would get round the rule of a service, or null. */
+export function bypassOf(spec: ServiceSpec): string | null {
+  if (!lockOf(spec)) return null;
+  if (isOnHostNetwork(spec)) return 'network_mode: host leads round the access rule: remove it';
+  const open = portsOf(spec).find(
+    (one) => one.Protocol !== 'udp' && routedPorts(spec).includes(one.TargetPort),
+  );
+  return open
+    ? `its published port ${open.TargetPort} leads round the access rule: remove it from \`ports\`, and write it behind the domain`
+    : null;
+}
+
+/** Returns the hosts that still run a container of a former version with a way round the rule. */
+const hostsWithBypass = ({ table }: State, service: Service): HostId[] =>
+  entriesOfService(table, service.id).flatMap(({ row, body }) => {
+    const isFormer =
+      row.kind === 'claim' && row.group !== service.generation && (body as ClaimBody).run !== RUN.released;
+    const spec = isFormer ? specOf(table, service, row.group) : null;
+    return spec && bypassOf({ ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
+  });
+
+function faultOf(state: State, { rule, value, service }: Guard): string | null {
+  const lost = domainsOf(state)
+    .flatMap((domain) => domain.lost)
+    .find((route) => route.service === service);
+  if (lost) return `another service still serves ${routeKey(lost)}: take it away there`;
+  if (!list(state, access).some(({ name }) => name === rule))
+    return `the access rule ${rule} is missing, so all visitors get status 503: make it with \`shoal access set ${rule}\``;
+  if (value?.ask && idOfName(state.table, value.ask.service) === undefined)
+    return `the access rule ${rule} asks ${value.ask.service}, which is missing, so all visitors get status 503: deploy it`;
+  return null;
+}
+
+/** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
+function servesNothing(state: State, host: HostId, { service }: Guard): boolean {
+  if (!isTooOld(state, host) || hostState(state, host) !== 'alive') return false;
+  if (!service) return true;
+  const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
+  return !hasOpenLabels(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
+}
+
+export function lockInfo(state: State, guard: Guard): LockInfo {
+  const { name, rule, except, service, mark } = guard;
+  const open = service ? hostsWithBypass(state, service) : [];
+  const isBehind = (host: HostId): boolean =>
+    !hostBody(state, host)?.locks?.includes(mark) && !servesNothing(state, host, guard);
+  const unconfirmed = presentHosts(state)
+    .filter((host) => open.includes(host) || (hasProxy(state, host) && isBehind(host)))
+    .map((host) => ({ host: hostName(state, host), state: hostState(state, host) }))
+    .sort((a, b) => (a.host < b.host ? -1 : 1));
+  const fault = (service && bypassOf(service.spec)) ?? faultOf(state, guard);
+  return { name, isConsole: !service, rule, except, unconfirmed, fault };
+}

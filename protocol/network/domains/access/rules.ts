@@ -1,0 +1,147 @@
+/** Changes access rules and publishes the console. Each function returns the command, or why it is refused. */
+
+import type { AccessInfo, RuleChange } from '../../../base/contract/access.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { PUBLIC } from '../../../base/formats/access.ts';
+import { isPortText } from '../../../base/formats/route.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { hint } from '../../../base/text/nearest.ts';
+import { list } from '../../../model/objects/store.ts';
+import {
+  access,
+  CONSOLE,
+  publishedConsole,
+  type Rule,
+  signsIn,
+} from '../../../model/objects/types/access.ts';
+import { portsFault } from '../ports.ts';
+import { domainsOf, routesOf } from '../routes.ts';
+import { guardsOf, lockInfo } from './guards.ts';
+
+const refused = (why: string): Failure => failure('BAD_REQUEST', why);
+const NO_RULE: Rule = { allow: [], users: [], ask: null, headers: [] };
+
+export const listAccess = (state: State): AccessInfo => ({
+  rules: list(state, access)
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, value }) => {
+      const { allow, users, ask, headers } = value ?? NO_RULE;
+      return {
+        name,
+        allow,
+        headers,
+        users: users.map((user) => user.name),
+        ask: ask && `${ask.service}:${ask.port}${ask.path}`,
+      };
+    }),
+  locks: guardsOf(state).map((guard) => lockInfo(state, guard)),
+});
+
+/** Returns the rule, or why it cannot be used. */
+export function findRule(state: State, name: string): Rule | string {
+  const all = list(state, access);
+  const found = all.find((one) => one.name === name);
+  if (found)
+    return (
+      found.value ?? `this host has no key for the access rule ${name} yet: try again, or on another host`
+    );
+  return `there is no access rule ${name}: make it with \`shoal access set ${name}\`${hint(
+    name,
+    all.map((one) => one.name),
+  )}`;
+}
+
+/** Returns why a rule does not suit a service, or null. */
+export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
+  if (rule.ask?.service === spec.Name)
+    return 'its access rule asks the service itself, so nobody could sign in: give it none';
+  const plain = signsIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
+  return plain
+    ? `passwords and cookies for http://${plain.name} would travel in the clear: use HTTPS, or a rule with only --allow`
+    : null;
+}
+
+function faultOf(state: State, name: string, rule: Rule): string | null {
+  if (name === PUBLIC) return `'${PUBLIC}' stands for no rule: choose another name`;
+  if (rule.users.length > 0 && rule.ask)
+    return "a rule has users or asks a service: take one away with --rm-user or --ask ''";
+  if (rule.headers.length > 0 && !rule.ask)
+    return '--header names a header in the answer of --ask: give that too';
+  if (!signsIn(rule) && rule.allow.length === 0)
+    return 'the rule would admit everybody: give it --allow, --user or --ask';
+  const faults = guardsOf(state)
+    .filter((guard) => guard.rule === name)
+    .map(({ service }) => {
+      if (!service)
+        return signsIn(rule)
+          ? null
+          : 'the published console needs a rule that signs people in: run `shoal console unpublish` first';
+      const misfit = accessRuleFault(rule, service.spec);
+      return misfit && `service ${service.name}: ${misfit}`;
+    });
+  return faults.find((fault) => fault !== null) ?? null;
+}
+
+const ASKED = /^([a-z\d][\w.-]{0,62}):(\d+)((?:\/[\w.~@+=-]*){0,20})$/i;
+
+/** `user`: has the hash of the password */
+export function settingRule(
+  state: State,
+  change: Omit<RuleChange, 'user'>,
+  user?: Rule['users'][number],
+): Command | Failure {
+  const { name, removeUsers = [] } = change;
+  const held = list(state, access).some((one) => one.name === name) ? findRule(state, name) : NO_RULE;
+  if (typeof held === 'string') return refused(held);
+  const names = held.users.map((one) => one.name);
+  const stranger = removeUsers.find((one) => !names.includes(one));
+  if (stranger !== undefined)
+    return refused(`the rule ${name} has no user ${stranger}${hint(stranger, names)}`);
+  const [, service = '', port = '', path = ''] = ASKED.exec(change.ask ?? '') ?? [];
+  if (change.ask && !isPortText(port))
+    return refused('--ask: write SERVICE:PORT[/PATH], such as auth_proxy:4180');
+  const ask = change.ask === undefined ? held.ask : change.ask ? { service, port: Number(port), path } : null;
+  const users = [
+    ...held.users.filter((one) => ![...removeUsers, user?.name].includes(one.name)),
+    ...(user ? [user] : []),
+  ];
+  const value = {
+    allow: change.allow ?? held.allow,
+    users,
+    ask,
+    headers: change.headers ?? (ask ? held.headers : []),
+  };
+  if (signsIn(held) && !signsIn(value) && removeUsers.length > 0 && change.allow === undefined)
+    return refused(
+      `${name} would lose its last user, and ask nobody for a password: add another, or name the ranges with --allow`,
+    );
+  const fault = faultOf(state, name, value);
+  return fault ? refused(fault) : { command: 'putObject', type: access.type, name, value };
+}
+
+export function removingRule(state: State, name: string): Command | Failure {
+  const [guard] = guardsOf(state).filter(({ rule }) => rule === name);
+  if (!guard) return { command: 'removeObject', type: access.type, name };
+  const advice = guard.service
+    ? `give it another rule, or \`${PUBLIC}\``
+    : 'run `shoal console unpublish` first';
+  return refused(`${guard.name} has the access rule ${name}: ${advice}`);
+}
+
+export function publishingConsole(state: State, value: { domain: string; rule: string }): Command | Failure {
+  const rule = findRule(state, value.rule);
+  if (typeof rule === 'string') return refused(rule);
+  if (!signsIn(rule))
+    return refused(`the console needs a rule that signs people in: give ${value.rule} --user or --ask`);
+  const taken = portsFault([...state.services.values()].map(({ spec }) => spec));
+  if (taken) return refused(taken);
+  const [route] = domainsOf(state).find(({ name }) => name === value.domain)?.routes ?? [];
+  if (route)
+    return refused(
+      `${value.domain} belongs to service ${route.service.name}: the console needs a name of its own`,
+    );
+  return { command: 'putObject', type: publishedConsole.type, name: CONSOLE, value };
+}

@@ -1,0 +1,69 @@
+/** Reads and stores the objects of domains: settings, the ACME account, orders and certificates. */
+
+import type { DomainSettings } from '../../base/contract/domains.ts';
+import type { DomainKind } from '../../base/contract/files.ts';
+import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
+import type { Command } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { FILE_TYPES } from '../../model/objects/index.ts';
+import { read } from '../../model/objects/store.ts';
+import type { ValueOf } from '../../model/objects/type.ts';
+
+type Document<K extends DomainKind> = ValueOf<(typeof FILE_TYPES)[K]>;
+export type Order = Document<'order'>;
+export type Certificate = Document<'certificate'>;
+
+/** Name of the documents that exist only once in a mesh. */
+export const ONLY = 'domains';
+
+/** The newest version that this host can read. So a certificate serves on while the rows of its successor arrive. */
+export const readDocument = <K extends DomainKind>(state: State, kind: K, name = ONLY): Document<K> | null =>
+  read<unknown>(state, FILE_TYPES[kind], name) as Document<K> | null;
+
+/** Makes the command that stores a document. */
+export const storing = <K extends DomainKind>(kind: K, name: string, document: Document<K>): Command => ({
+  command: 'putObject',
+  type: kind,
+  name,
+  value: document,
+});
+
+export function settingsOf(state: State): DomainSettings {
+  const set = readDocument(state, 'settings');
+  return {
+    authority: set?.authority ?? AUTHORITIES.letsencrypt,
+    root: set?.root ?? null,
+    email: set?.email ?? null,
+    image: set?.image ?? DEFAULT_PROXY_IMAGE,
+    trustedProxies: set?.trustedProxies ?? [],
+    keptHeaders: set?.keptHeaders ?? [],
+  };
+}
+
+/** False until the mesh has stored its image. Each proxy then keeps the image that it has (rule E9). */
+export const isImageSet = (state: State): boolean => readDocument(state, 'settings')?.image !== undefined;
+
+/** Makes the command that changes some settings, and leaves the others as they are stored. */
+export const changingSettings = (state: State, changes: Partial<Document<'settings'>>): Command =>
+  storing('settings', ONLY, {
+    authority: undefined,
+    root: null,
+    email: null,
+    image: undefined,
+    trustedProxies: undefined,
+    keptHeaders: undefined,
+    ...readDocument(state, 'settings'),
+    ...changes,
+  });
+
+/**
+ * Returns the certificate for a domain. An operator's own certificate comes first, and so does an unexpired
+ * wildcard certificate that covers the domain, unless the CA has issued the domain's own one later.
+ */
+export function certificateOf(state: State, name: string): Certificate | null {
+  const exact = readDocument(state, 'certificate', name);
+  if (exact?.authority === null) return exact;
+  const wildcard = readDocument(state, 'certificate', name.replace(/^[^.]+/, '*'));
+  if (exact && wildcard?.authority && exact.at > wildcard.at) return exact;
+  return wildcard && wildcard.notAfter > state.wall ? wildcard : exact;
+}

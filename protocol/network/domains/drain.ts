@@ -1,0 +1,13 @@
+/** Decides whether a task that is to stop may first finish the requests that proxies have sent it (rule E5). */
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+
+/** The container's id, and each `address:port` at which it may have requests. Null: it is stopped at once. */
+export function drainOf({ local, network }: State, name: string): { id: string; endpoints: string[] } | null {
+  const container = local.containers.get(name);
+  if (container?.state !== 'running' || !container.address || !local.ending.has(name)) return null;
+  // With no other task the service is down anyway, and its next task may be waiting for this one to end.
+  const served = (network.backends.get(slotService(container.claim)) ?? []).filter(({ to }) => to.length > 0);
+  if (served.length === 0) return null;
+  return { id: container.id, endpoints: served.map(({ port }) => `${container.address}:${port}`) };
+}

@@ -1,0 +1,56 @@
+/** Warns of a proxy image that is older than the default, since no upgrade of shoal replaces it (rule E9). */
+
+import { DEFAULT_CADDY, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
+import type { State } from '../../base/state.ts';
+import { hostBody } from '../../membership/verdict/view.ts';
+import { guardsOf } from './access/guards.ts';
+import { isImageSet, settingsOf } from './documents.ts';
+import { proxyHosts } from './zones/hosts.ts';
+
+/** Docker's official image, with a version. A tag such as `2.11` follows that line, and counts as its newest release. */
+const OFFICIAL = /^(?:docker\.io\/)?(?:library\/)?caddy:(\d+)\.(\d+)(?:\.(\d+))?/;
+
+/** Before this version, the check of `--ask` could go to the application, whose 200 then admitted the visitor. */
+const SAFE_FOR_ASK = '2.11.5';
+const ASK_FAULT = 'can let a visitor past an access rule with --ask (GHSA-6365-7ppr-5r92)';
+
+export const PROXY_UPDATE = `shoal domains set --image ${DEFAULT_PROXY_IMAGE}`;
+
+const rankOf = (parts: readonly (string | undefined)[]): number =>
+  parts.reduce((rank, part) => rank * 1000 + Number(part ?? 999), 0);
+
+function isBelow(image: string, version: string): boolean {
+  const parts = OFFICIAL.exec(image)?.slice(1);
+  return parts !== undefined && rankOf(parts) < rankOf(version.split('.'));
+}
+
+export const isOldProxy = (image: string): boolean => isBelow(image, DEFAULT_CADDY);
+
+/** Until the mesh has stored an image, each proxy keeps the one that it was started with. */
+function imagesOf(state: State): string[] {
+  if (isImageSet(state)) return [settingsOf(state).image];
+  const running = proxyHosts(state).flatMap((host) => hostBody(state, host)?.proxyImage ?? []);
+  return running.sort();
+}
+
+function askFault(state: State): string | null {
+  const image = imagesOf(state).find((one) => isBelow(one, SAFE_FOR_ASK));
+  return image === undefined ? null : `the proxy image ${image} ${ASK_FAULT}`;
+}
+
+/** Says what is wrong with the image of the proxies, or returns null if it is current. */
+export function oldProxyFault(state: State): string | null {
+  const image = imagesOf(state).find(isOldProxy);
+  if (image === undefined) return null;
+  const isAskUsed = guardsOf(state).some(({ value }) => value?.ask);
+  const general = `the proxy image ${image} has known faults that visitors can reach`;
+  return isAskUsed ? (askFault(state) ?? general) : general;
+}
+
+const withRemedy = (fault: string | null): string | null =>
+  fault === null ? null : `${fault}: \`${PROXY_UPDATE}\` replaces it, and restarts the proxies`;
+
+export const oldProxyText = (state: State): string | null => withRemedy(oldProxyFault(state));
+
+/** The warning for somebody who stores a rule with `--ask`, even if no service uses that rule yet. */
+export const unsafeAskText = (state: State): string | null => withRemedy(askFault(state));

@@ -1,0 +1,135 @@
+/** Derives the configuration of this host's proxy. */
+
+import { type Lock, lockOf, type ProxyOption } from '../../base/formats/access.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { type Rule, signsIn } from '../../model/objects/types/access.ts';
+import { idOfName } from '../../model/services/read.ts';
+import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
+import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
+import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
+import { isOrdered } from './orders.ts';
+import { domainsOf, optionsOf, type ServiceRoute } from './routes.ts';
+import { rangesOf } from './trusted.ts';
+import { cachedMs, fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
+import { memoryOfZone, zonesOf } from './zones/zone.ts';
+
+/** A backend of the kernel, one for each slot, or the `address:port` of tasks. */
+export type Tasks = { prefix: string } | { slots: string[] } | { endpoints: string[] };
+
+export interface SiteRoute {
+  path: string;
+  to: Tasks | { redirect: string } | { isConsole: true };
+  lock?: Lock;
+  options?: ProxyOption[];
+}
+
+/** `asked`: the tasks of the service that the rule asks */
+export type ProxyRule = Rule & { asked?: Tasks };
+
+export interface Site {
+  name: string;
+  isPlain: boolean;
+  /** the proxy answers the CA's challenges for this domain */
+  isOrdered: boolean;
+  certificate: Certificate | null;
+  /** the longest path first */
+  routes: SiteRoute[];
+}
+
+export interface ProxyPlan {
+  image: string;
+  /** false: a proxy that exists keeps its own image */
+  isImageSet: boolean;
+  /** how long a serving proxy with another image may still wait for its visitors to leave; null: it is another host's turn (rule E16) */
+  patienceMs: Millis | null;
+  /** CIDR ranges and addresses of the trusted proxies in front */
+  trusted: string[];
+  /** request headers with `_` or `.` that Caddy must not drop */
+  keptHeaders: string[];
+  /** public part of the ACME account; null: the mesh has none yet */
+  thumbprint: string | null;
+  /** empty: this host runs no proxy */
+  sites: Site[];
+  /** the access rules in use that this host can apply, by name */
+  rules: Map<string, ProxyRule>;
+  /** the marks that this host confirms once its proxy has this plan (rule E18) */
+  locks: number[];
+}
+
+/** A provider that is down delays a new image by this time and the TTL. */
+const REMOVAL_MS = 60_000;
+
+function patienceOf(state: State): Millis | null {
+  if (renewingHosts(state)[0] !== state.self) return null;
+  const own = publicAddressesOf(state, state.self);
+  if ([...fitnessByAddress(state).keys()].every((address) => own.includes(address))) return 0;
+  const naming = zonesOf(state)
+    .flatMap((zone) => memoryOfZone(state, zone) ?? [])
+    .filter((memory) => cachedMs(state, memory, state.self) !== 0);
+  return Math.max(0, ...naming.map(({ ttl }) => ttl * 1000 + REMOVAL_MS));
+}
+
+/** A rule may have lost its sign-in on the other side of a partition. */
+function consoleRoutes(state: State): SiteRoute[] {
+  const { rule = '', value } = consoleGuard(state) ?? {};
+  const isServed = servesConsole(state, state.self) && (!value || signsIn(value));
+  return isServed ? [{ path: '', to: { isConsole: true }, lock: { rule, except: [] } }] : [];
+}
+
+/** Returns null until this host knows the tasks. A running proxy then keeps its present configuration. */
+export function proxyPlan(state: State): ProxyPlan | null {
+  if (state.zone.serial === 0) return null;
+  const domains = hasProxy(state, state.self) ? domainsOf(state) : [];
+  const local = localBackends(state);
+  const tasksOf = (id: string, port: number, isSticky = false): Tasks => {
+    const { to = [], slots = {} } = backendOf(state, id, port) ?? {};
+    const prefixes = (isSticky ? Object.keys(slots) : ['']).flatMap(
+      (slot) => local.get(backendKey(id, port, slot))?.prefix ?? [],
+    );
+    if (prefixes[0] === undefined) return { endpoints: to };
+    return isSticky ? { slots: prefixes } : { prefix: prefixes[0] };
+  };
+  const routeOf = (route: ServiceRoute): SiteRoute => {
+    const { path, redirect, isPlain, service, port } = route;
+    if (redirect !== null) {
+      const isToPlain = domains.find(({ name }) => name === redirect)?.isPlain ?? isPlain;
+      return { path, to: { redirect: `${isToPlain ? 'http' : 'https'}://${redirect}` } };
+    }
+    const options = optionsOf(service.spec, route);
+    return {
+      path,
+      to: tasksOf(service.id, port, options.includes('sticky')),
+      lock: lockOf(service.spec),
+      options,
+    };
+  };
+  const guards = guardsOf(state);
+  const rules = new Map<string, ProxyRule>();
+  for (const { rule, value } of guards) {
+    const asked = value?.ask && idOfName(state.table, value.ask.service);
+    if (value && !value.ask) rules.set(rule, value);
+    else if (value?.ask && asked) rules.set(rule, { ...value, asked: tasksOf(asked, value.ask.port) });
+  }
+  const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
+  const { image, trustedProxies, keptHeaders } = settingsOf(state);
+  return {
+    image,
+    isImageSet: isImageSet(state),
+    patienceMs: patienceOf(state),
+    trusted: rangesOf(trustedProxies),
+    keptHeaders,
+    // Accept only base64url: Caddy would expand placeholders in any other text.
+    thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
+    sites: domains.map((domain) => ({
+      name: domain.name,
+      isPlain: domain.isPlain,
+      isOrdered: isOrdered(state, domain),
+      certificate: domain.isPlain ? null : certificateOf(state, domain.name),
+      routes: domain.consoleRule === undefined ? domain.routes.map(routeOf) : consoleRoutes(state),
+    })),
+    rules,
+    locks: guards.flatMap(({ rule, mark }) => (rules.has(rule) ? mark : [])),
+  };
+}

@@ -1,0 +1,126 @@
+/**
+ * Collects the domains of all services. If two services have the same domain and path, the older service
+ * keeps it (rule E4).
+ */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { PROXY_OPTIONS, type ProxyOption, readOptions, writtenLabel } from '../../base/formats/access.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  DOMAINS_LABEL,
+  EXPOSED_LABEL,
+  EXPOSED_OPTIONS_LABEL,
+  ONE_OFF_LABEL,
+  OPTIONS_LABEL,
+} from '../../base/formats/labels.ts';
+import {
+  HTTP_PORT,
+  isPortText,
+  isWildcard,
+  type Route,
+  readRoutes,
+  routeKey,
+} from '../../base/formats/route.ts';
+import { mayServeHttp } from '../../base/formats/web-port.ts';
+import type { State } from '../../base/state.ts';
+import { list, read } from '../../model/objects/store.ts';
+import { CONSOLE, publishedConsole } from '../../model/objects/types/access.ts';
+import { dnsZone } from '../../model/objects/types/dns-zone.ts';
+import { knownUsers } from '../../model/objects/users.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
+
+export interface ServiceRoute extends Route {
+  service: Service;
+  port: number;
+}
+
+/** A domain with its routes. */
+export interface Domain {
+  name: string;
+  isPlain: boolean;
+  /** the longest path first */
+  routes: ServiceRoute[];
+  /** routes that an older service has taken on the other side of a partition */
+  lost: ServiceRoute[];
+  /** the access rule, if this is the domain of the console, which has no routes */
+  consoleRule?: string;
+}
+
+/** The labels with routes that a compose file can write. */
+export const writtenLabels = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
+  [Labels?.[DOMAINS_LABEL], TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL]].flatMap((text) => text ?? []);
+
+/** Older versions have stored any text in these labels, so an unreadable one counts as empty. */
+function routesIn(label: string | undefined): Route[] {
+  const routes = label ? readRoutes(label) : [];
+  return 'why' in routes ? [] : routes;
+}
+
+export const writtenRoutes = (spec: ServiceSpec): Route[] => writtenLabels(spec).flatMap(routesIn);
+export const exposedRoutes = (spec: ServiceSpec): Route[] => routesIn(spec.Labels?.[EXPOSED_LABEL]);
+
+/** A route in the file wins over one of `shoal expose`. A command of `shoal run` has the labels of its service, but no routes. */
+export function givenRoutes(spec: ServiceSpec): Route[] {
+  if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
+  const all = new Map([...exposedRoutes(spec), ...writtenRoutes(spec)].map((one) => [routeKey(one), one]));
+  return [...all.values()];
+}
+
+export const routesOf = (spec: ServiceSpec): (Route & { port: number })[] =>
+  givenRoutes(spec).map((route) => ({ ...route, port: route.port ?? defaultPort(spec) }));
+
+/** The port of routes that name none. */
+export function defaultPort(spec: ServiceSpec): number {
+  const published = portsOf(spec).find(({ Protocol }) => Protocol !== 'udp');
+  const exposed = spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
+  if (published && (mayServeHttp(published.TargetPort) || !isPortText(exposed))) return published.TargetPort;
+  return isPortText(exposed) ? Number(exposed) : HTTP_PORT;
+}
+
+/** Ports of the containers that proxies send requests to. */
+export const routedPorts = (spec: ServiceSpec): number[] => [
+  ...new Set(routesOf(spec).flatMap(({ port, redirect }) => (redirect === null ? port : []))),
+];
+
+export const givenOptions = (spec: ServiceSpec) =>
+  [writtenLabel(spec, OPTIONS_LABEL), spec.Labels?.[EXPOSED_OPTIONS_LABEL]].flatMap((text) =>
+    readOptions(text),
+  );
+
+export function optionsOf(spec: ServiceSpec, route: Route): ProxyOption[] {
+  const own = givenOptions(spec).filter((one) => (one.route ?? routeKey(route)) === routeKey(route));
+  return PROXY_OPTIONS.filter((option) => own.some((one) => one.option === option));
+}
+
+export const consoleOf = (state: State) => read(state, publishedConsole, CONSOLE);
+
+/** A user's wildcard under a zone has its record and certificate before any service has a name below it. */
+const wildcardsOfUsers = (state: State): string[] =>
+  knownUsers(state)
+    .flatMap(({ domains }) => domains)
+    .filter(
+      (name) => isWildcard(name) && list(state, dnsZone).some((zone) => name.endsWith(`.${zone.name}`)),
+    );
+
+/** All domains, sorted. */
+export function domainsOf(state: State): Domain[] {
+  const domains = new Map<string, Domain>();
+  const { domain: name, rule: consoleRule } = consoleOf(state) ?? {};
+  if (name) domains.set(name, { name, isPlain: false, routes: [], lost: [], consoleRule });
+  for (const service of [...state.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)))
+    for (const route of routesOf(service.spec)) {
+      const { name, isPlain } = route;
+      const domain = domains.get(name) ?? { name, isPlain, routes: [], lost: [] };
+      domains.set(name, domain);
+      const isLost = 'consoleRule' in domain || domain.routes.some((older) => clash(older, route));
+      (isLost ? domain.lost : domain.routes).push({ ...route, service });
+    }
+  for (const name of wildcardsOfUsers(state))
+    if (!domains.has(name)) domains.set(name, { name, isPlain: false, routes: [], lost: [] });
+  for (const { routes } of domains.values()) routes.sort((a, b) => b.path.length - a.path.length);
+  return [...domains.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** True if two routes cannot both be served. A name has HTTPS for all of its paths or for none. */
+export const clash = (one: Route, other: Route): boolean =>
+  one.name === other.name && (routeKey(one) === routeKey(other) || one.isPlain !== other.isPlain);

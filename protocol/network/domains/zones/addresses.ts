@@ -1,0 +1,96 @@
+/** Decides for each address whether the names of a zone get it, keep it or lose it (rules E13, E14). */
+import type { HostId } from '../../../base/identity.ts';
+import type { State } from '../../../base/state.ts';
+import type { Millis } from '../../../base/time.ts';
+import { type Fitness, fitnessByAddress, GONE_MS, publicAddressesOf } from './hosts.ts';
+import type { AddressMemory } from './zone.ts';
+
+const HOUR_MS = 3_600_000;
+/** The wait of a host that has failed twice within an hour, and the first pause after another side has undone a removal. */
+const PAUSE_MS = 600_000;
+
+/** A host has got the mesh's id from an address. */
+export interface Reached {
+  by: HostId;
+  address: string;
+}
+
+export interface Verdict {
+  memory: AddressMemory;
+  is: 'add' | 'keep' | 'remove';
+  /** absent: no host has the address */
+  fitness: Fitness | undefined;
+  /** the verdict may change within seconds */
+  isOpen: boolean;
+}
+
+export interface Evidence {
+  remembered: readonly AddressMemory[];
+  reached: readonly Reached[];
+  /** the addresses that the mesh's names have now */
+  inDns: ReadonlySet<string>;
+  /** since when each address has not answered; is changed in place */
+  silentSince: Map<string, Millis>;
+}
+
+/** A host reaches its own address past any firewall, so that counts only if no other host can judge it. Null: nobody reaches any. */
+function answering(state: State, reached: readonly Reached[], isSix: boolean): string[] | null {
+  const all = reached.filter(({ address }) => address.includes(':') === isSix);
+  const byOthers = all.filter(({ by, address }) => !publicAddressesOf(state, by).includes(address));
+  const isAlone = all.every(({ by }) => by === all[0]?.by);
+  if (all.length === 0) return null;
+  return (byOthers.length > 0 && !isAlone ? byOthers : all).map(({ address }) => address);
+}
+
+function judge(state: State, evidence: Evidence, address: string, fitness: Fitness | undefined): Verdict {
+  const { remembered, reached, inDns, silentSince } = evidence;
+  const heard = answering(state, reached, address.includes(':'));
+  const answers = heard?.includes(address) ?? false;
+  if (answers) silentSince.delete(address);
+  else if (!silentSince.has(address)) silentSince.set(address, state.now);
+  const isSilent = state.now - (silentSince.get(address) ?? state.now) >= GONE_MS;
+  const before = remembered.find((one) => one.address === address);
+  const isBelieved = heard === null && (isSilent || before?.isBelieved === true);
+  const memory = { address, outSince: 0, lostAt: 0, addAt: 0, removal: null, ...before, answers, isBelieved };
+  const verdict = (is: Verdict['is'], isOpen = false): Verdict => ({ memory, is, fitness, isOpen });
+  if (fitness === undefined || fitness === 'drained' || fitness === 'renewing') return verdict('remove');
+  if (!answers && fitness === 'lost') return verdict('remove');
+  if (!answers && !isSilent && !isBelieved) return verdict('keep', true);
+  if (!answers && (fitness === 'broken' || !isBelieved)) return verdict('remove');
+  const isDue = fitness === 'steady' && memory.addAt <= state.wall;
+  const isServing = inDns.has(address) && fitness !== 'lost' && fitness !== 'doubted';
+  return verdict(isDue || isServing ? 'add' : 'keep');
+}
+
+/** The other side of a partition has written the address again, so its host lives and reaches the internet. */
+const isContested = (state: State, { memory: { removal } }: Verdict): boolean =>
+  removal !== null && Math.abs(state.wall - removal.at) < removal.pauseMs;
+
+export function judgeAddresses(state: State, evidence: Evidence): Verdict[] {
+  const { remembered, inDns } = evidence;
+  const fitness = fitnessByAddress(state);
+  const former = remembered.map(({ address }) => address).filter((address) => inDns.has(address));
+  const all = [...new Set([...fitness.keys(), ...former])].map((address) =>
+    judge(state, evidence, address, fitness.get(address)),
+  );
+  // Without any address to add, a host that serves need not wait.
+  if (!all.some(({ is }) => is === 'add'))
+    for (const one of all)
+      if (one.is === 'keep' && !one.isOpen && ['steady', 'fresh'].includes(one.fitness ?? '')) one.is = 'add';
+  for (const one of all) {
+    if (one.is !== 'remove' && !one.isOpen) one.memory.removal = null;
+    else if (inDns.has(one.memory.address) && isContested(state, one)) one.is = 'keep';
+  }
+  return all;
+}
+
+/** Notes that this host has removed an address from all names. */
+export function noteRemoval(state: State, memory: AddressMemory): AddressMemory {
+  const { removal, lostAt, answers } = memory;
+  const at = Math.floor(state.wall);
+  const pauseMs = removal ? Math.min(HOUR_MS, 2 * removal.pauseMs) : PAUSE_MS;
+  const fitness = fitnessByAddress(state).get(memory.address);
+  const isLoss = !removal && !answers && fitness !== 'drained' && fitness !== 'renewing';
+  const loss = isLoss && { lostAt: at, addAt: at - lostAt < HOUR_MS ? at + PAUSE_MS : 0 };
+  return { ...memory, ...loss, removal: { at, pauseMs } };
+}

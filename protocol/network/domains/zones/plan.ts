@@ -1,0 +1,114 @@
+/** Compares the records of a zone with its hosts and domains, and gives the changes and the new memory (rules E12, E13). */
+
+import { isWildcard } from '../../../base/formats/route.ts';
+import type { State } from '../../../base/state.ts';
+import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
+import { mayName } from '../access/console.ts';
+import { settingsOf } from '../documents.ts';
+import { consoleOf } from '../routes.ts';
+import { type Evidence, judgeAddresses, type Verdict } from './addresses.ts';
+import { addressRecord, type Change, type Found, isMarked, markOf } from './records.ts';
+import { MAX_NAMES, type NameMemory, namesIn, type Zone, type ZoneMemory } from './zone.ts';
+
+const UNUSED_MS = 3_600_000;
+
+export interface Plan {
+  memory: ZoneMemory;
+  changes: Change[];
+  /** the addresses that no name has after these changes */
+  leaving: string[];
+  verdicts: Verdict[];
+}
+
+const covers = (wildcard: string, name: string): boolean =>
+  isWildcard(wildcard) && name !== wildcard && name.endsWith(wildcard.slice(1));
+const valuesOf = ({ records }: Found): string[] => records.map(({ value }) => value).sort();
+
+/** Lists the names to read: those with shoal's records first, then wildcards. */
+export function namesToRead(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
+  const own = (memory?.names ?? []).filter((one) => one.state === 'own').map(({ name }) => name);
+  const used = namesIn(state, zone).sort((a, b) => Number(isWildcard(b)) - Number(isWildcard(a)));
+  return [...new Set([...own, ...used])].slice(0, MAX_NAMES);
+}
+
+function stateOf(mesh: string, all: ReadonlyMap<string, Found>, name: string): NameMemory['state'] {
+  const found = all.get(name)!;
+  if (found.records.some(({ type }) => type !== 'A' && type !== 'AAAA')) return 'foreign';
+  if (found.marks.length > 0 && !found.isOfWildcard) return isMarked(found, mesh) ? 'own' : 'foreign';
+  const above = [...all].filter(([other]) => covers(other, name));
+  // A wildcard that is about to get its records will answer the name.
+  if (found.records.length === 0 && !found.isOfWildcard)
+    return above.some(([, one]) => one.records.length + one.marks.length === 0) ? 'wildcard' : 'empty';
+  const isOfOwn = above.some(([, one]) => isMarked(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`);
+  if (!found.isOfWildcard || !isOfOwn) return 'foreign';
+  return isWildcard(name) ? 'empty' : 'wildcard';
+}
+
+export const isProxiedFor = (state: State, { records }: Found): boolean =>
+  records.some(({ isProxied }) => isProxied) || settingsOf(state).trustedProxies.includes('cloudflare');
+
+function changeOf(state: State, entry: NameMemory, found: Found, all: readonly Verdict[]): Change {
+  const { name, unusedSince } = entry;
+  const verdicts = all.map((one) =>
+    mayName(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
+  );
+  const verdictOn = (value: string) => verdicts.find(({ memory }) => memory.address === value)?.is;
+  const records = entry.state === 'own' ? found.records : [];
+  // A missing host may have given the name to a service.
+  const isWhole = presentHosts(state).every((host) => hostState(state, host) !== 'failed');
+  if (unusedSince !== null && state.wall - unusedSince >= UNUSED_MS && isWhole)
+    return { add: [], remove: [...records.filter(({ value }) => verdictOn(value)), ...found.marks] };
+  const add = verdicts
+    .filter(({ is, memory }) => is === 'add' && !records.some(({ value }) => value === memory.address))
+    .map(({ memory }) => addressRecord(name, memory.address, isProxiedFor(state, found)));
+  if (entry.state === 'empty')
+    return { add: add.length > 0 ? [...add, markOf(name, state.identity.mesh)] : [], remove: [] };
+  const { gone = [], kept = [] } = Object.groupBy(records, ({ value }) =>
+    verdictOn(value) === 'remove' ? 'gone' : 'kept',
+  );
+  // Many clients have only IPv4, so the last A record stays beside AAAA records too.
+  const left = [...kept, ...add];
+  const isLast = ({ type }: { type: string }): boolean =>
+    !left.some((one) => one.type === 'A' || one.type === type);
+  return { add, remove: gone.filter((one) => !isLast(one)) };
+}
+
+export function planZone(
+  state: State,
+  zone: Zone,
+  before: ZoneMemory,
+  found: ReadonlyMap<string, Found>,
+  evidence: Pick<Evidence, 'reached' | 'silentSince'>,
+): Plan {
+  const [used, at] = [namesIn(state, zone), Math.floor(state.wall)];
+  const all = [...found].flatMap(([name, one]) => {
+    const usual = stateOf(state.identity.mesh, found, name);
+    const is = usual === 'wildcard' && name === consoleOf(state)?.domain ? 'empty' : usual;
+    const isUsed = used.includes(name) || (is === 'own' && used.some((other) => covers(name, other)));
+    const unusedSince = isUsed ? null : (before.names.find((old) => old.name === name)?.unusedSince ?? at);
+    const entry: NameMemory = { name, state: is, others: [], unusedSince };
+    return isUsed || is === 'own' ? { entry, found: one } : [];
+  });
+  const own = all.filter(({ entry }) => entry.state === 'own').flatMap((one) => one.found.records);
+  const inDns = new Set(own.map(({ value }) => value));
+  const verdicts = judgeAddresses(state, { ...evidence, remembered: before.addresses, inDns });
+  const changes = all
+    .filter(({ entry }) => entry.state === 'own' || entry.state === 'empty')
+    .map((one) => changeOf(state, one.entry, one.found, verdicts))
+    .filter(({ add, remove }) => add.length + remove.length > 0);
+  const removed = new Set(changes.flatMap(({ remove }) => remove));
+  const leaving = verdicts
+    .filter(({ is, memory }) => is === 'remove' && inDns.has(memory.address))
+    .map(({ memory }) => memory.address)
+    .filter((address) => own.every((one) => one.value !== address || removed.has(one)));
+  const addresses = verdicts.map(({ memory }) => ({
+    ...memory,
+    outSince: inDns.has(memory.address) ? null : (memory.outSince ?? at),
+  }));
+  const names = all.map(({ entry, found: one }) => {
+    const isOther = (value: string): boolean =>
+      entry.state === 'foreign' || !addresses.some(({ address }) => address === value);
+    return { ...entry, others: valuesOf(one).filter(isOther).slice(0, 3) };
+  });
+  return { memory: { ...before, names, addresses }, changes, leaving, verdicts };
+}

@@ -1,0 +1,50 @@
+/** Chooses the addresses of this host's containers, so that every firewall knows them before they are used. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { blockWith } from '../../base/addresses/range.ts';
+import type { Attachment } from '../../base/engine.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
+import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
+import type { Service } from '../../model/services/read.ts';
+import { takeAddress, taskOwner } from './address-owners.ts';
+
+/** The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them (rule Q2). */
+export const CLONE_MAC = '02:5c:10:4e:a1';
+
+const cloneMacOf = (address: string | null): string =>
+  `${CLONE_MAC}:${Number(address?.split('.')[3] ?? 0)
+    .toString(16)
+    .padStart(2, '0')}`;
+
+/** Returns the network and address for the container of an own claim. Undefined: it is not on the network of the mesh. */
+export function attachmentOf(
+  state: State,
+  { spec }: Service,
+  { row, body }: ClaimEntry,
+): Attachment | undefined {
+  const { up } = state.network;
+  if (!up || !isOnMeshNetwork(spec)) return undefined;
+  // This address was announced to all hosts when the claim was won, and is not used yet.
+  const isPromised = body.container === null && body.address !== null && blockWith(body.address) === up.block;
+  const address = isPromised ? body.address : takeAddress(state, up.block, taskOwner(state, row.id));
+  const isClone = cloneOf(spec) !== undefined;
+  return {
+    network: up.name,
+    ...(address !== null && { address }),
+    ...(isClone && { mac: cloneMacOf(address) }),
+  };
+}
+
+/** Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network. */
+export const promisedAddress = (state: State, { spec }: Service, slot: Slot): string | null =>
+  state.network.up && isOnMeshNetwork(spec)
+    ? takeAddress(state, state.network.up.block, taskOwner(state, slot))
+    : null;
+
+/** Lists this host's containers of a service that the engine is starting, each with its slot. */
+export const startingHere = ({ local }: State, service: string): [address: string, slot: Slot][] =>
+  [...local.work.values()].flatMap(({ phase, address, slot }): [string, Slot][] =>
+    phase === 'starting' && address && slotService(slot) === service ? [[address, slot]] : [],
+  );

@@ -1,0 +1,73 @@
+/**
+ * Keeps the tasks behind domains. The proxy sends the requests for one port of a service to fixed local addresses, and the kernel
+ * leads them to tasks. So tasks come and go without a change of the proxy (rule E5).
+ */
+import { hash32 } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+
+/** One port of a service that has domains. */
+export interface Backend {
+  port: number;
+  /** `address:port` of each task that takes requests */
+  to: string[];
+  /** the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the overlay network */
+  isFlat: boolean;
+  /** the task of each slot, or while it has none that of the next, for sticky sessions (rule E20) */
+  slots?: Record<string, string[]>;
+  /** the service has an access rule */
+  isLocked?: true;
+}
+
+/** A backend as the kernel has it. */
+export interface LocalBackend {
+  /** the beginning of ten local addresses: `127.130.7.12` stands for 127.130.7.120 to 127.130.7.129 */
+  prefix: string;
+  /** port of the containers, and their addresses */
+  target: number;
+  to: string[];
+  /** the addresses that a service had without its access rule. Connections to them are ended (rule E18). */
+  isShut?: true;
+}
+
+/** All local addresses of backends are in this range. */
+export const BACKEND_RANGE = '127.128.0.0/9';
+/** Ports of the local addresses. No program uses them, so a request reaches nothing while the kernel lacks its rules. */
+export const BACKEND_PORTS = [4, 6, 8, 10];
+
+export function noteBackends({ network }: State, id: string, backends: Backend[]): void {
+  if (sameValue(network.backends.get(id) ?? [], backends)) return;
+  if (backends.length > 0) network.backends.set(id, backends);
+  else network.backends.delete(id);
+  network.planned = null;
+}
+
+export const backendOf = ({ network }: State, id: string, port: number): Backend | undefined =>
+  network.backends.get(id)?.find((backend) => backend.port === port);
+
+export const backendKey = (id: string, port: number, slot = ''): string =>
+  `${id}:${port}${slot && `:${slot}`}`;
+
+/** The backends that the kernel leads to, by their keys. Addresses come from a hash, so they stay when the agent restarts. */
+export function localBackends({ network }: State): Map<string, LocalBackend> {
+  const local = new Map<string, LocalBackend>();
+  const taken = new Set<string>();
+  const add = (key: string, seed: string, backend: Omit<LocalBackend, 'prefix'>): void => {
+    let number = hash32(seed);
+    while (taken.has(prefixOf(number))) number += 1;
+    taken.add(prefixOf(number));
+    local.set(key, { prefix: prefixOf(number), ...backend });
+  };
+  for (const [id, backends] of [...network.backends].sort(([a], [b]) => (a < b ? -1 : 1)))
+    for (const { port, to: all, slots, isLocked } of backends.filter(({ isFlat }) => isFlat))
+      for (const [slot, endpoints] of Object.entries({ '': all, ...slots })) {
+        const key = backendKey(id, port, slot);
+        const to = endpoints.map((endpoint) => endpoint.slice(0, endpoint.indexOf(':')));
+        if (isLocked) add(`${key} shut`, key, { target: port, to: [], isShut: true });
+        add(key, isLocked ? `${key} locked` : key, { target: port, to });
+      }
+  return local;
+}
+
+const prefixOf = (number: number): string =>
+  `127.${128 + (number & 127)}.${(number >>> 7) & 255}.${1 + ((number >>> 15) % 24)}`;

@@ -1,0 +1,76 @@
+/** Judges how far the hosts follow the setting for encryption, and names the hosts that cannot. */
+
+import type { HostEncryption } from '../../base/contract/encryption.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { INSTALL_TEXT } from '../../base/words/encryption.ts';
+import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
+import { hostState, presentHosts, sortedNames, viewOf } from '../../membership/verdict/view.ts';
+import { leasesOf } from '../../model/leases.ts';
+import { isEncrypted } from './encrypted.ts';
+import { pairEncryption, wireGuardOf } from './encryption.ts';
+
+interface Changeover {
+  isOn: boolean;
+  members: HostId[];
+  /** members that cannot encrypt, whatever the setting is */
+  unable: HostId[];
+  /** for each host, the hosts with which it does not yet follow the setting; hosts without one are left out */
+  open: ReadonlyMap<HostId, HostId[]>;
+}
+
+/** Cache by the view, since the work grows with the square of the hosts. */
+const known = new WeakMap<object, { leaseChanges: number; changeover: Changeover }>();
+
+export function changeoverOf(state: State): Changeover {
+  const [view, isOn, { leaseChanges }] = [viewOf(state), isEncrypted(state), state.table];
+  const cached = known.get(view);
+  if (cached?.leaseChanges === leaseChanges && cached.changeover.isOn === isOn) return cached.changeover;
+  const members = presentHosts(state);
+  const canEncrypt = (host: HostId) => wireGuardOf(state, host) !== undefined;
+  // A failed host may still run behind a partition, so it counts for "encrypted". Nobody needs to wait for it to stop encrypting.
+  const hosts = members.filter((host) => (isOn ? canEncrypt(host) : hostState(state, host) !== 'failed'));
+  const isAtRest = !isOn && hosts.every((host) => pairEncryption(state, host, host) === 'plain');
+  const open = new Map<HostId, HostId[]>();
+  for (const host of isAtRest ? [] : hosts) {
+    const others = hosts.filter(
+      (other) => other !== host && pairEncryption(state, host, other) !== (isOn ? 'encrypted' : 'plain'),
+    );
+    if (others.length > 0) open.set(host, others);
+  }
+  const changeover = { isOn, members, unable: members.filter((host) => !canEncrypt(host)), open };
+  known.set(view, { leaseChanges, changeover });
+  return changeover;
+}
+
+export function hostEncryption(state: State, host: HostId): HostEncryption {
+  const { isOn, unable, open } = changeoverOf(state);
+  const end = wireGuardOf(state, host);
+  const wireGuard = end ? (end.isKernel ? 'kernel' : 'wireguard-go') : null;
+  if (isOn && unable.includes(host)) return { wireGuard, traffic: 'cut-off' };
+  return { wireGuard, traffic: open.has(host) ? 'mixed' : isOn ? 'encrypted' : 'plain' };
+}
+
+export const namesOf = (state: State, hosts: readonly HostId[]): string => fewOf(sortedNames(state, hosts));
+
+/** Says in one line why these hosts cannot encrypt, and what to do. Null: there is no such host. */
+export function unableText(state: State, hosts: readonly HostId[]): string | null {
+  const causeOf = (host: HostId): string => {
+    if (hostState(state, host) === 'failed')
+      return 'failed and could not encrypt before: start or remove such a host';
+    if (!leasesOf(state).of.get(host)?.settled)
+      return 'no overlay network yet: start its agent without `--network none`, or see its faults in `shoal doctor`';
+    return leasesOf(state).of.get(host)?.obstacle ?? `no WireGuard: ${INSTALL_TEXT}`;
+  };
+  const lines = [...new Set(hosts.map(causeOf))].map((cause) => {
+    const meant = hosts.filter((host) => causeOf(host) === cause);
+    return `${namesOf(state, meant)} ${meant.length > 1 ? 'have' : 'has'} ${cause}`;
+  });
+  return lines.join('; ') || null;
+}
+
+/** Returns why encryption cannot be turned on now, or null. */
+export const obstacleOf = (state: State): string | null =>
+  refuseWhileTooOld(state, 'encryption cannot be turned on')?.message ??
+  unableText(state, changeoverOf(state).unable);

@@ -1,0 +1,128 @@
+/**
+ * Decides who may reach whom: services on a common network. Each stack has its own network for services that name no
+ * other, and services without a stack share one.
+ */
+
+import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
+import { METRICS_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { fromNanos, type Millis } from '../../base/time.ts';
+import { isFlat } from '../../model/leases.ts';
+import { attachmentsOf, isEnclosed } from '../../model/services/attachments.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import { startingHere } from './address.ts';
+
+/** The addresses of all containers on one network, in the whole mesh. */
+export interface Circle {
+  members: string[];
+  /** ports of members that published ports lead to, so that a host may have changed the addresses of their packets */
+  targets: number[];
+}
+
+/** A container of this host, with the positions of its networks in the list of circles. */
+export interface Resident {
+  address: string;
+  circles: number[];
+  /** all its networks are internal, so it does not reach out of the mesh */
+  isEnclosed?: true;
+  /** addresses of its service may lead to it, so this host must see its replies */
+  isAddressed?: true;
+}
+
+/** The part of one service in the circles. */
+export interface Placed {
+  networks: string[];
+  addresses: string[];
+  /** ports of its containers that published ports lead to */
+  targets: number[];
+  /** time that its containers may take to end */
+  graceMs: Millis;
+  isEnclosed?: true;
+  isAddressed?: true;
+  /** its containers may read the metrics of all agents */
+  readsMetrics?: true;
+}
+
+/** A container that has just lost its name. Until `until` it may still be asked and may finish its work. */
+export interface Leaving extends Placed {
+  until: Millis;
+}
+
+const DEFAULT = 'default';
+
+export function networksOf(service: Pick<Service, 'spec' | 'stack'>): string[] {
+  const named = attachmentsOf(service.spec).map(({ network }) => network);
+  return named.length > 0 ? named : [service.stack ? `${service.stack}_${DEFAULT}` : DEFAULT];
+}
+
+const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean => spec.Labels?.[METRICS_LABEL] === 'true';
+
+export const aliasesOf = (service: Pick<Service, 'spec'>): string[] => [
+  ...new Set(attachmentsOf(service.spec).flatMap(({ aliases }) => aliases)),
+];
+
+/**
+ * Lists the addresses of a service's tasks on the overlay network, including tasks that will start soon and all
+ * containers that run here. A new container may need others before it is healthy, and its claim names it only then.
+ */
+export function placeService(state: State, service: Service): Placed {
+  const slots = new Set(entriesOfService(state.table, service.id).map(({ row }) => row.id));
+  const claimed = [...slots]
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .filter(({ body }) => body.run >= RUN.started)
+    .map(({ row, body }) => ({ host: row.origin, address: body.address }));
+  const here = [...state.local.containers.values()]
+    .filter((seen) => seen.state === 'running' && seen.claim.startsWith(`${service.id}.`))
+    .map(({ address = null }) => ({ host: state.self, address }));
+  const starting = startingHere(state, service.id).map(([address]) => ({ host: state.self, address }));
+  const addresses = [...claimed, ...here, ...starting].flatMap(({ host, address }) =>
+    isFlat(state, host, address) ? [plain(address)] : [],
+  );
+  const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
+  return {
+    networks: networksOf(service),
+    addresses: [...new Set(addresses)].sort(),
+    targets: portsOf(service.spec).map(({ TargetPort }) => TargetPort),
+    graceMs: StopGracePeriod === undefined ? state.config.tunables.stopGraceMs : fromNanos(StopGracePeriod),
+    ...(isEnclosed(service.spec) && { isEnclosed: true }),
+    ...(service.block !== null && { isAddressed: true }),
+    ...(readsMetrics(service) && { readsMetrics: true }),
+  };
+}
+
+/** Writes the address in the usual form, since another host may have written it in one that programs read differently. */
+const plain = (address: string): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
+
+/** Collects the networks that this host's containers are on. Its kernel does not need the others. */
+export function drawCircles(placed: readonly Placed[], isOwn: (address: string) => boolean) {
+  const networks = new Map<string, { members: Set<string>; targets: Set<number> }>();
+  for (const one of placed) {
+    for (const name of one.networks) {
+      const network = networks.get(name) ?? { members: new Set(), targets: new Set() };
+      networks.set(name, network);
+      for (const address of one.addresses) network.members.add(address);
+      for (const port of one.targets) network.targets.add(port);
+    }
+  }
+  const circles: Circle[] = [];
+  const own = new Map<string, number[]>();
+  for (const { members, targets } of networks.values()) {
+    const here = [...members].filter(isOwn);
+    if (here.length === 0) continue;
+    for (const address of here) own.set(address, [...(own.get(address) ?? []), circles.length]);
+    circles.push({ members: [...members], targets: [...targets] });
+  }
+  const enclosed = new Set(placed.flatMap((one) => (one.isEnclosed ? one.addresses : [])));
+  const addressed = new Set(placed.flatMap((one) => (one.isAddressed ? one.addresses : [])));
+  const residents = [...own].map(
+    ([address, circles]): Resident => ({
+      address,
+      circles,
+      ...(enclosed.has(address) && { isEnclosed: true }),
+      ...(addressed.has(address) && { isAddressed: true }),
+    }),
+  );
+  return { circles, residents };
+}

@@ -1,0 +1,144 @@
+/**
+ * Decides which block a host has. A host writes its claim on a block, gives the others time to object, and only then
+ * makes its network. If two hosts claim a block, the rows alone decide: settled before unsettled, then the older one
+ * (rule L1); the other host takes another block.
+ */
+
+import {
+  type Block,
+  blocksIn,
+  blockText,
+  blockWith,
+  type Range,
+  rangeText,
+  touchesBlock,
+} from '../../base/addresses/range.ts';
+import { hash32 } from '../../base/random.ts';
+import { log, type State } from '../../base/state.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { publishHost } from '../../membership/verdict/self.ts';
+import { addressOf, hostBody, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
+import { leasesOf } from '../../model/leases.ts';
+import { MAX_OBSTACLE_CHARACTERS } from '../../rows/records/lease.ts';
+import { entriesOf, idsOf } from '../../rows/records/table.ts';
+import { writeRow } from '../../rows/records/write.ts';
+import { encryptionFields } from './plain-with.ts';
+import { type Lease, NEVER_FULL, type NetworkConfig } from './state.ts';
+
+/**
+ * Blocks that are tried by hash before the first free one is taken, so that hosts on both sides of a partition hardly
+ * ever choose the same.
+ */
+const DRAWS = 64;
+
+/**
+ * Takes a lease, settles it, or takes another when it was lost; runs after each step. Without an overlay network it gives
+ * the lease up.
+ */
+export function keepLease(state: State): void {
+  const { config, local, network } = state;
+  if (!config.network && leasesOf(state).of.size === 0) return;
+  if (!local.isReady) return;
+  if (hostBody(state, state.self)?.left !== false) return;
+  const own = leasesOf(state).of.get(state.self);
+  if (!config.network)
+    return own?.settled || own?.wireGuard || own?.plainWith
+      ? writeLease(state, { ...own, settled: false })
+      : undefined;
+  if (!own && isAskingItsWay(state)) return;
+  if (!own || leasesOf(state).holders.get(own.block) !== own) return claimBlock(state, config.network);
+  if (network.fullAt !== NEVER_FULL) Object.assign(network, { failure: null, fullAt: NEVER_FULL });
+  if (own.settled) return keepPath(state, own, config.network);
+  network.settlesAt ??= state.now + config.tunables.leaseSettleMs;
+  if (state.now < network.settlesAt && liveHosts(state).length > 1) return;
+  network.settlesAt = null;
+  writeLease(state, { ...own, settled: true });
+  log(state, 'info', `containers of this host get addresses of ${blockText(own.block)}`);
+}
+
+/** True while a new host lacks the rows of the others. A block taken now, and a range, could belong or have belonged to them. */
+function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
+  const { resumeAloneMs, loneVerdictMs } = config.tunables;
+  return (
+    !gossip.synced && now - membership.startedAt < (gossip.peers.size === 0 ? resumeAloneMs : loneVerdictMs)
+  );
+}
+
+/** Updates the lease if the agent was started with another path, or the MTU of its network or its encryption has changed. */
+function keepPath(state: State, own: Lease, config: NetworkConfig): void {
+  const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
+  const { wireGuard, plainWith } = encryptionFields(state, leasesOf(state), own);
+  const isSame =
+    sameValue(own.wireGuard, wireGuard) &&
+    sameValue(own.plainWith, plainWith) &&
+    own.obstacle === ownObstacle(state);
+  if (own.path !== path || own.mtu !== mtu || !isSame) writeLease(state, { ...own, path, mtu });
+}
+
+function claimBlock(state: State, config: NetworkConfig): void {
+  const { network } = state;
+  if (network.failure !== null && network.fullAt === state.table.leaseChanges) return;
+  const { range: agreed, of } = leasesOf(state);
+  const range = agreed ?? config.range;
+  const block = freeBlock(state, config, range);
+  const lost = of.get(state.self);
+  if (block === undefined) return noteFull(state, range);
+  if (lost)
+    log(
+      state,
+      'warn',
+      `${blockText(lost.block)} belongs to another host: this host takes ${blockText(block)} instead`,
+    );
+  const { path, mtu } = config;
+  network.settlesAt = state.now + state.config.tunables.leaseSettleMs;
+  writeLease(state, { host: state.self, block, range, since: state.wall, settled: false, path, mtu });
+}
+
+function writeLease(state: State, { host, ...body }: Lease): void {
+  const leases = leasesOf(state);
+  const fields = encryptionFields(state, leases, leases.of.get(host));
+  writeRow(state, 'lease', host, 'block', { ...body, ...fields, obstacle: ownObstacle(state) });
+}
+
+/** Returns why this host cannot encrypt, unless it only lacks the programs. */
+function ownObstacle({ network: { up, failure } }: State): string | undefined {
+  const why = up ? up.wireGuardFault : (failure ?? undefined) && `no overlay network: ${failure}`;
+  return why && shorten(why, MAX_OBSTACLE_CHARACTERS);
+}
+
+function freeBlock(state: State, config: NetworkConfig, range: Range): Block | undefined {
+  const count = blocksIn(range);
+  // A route to a block with a member's own address in it would cut that member off.
+  const members = knownHosts(state).map((host) => blockWith(addressOf(state, host)?.address ?? ''));
+  const used = new Set([...members, ...[...leasesOf(state).of.values()].map(({ block }) => block)]);
+  const isFree = (block: Block): boolean =>
+    !used.has(block) && !config.taken.some((subnet) => touchesBlock(subnet, block));
+  const blockAt = (at: number): Block => range.first + (at % count);
+  const drawn = Array.from({ length: DRAWS }, (_, draw) => blockAt(hash32(`${state.self} ${draw}`)));
+  const free = [...drawn, ...Array.from({ length: count }, (_, at) => blockAt(at))].filter(isFree);
+  const former = formerBlocks(state);
+  return free.find((block) => !former.has(block)) ?? free[0];
+}
+
+/** Lists the blocks of hosts that have left or were removed. A host with old rules may still send there (rule L9). */
+function formerBlocks({ table }: State): Set<Block | undefined> {
+  const kinds = ['lease', 'revocation'] as const;
+  const rows = kinds.flatMap((kind) => idsOf(table, kind).flatMap((host) => entriesOf(table, kind, host)));
+  return new Set(rows.map(({ body }) => body.block));
+}
+
+function noteFull(state: State, range: Range): void {
+  state.network.fullAt = state.table.leaseChanges;
+  if (state.network.failure !== null) return;
+  state.network.failure = `no block of the mesh's range ${rangeText(range)} is free for this host: other hosts have them, or this host has other routes there`;
+  log(state, 'error', state.network.failure);
+  publishHost(state);
+}
+
+/** True while a container that starts now would get no address on the overlay network, or one that will be given up. */
+export function isNetworkAwaited(state: State): boolean {
+  const { up, failure } = state.network;
+  if (!state.config.network || failure !== null) return false;
+  return up === null || up.block !== leasesOf(state).of.get(state.self)?.block;
+}

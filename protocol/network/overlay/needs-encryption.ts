@@ -1,0 +1,23 @@
+/** Finds the networks that have Docker's option `encrypted`. They may exist only while the mesh encrypts. */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { ENCRYPTED_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { asksForEncryption } from '../../base/words/encryption.ts';
+import { list } from '../../model/objects/store.ts';
+import { network } from '../../model/objects/types/network.ts';
+import { attachmentsOf } from '../../model/services/attachments.ts';
+
+/** Lists the networks of a service that its compose file calls `encrypted`. */
+export function encryptedOf(spec: ServiceSpec): string[] {
+  const named = spec.Labels?.[ENCRYPTED_LABEL]?.split(',') ?? [];
+  return named.filter((name) => attachmentsOf(spec).some((one) => one.network === name));
+}
+
+export function networksNeedingEncryption(state: State): string[] {
+  const declared = list(state, network).filter(({ value }) =>
+    asksForEncryption(value?.options?.['encrypted']),
+  );
+  const named = [...state.services.values()].flatMap(({ spec }) => encryptedOf(spec));
+  return [...new Set([...declared.map(({ name }) => name), ...named])].sort();
+}

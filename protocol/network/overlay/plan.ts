@@ -1,0 +1,203 @@
+/** Derives from leases and verdicts what this host's kernel must know of the overlay network, and sends it when it changes. */
+
+import { type Block, blockWith, rangeText } from '../../base/addresses/range.ts';
+import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
+import type { HostId } from '../../base/identity.ts';
+import { hash32 } from '../../base/random.ts';
+import { emit, type State } from '../../base/state.ts';
+import { addressOf, hostBody, hostState, knownHosts, viewOf } from '../../membership/verdict/view.ts';
+import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
+import type { LeaseBody } from '../../rows/records/lease.ts';
+import { noteOwners } from './address-owners.ts';
+import { type LocalBackend, localBackends } from './backends.ts';
+import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
+import { type Encryption, encryptionWith } from './encryption.ts';
+import { type Entry, entriesHere } from './entries.ts';
+import { placeGuest } from './guests.ts';
+import { withoutSpare } from './spare-resolver.ts';
+import { type Translation, translationsFor } from './translations.ts';
+
+/** The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys, and never copied from another host. */
+export interface NetworkPlan {
+  range: string;
+  /** the mesh's blocks, which contain no other addresses */
+  leased: Block[];
+  block: Block;
+  /** hardware address of this host's end of the tunnels */
+  mac: string;
+  peers: NetworkPeer[];
+  /** present while this host has encryption turned on */
+  isEncrypted?: true;
+  circles: Circle[];
+  /** this host's own containers */
+  residents: Resident[];
+  /** members of the circles that have just lost their names, and may have ended */
+  leaving?: string[];
+  /** own containers that can ask no other host's agent for names, and so wait for this one (rule N13) */
+  patient?: string[];
+  /** ports that are open on every host; absent until names are known: the kernel then keeps what it has */
+  entries?: Entry[];
+  /** ports of services that the proxy of this host sends requests to */
+  backends?: LocalBackend[];
+  /** containers that may still answer connections to all these ports, those included that finish their work */
+  living?: string[];
+  /** where the addresses of services lead; absent until names are known, as `entries` */
+  translations?: Translation[];
+  /** containers of all hosts that may read the metrics of agents; absent: no service asks for that */
+  metricsReaders?: string[];
+}
+
+export interface NetworkPeer {
+  block: Block;
+  mac: string;
+  /** address of the host and port of its agent */
+  address: string;
+  port: number;
+  /** changes when the host reboots */
+  boot?: number;
+  path: LeaseBody['path'];
+  /** largest packet that the networks of both hosts carry, inside WireGuard if this host sends through it */
+  mtu: number;
+  /** absent: neither host has encryption turned on */
+  encryption?: Encryption;
+}
+
+/** Bytes that WireGuard adds to a packet over IPv4 (rule X4). */
+export const WIREGUARD_BYTES = 60;
+
+/** Sends a new plan if anything has changed. `touched`: services whose tasks may have moved. */
+export function publishNetwork(state: State, touched: Iterable<string>): void {
+  const { network, table } = state;
+  if (!state.config.network) return;
+  const view = viewOf(state);
+  const isMoved = placeServices(state, touched) || hasLeft(state);
+  if (!isMoved && network.planned?.view === view && network.planned.changes === table.leaseChanges) return;
+  network.planned = { view, changes: table.leaseChanges };
+  const plan = networkPlan(state);
+  if (!plan) return;
+  noteOwners(state, plan.block);
+  const key = JSON.stringify(plan);
+  if (key === network.told) return;
+  network.told = key;
+  emit(state, { kind: 'network', plan });
+}
+
+/** Notes where the services' containers are now. True: something has changed. */
+function placeServices(state: State, touched: Iterable<string>): boolean {
+  const { placed } = state.network;
+  let isMoved = false;
+  for (const id of touched) {
+    const service = state.services.get(id);
+    const next = service ? placeService(state, service) : placeGuest(state, id);
+    const key = next ? JSON.stringify(next) : '';
+    if ((placed.get(id)?.key ?? '') === key) continue;
+    isMoved = true;
+    noteLeaving(state, id, next);
+    if (next) placed.set(id, { ...next, key });
+    else placed.delete(id);
+  }
+  return isMoved;
+}
+
+function noteLeaving(state: State, id: string, next: Placed | undefined): void {
+  const { leaving, placed, backends } = state.network;
+  const before = placed.get(id);
+  for (const address of next?.addresses ?? []) leaving.delete(address);
+  if (!before) return;
+  // A task behind a domain has its grace twice: before its stop signal, and after it (rule E5).
+  const until = state.now + state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1);
+  // Containers of this host stay in the list for as long as they run.
+  const gone = before.addresses.filter((address) => !isFlat(state, state.self, address));
+  for (const address of gone)
+    if (!next?.addresses.includes(address)) leaving.set(address, { ...before, addresses: [address], until });
+}
+
+/** Forgets containers whose time is over. True: there was one. */
+function hasLeft({ network: { leaving }, now }: State): boolean {
+  const over = [...leaving].filter(([, { until }]) => now >= until);
+  for (const [address] of over) leaving.delete(address);
+  return over.length > 0;
+}
+
+/** Makes the plan. Null: this host has no settled lease, and its kernel keeps what it has. */
+function networkPlan(state: State): NetworkPlan | null {
+  const { range, of } = leasesOf(state);
+  const { placed, leaving } = state.network;
+  const block = blockOf(state, state.self);
+  const own = of.get(state.self);
+  if (!range || !own || block === undefined) return null;
+  const peers = knownHosts(state).flatMap((host) => (host === state.self ? [] : peerPlan(state, host, own)));
+  const drawn = drawCircles(
+    [...placed.values(), ...leaving.values()],
+    (address) => blockWith(address) === block,
+  );
+  const leased = leasedBlocks(state);
+  const ports = portsPlan(state, [block, ...peers.map((peer) => peer.block)]);
+  const readers = [...placed.values()].filter((one) => one.readsMetrics);
+  return {
+    range: rangeText(range),
+    leased,
+    block,
+    mac: macOf(state.self),
+    peers,
+    ...(own.plainWith && { isEncrypted: true }),
+    ...drawn,
+    leaving: [...leaving.keys()].filter((one) => drawn.circles.some(({ members }) => members.includes(one))),
+    patient: withoutSpare(state, drawn.residents, peers),
+    ...ports,
+    ...(ports.entries && { translations: translationsFor(state, block) }),
+    ...(readers.length > 0 && { metricsReaders: readers.flatMap(({ addresses }) => addresses) }),
+  };
+}
+
+/** Returns the ports of every host and of the proxy, and the containers behind them on hosts that have not failed. */
+function portsPlan(
+  state: State,
+  present: readonly Block[],
+): Pick<NetworkPlan, 'entries' | 'backends' | 'living'> {
+  const { placed, leaving } = state.network;
+  const entries = entriesHere(state);
+  if (!entries) return {};
+  const backends = [...localBackends(state).values()];
+  const ports = [...entries, ...backends];
+  if (ports.length === 0) return { entries };
+  const serving = [...(state.network.entries?.keys() ?? []), ...state.network.backends.keys()].flatMap(
+    (id) => placed.get(id)?.addresses ?? [],
+  );
+  const living = [...new Set([...serving, ...leaving.keys(), ...ports.flatMap(({ to }) => to)])];
+  return {
+    entries,
+    ...(backends.length > 0 && { backends }),
+    living: living.filter((address) => present.includes(blockWith(address) ?? -1)).sort(),
+  };
+}
+
+/**
+ * Returns the entry of another host. A failed host loses it with the verdict; one that is only silent or not heard
+ * yet keeps it.
+ */
+function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
+  const block = blockOf(state, host);
+  const theirs = leasesOf(state).of.get(host);
+  const at = addressOf(state, host);
+  const address = parseIpv4(at?.address ?? '');
+  if (block === undefined || !theirs || !at || address === undefined) return [];
+  if (['failed', 'left'].includes(hostState(state, host))) return [];
+  const encryption = encryptionWith(state, own, theirs);
+  // Plain routes would pass WireGuard by (rule X3). They count until the peer has stopped using them too.
+  const path = own.path === theirs.path && encryption?.takesPlain !== false ? own.path : 'vxlan';
+  const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
+  const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
+  const boot = hash32(hostBody(state, host)?.boot ?? '');
+  return [{ ...place, boot, path, mtu, ...(encryption && { encryption }) }];
+}
+
+/**
+ * Makes a hardware address that is the same after every boot, so that the neighbours' entries stay right. It is
+ * locally administered and unicast.
+ */
+function macOf(host: HostId): string {
+  const high = hash32(`${host} mac`);
+  const bytes = [0x02, hash32(host) & 255, high >>> 24, (high >>> 16) & 255, (high >>> 8) & 255, high & 255];
+  return bytes.map((byte) => byte.toString(16).padStart(2, '0')).join(':');
+}

@@ -1,0 +1,36 @@
+/**
+ * Chooses the second resolver of this host's containers (rule N3): another host's agent answers them while this one
+ * restarts. Docker's own resolver stands before both and tries one after the other.
+ */
+
+import { addressIn, type Block } from '../../base/addresses/range.ts';
+import type { State } from '../../base/state.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
+import { blockOf } from '../../model/leases.ts';
+
+/**
+ * Returns the first address of the next host's block, where its agent answers. If no other host can be reached, it names this host's
+ * resolver again, so that Docker repeats a question that got no answer (rule N13).
+ */
+export function spareResolver(state: State): string[] {
+  const lost = state.network.up?.lost ?? [];
+  const others = liveHosts(state).flatMap((host) => {
+    const block = host === state.self ? undefined : blockOf(state, host);
+    return block === undefined || lost.includes(block) ? [] : [{ host, block }];
+  });
+  const next = others.find(({ host }) => host > state.self) ?? others[0];
+  return next ? [addressIn(next.block, 1)] : [...state.config.containerDns];
+}
+
+/** Lists the containers whose second resolver is on none of the `peers`. One that is not seen yet gets such a resolver, if there is any. */
+export function withoutSpare(
+  { local }: State,
+  residents: readonly { address: string }[],
+  peers: readonly { block: Block }[],
+): string[] {
+  const spares = peers.map(({ block }) => addressIn(block, 1));
+  const asked = new Map([...local.containers.values()].map(({ address, resolvers }) => [address, resolvers]));
+  return residents
+    .map(({ address }) => address)
+    .filter((address) => !(asked.get(address) ?? spares).some((resolver) => spares.includes(resolver)));
+}

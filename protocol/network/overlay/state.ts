@@ -1,0 +1,107 @@
+/** This host's knowledge of its own part of the overlay network. None of it is sent to other hosts. */
+
+import type { Block, Range } from '../../base/addresses/range.ts';
+import type { Subnet } from '../../base/addresses/subnet.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Millis } from '../../base/time.ts';
+import type { View } from '../../membership/verdict/state.ts';
+import type { LeaseBody, WireGuardEnd } from '../../rows/records/lease.ts';
+import type { Backend } from './backends.ts';
+import type { Leaving, Placed } from './circles.ts';
+import type { ServiceEntries } from './entries.ts';
+import type { Translation } from './translations.ts';
+
+export interface NetworkConfig {
+  path: LeaseBody['path'];
+  /** range to use when no lease of the mesh names another (rule L2) */
+  range: Range;
+  /** subnets that this host has other routes to */
+  taken: readonly Subnet[];
+  mtu: number;
+}
+
+/** The Docker network of this host's block, to which containers are attached. */
+export interface HostNetwork {
+  name: string;
+  block: Block;
+  /** blocks that this host has lost but whose addresses its containers still use */
+  former: Block[];
+  /** blocks of other hosts whose containers this host reaches only by published ports */
+  lost: Block[];
+  /** one line for each port of a service that this host cannot open */
+  blocked?: string[];
+  /** present if clients can reach this host by IPv6 */
+  hasIpv6?: true;
+  /** present MTU of the host's own network; absent: that of the start */
+  mtu?: number;
+  /** absent: this host cannot encrypt */
+  wireGuard?: WireGuardEnd;
+  /** why this host cannot encrypt although it has WireGuard's programs, as the end of `h1 has` */
+  wireGuardFault?: string;
+  /** blocks of the hosts with which WireGuard has made a handshake */
+  greeted?: Block[];
+  /** blocks of the hosts to which the kernel sends only through WireGuard */
+  encryptedTo?: Block[];
+}
+
+export interface Lease extends LeaseBody {
+  host: HostId;
+}
+
+/** All leases, and which host keeps each block. */
+export interface Leases {
+  range: Range | null;
+  holders: ReadonlyMap<Block, Lease>;
+  of: ReadonlyMap<HostId, Lease>;
+}
+
+export interface NetworkState {
+  /** null: there is no network, or not yet */
+  up: HostNetwork | null;
+  /** why there is no network; containers then run without it */
+  failure: string | null;
+  /** time until which others may object to this host's lease; null: none is waiting */
+  settlesAt: Millis | null;
+  /** no container moves to another address before this time */
+  movesAt: Millis;
+  /** leases, and the count of changes that they were derived at */
+  leases: Leases;
+  countedAt: number;
+  /** count of changes at which no block was free (see `failure`); the next search waits for another change */
+  fullAt: number;
+  /** what each service adds to the circles, with its text for comparison */
+  placed: Map<string, Placed & { key: string }>;
+  /** containers that have just lost their names, by address */
+  leaving: Map<string, Leaving>;
+  /** ports that are open on every host, by service; null until names are known */
+  entries: Map<string, ServiceEntries> | null;
+  /** ports that domains lead to, by service */
+  backends: Map<string, Backend[]>;
+  /** where the addresses of services lead, by service */
+  translations: Map<string, Translation>;
+  /** the mesh's setting when names were last derived from it */
+  wasEncrypted: boolean;
+  /** what the last plan was derived from, and its text */
+  planned: { view: View; changes: number } | null;
+  told: string;
+}
+
+export const NEVER_FULL = -1;
+
+export const createNetwork = (): NetworkState => ({
+  up: null,
+  failure: null,
+  settlesAt: null,
+  movesAt: 0,
+  leases: { range: null, holders: new Map(), of: new Map() },
+  countedAt: -1,
+  fullAt: NEVER_FULL,
+  placed: new Map(),
+  leaving: new Map(),
+  entries: null,
+  backends: new Map(),
+  translations: new Map(),
+  wasEncrypted: false,
+  planned: null,
+  told: '',
+});

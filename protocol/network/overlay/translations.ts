@@ -1,0 +1,38 @@
+/**
+ * Keeps where the addresses of services lead. `dns/` notes it for each service together with its names, so that a task leaves both at the
+ * same time (rule L5).
+ */
+import { type Block, blockWith } from '../../base/addresses/range.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import type { Placed } from './circles.ts';
+
+/** The addresses of one service, with the containers that take their connections. */
+export interface Translation {
+  block: Block;
+  /** the last byte of a replica's address, and its container */
+  slots: [number: number, container: string][];
+  /** containers behind the address of the whole service; none: connections are refused */
+  to: string[];
+  /** the address of a replica without a container is refused; otherwise it leads where that of the whole service does */
+  isSharded: boolean;
+}
+
+/** Null: the service is gone, or has no addresses. */
+export function noteTranslation({ network }: State, id: string, translation: Translation | null): void {
+  if (sameValue(network.translations.get(id) ?? null, translation)) return;
+  if (translation) network.translations.set(id, translation);
+  else network.translations.delete(id);
+  network.planned = null;
+}
+
+/** Lists the translations that containers in this block can use. If two services have one block, the older one keeps it. */
+export function translationsFor({ network }: State, own: Block): Translation[] {
+  const isHere = ({ addresses }: Placed): boolean => addresses.some((address) => blockWith(address) === own);
+  const here = [...network.placed.values(), ...network.leaving.values()].filter(isHere);
+  const networks = new Set(here.flatMap((placed) => placed.networks));
+  const reached = [...network.translations]
+    .filter(([id]) => network.placed.get(id)?.networks.some((name) => networks.has(name)))
+    .sort(([a], [b]) => (a < b ? 1 : -1));
+  return [...new Map(reached.map(([, translation]) => [translation.block, translation])).values()];
+}

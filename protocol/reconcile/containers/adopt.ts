@@ -1,0 +1,230 @@
+/**
+ * Compares this host's claims with the inventory of its engine. Running containers are taken over, so that a
+ * restart of the agent changes nothing. After another boot the host resumes its own slots, but only once it
+ * has heard the other hosts (rules C3, C4).
+ */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { updateClaim } from '../../auction/claims/write.ts';
+import { containerName, release } from '../../auction/placement/auction.ts';
+import { itemOf, ownCandidateNow } from '../../auction/placement/candidates.ts';
+import { room } from '../../auction/placement/constraints/room.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import { awaitedByKnown } from '../../auction/placement/order.ts';
+import { reasonOfUnwanted } from '../../auction/placement/release.ts';
+import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { isDesired, isTakenOver, viewSlot } from '../../auction/placement/slots.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import type { Reason } from '../../base/reasons/reason.ts';
+import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
+import { log, type State } from '../../base/state.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { isOnlyMember } from '../../membership/verdict/view.ts';
+import { ownRun } from '../../model/schedules/runs.ts';
+import type { Service } from '../../model/services/read.ts';
+import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { failWork } from './failed.ts';
+import { dropEndedFormer, onContainer } from './observe.ts';
+import { keepNew } from './put-back.ts';
+import { restOfDelayMs } from './restart-policy.ts';
+import { adoptUnclaimed, runsUnknownService } from './sweep.ts';
+import { pull } from './work.ts';
+
+export function adoptInventory(state: State, containers: ObservedContainer[]): void {
+  const before = state.local.containers;
+  state.local.containers = new Map(containers.map((container) => [container.name, container]));
+  // Mark the slots of changed containers: the engine sends no event for a change that the inventory shows,
+  // and idle services are evaluated only for marked slots.
+  for (const { name, claim, state: was } of before.values())
+    if (state.local.containers.get(name)?.state !== was) state.dirty.slots.add(splitClaimId(claim).slot);
+  // Containers of an older agent have no records of their volumes without a name yet (rule D18).
+  for (const { claim, unnamed } of containers) if (unnamed) state.dirty.slots.add(splitClaimId(claim).slot);
+  for (const name of state.local.ending.keys())
+    if (!state.local.containers.has(name)) state.local.ending.delete(name);
+  state.local.hasInventory = true;
+  state.local.resumedAt = null;
+  // The plan depends on the containers' resolvers.
+  state.network.planned = null;
+  state.dirty.all = true;
+  for (const work of state.local.work.values()) dropEndedFormer(state, work);
+  for (const entry of claimsOfHost(state, state.self)) matchClaim(state, entry);
+}
+
+/**
+ * Compares one claim with the inventory. A running container is taken over. Without one the task has failed, unless the
+ * machine or its engine has restarted, which `resumeClaim` deals with.
+ */
+function matchClaim(state: State, entry: ClaimEntry): void {
+  const service = state.services.get(slotService(entry.row.id));
+  if (!service || entry.body.run < RUN.started || entry.body.finished) return;
+  const id = claimId(entry.row.id, entry.row.group);
+  const mine = [...state.local.containers.values()].filter((c) => c.claim === id);
+  const running = mine.find((c) => c.state === 'running');
+  const known = state.local.work.get(id);
+  if (running) {
+    const work = known ?? idleWork(entry, running.name);
+    if (known && known.container !== running.name && known.phase !== 'up') return;
+    work.container = running.name;
+    // A new agent does not know when the container started, so the time that it has to become healthy begins now.
+    work.startedAt ||= state.now;
+    state.local.work.set(id, work);
+    if (!known && entry.body.run === RUN.healthy) keepNew(state, work);
+    onContainer(state, running);
+    return;
+  }
+  if (!isOfThisBoot(state, entry)) return;
+  if (known && known.phase !== 'up') return;
+  // A short scheduled task may have started and ended while the agent was down.
+  const begun = ownRun(state, service, entry.row.id)?.container;
+  const unseen = mine.find((c) => c.name === begun && c.state === 'exited')?.name;
+  const name = entry.body.container ?? unseen ?? containerName(state, service, entry.row.id);
+  const work = known ?? idleWork(entry, name);
+  state.local.work.set(id, work);
+  const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
+  if (ended) onContainer(state, ended);
+  // The host had won the slot, but the agent ended before it started a container: do that once its delay is over.
+  else if (entry.body.container === null)
+    setPhase(work, 'waiting', state.now + restOfDelayMs(service.spec, entry.body, state.wall));
+  else failWork(state, work, entry, { kind: 'container-lost' });
+}
+
+/** Returns true if neither the machine nor its engine has restarted since the claim was written. */
+const isOfThisBoot = (state: State, entry: ClaimEntry): boolean =>
+  entry.body.boot === state.facts.boot && entry.body.engineStart === state.local.engine?.startId;
+
+/** Returns the work record for a claim whose container already exists. */
+const idleWork = (entry: ClaimEntry, container: string): Work => ({
+  slot: entry.row.id,
+  generation: entry.row.group,
+  phase: 'up',
+  container,
+  dueAt: Number.POSITIVE_INFINITY,
+  bidDelayMs: 0,
+  rearmed: false,
+  startedAt: 0,
+  reasons: null,
+});
+
+/** Resumes claims of an earlier boot as soon as this host may act on its rows. Called on every tick. */
+export function resumeWhenReady(state: State): void {
+  const isReadyNow = noteReady(state);
+  const { hasInventory, engine } = state.local;
+  // The engine may restart soon after the agent, and then there are claims to resume after all. So look on every tick.
+  if (isReadyNow && hasInventory && engine) resumeOwnClaims(state);
+}
+
+/**
+ * Returns true once this host has compared its rows with other hosts, or has waited long enough. From then on
+ * it takes part in auctions.
+ */
+export function noteReady(state: State): boolean {
+  const isReadyNow = mayResume(state);
+  if (!state.local.isReady && isReadyNow) {
+    state.local.isReady = true;
+    state.dirty.all = true;
+    log(state, 'info', 'ready: this host takes part in auctions from now on');
+  }
+  return isReadyNow;
+}
+
+/**
+ * Returns true if the rows of this host are good enough to act on. That takes an answer of the other hosts, or some time
+ * without one (rule C3).
+ */
+function mayResume(state: State): boolean {
+  const aliveMs = state.now - state.membership.startedAt;
+  const { resumeAloneMs, loneVerdictMs } = state.config.tunables;
+  if (aliveMs >= loneVerdictMs) return true;
+  // After a lost store this host knows no other hosts, but containers of unknown services show that it had
+  // peers.
+  if (isOnlyMember(state) && !runsUnknownService(state)) return true;
+  if (state.gossip.peers.size === 0) return aliveMs >= resumeAloneMs;
+  // Rows that were set aside for their future stamps may be the newest specifications. Neighbours soon show
+  // whether this host's clock is behind (rule R13).
+  if (state.table.aside.size > 0) return false;
+  // A host that ran tasks before its boot waits for all its neighbours. The first neighbour may have just
+  // rebooted too, with equally old rows.
+  const hasPast = claimsOfHost(state, state.self).some(
+    (e) => e.body.run >= RUN.started && !isOfThisBoot(state, e),
+  );
+  if (!hasPast) return state.gossip.synced;
+  return aliveMs >= resumeAloneMs && [...state.gossip.peers.values()].every((peer) => peer.synced);
+}
+
+/**
+ * Goes through the claims of an earlier boot, or of an earlier start of the engine. Their tasks start again unless another
+ * host has taken over.
+ */
+function resumeOwnClaims(state: State): void {
+  const { changes } = state.table;
+  if (state.local.resumedAt === changes) return;
+  state.dirty.works = true;
+  let isWaiting = false;
+  for (const entry of claimsOfHost(state, state.self)) {
+    const service = state.services.get(slotService(entry.row.id));
+    if (!service || entry.body.run === RUN.released) continue;
+    if (isOfThisBoot(state, entry)) matchLateClaim(state, entry);
+    else if (entry.body.run === RUN.bidding) release(state, entry, { kind: 'bid-outlived' });
+    else if (entry.body.finished) updateClaim(state, entry, presentBoot(state));
+    else if (!resumeClaim(state, service, entry)) isWaiting = true;
+  }
+  state.local.resumedAt = isWaiting ? null : changes;
+}
+
+/** Handles a claim that arrived after the inventory, as when a repaired store gets it back from another host. */
+function matchLateClaim(state: State, entry: ClaimEntry): void {
+  if (!state.local.work.has(claimId(entry.row.id, entry.row.group))) matchClaim(state, entry);
+}
+
+/**
+ * Starts the task of a claim of an earlier boot again, or releases the claim. Returns false to wait: a host that was not
+ * heard yet has replaced the claim.
+ */
+function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean {
+  if (service.schedule) {
+    // A task that had begun is lost, and any other goes to the auction again (rule J1).
+    release(state, entry, { kind: 'run-over' });
+    return true;
+  }
+  // Adopt running containers first: the store may be older than they are (rule C18).
+  adoptUnclaimed(state);
+  const view = viewSlot(state, service, entry.row.id);
+  const isDesiredHere = isDesired(state, service, entry.row.id);
+  const isOfNow = isWantedIn(state, service, entry.row.id, entry.row.group);
+  if (!isDesiredHere || !isOfNow || view.holder) {
+    const unwanted: Reason = isDesiredHere ? { kind: 'outdated' } : reasonOfUnwanted(state, service);
+    release(state, entry, view.holder ? { kind: 'taken-over' } : unwanted);
+    return true;
+  }
+  if (isTakenOver(state, entry)) return false;
+  const id = claimId(entry.row.id, entry.row.group);
+  if (isOneOff(service)) {
+    // The restart has cut the command off, so the exit code that the engine shows is not the command's own.
+    failWork(state, idleWork(entry, ''), entry, { kind: 'container-lost' });
+    return true;
+  }
+  const refusal = room.refuse(ownCandidateNow(state), itemOf(service, entry.row.id));
+  if (refusal !== null) {
+    release(state, entry, { kind: 'no-room', text: refusal });
+    return true;
+  }
+  const work = idleWork(entry, containerName(state, service, entry.row.id));
+  const awaited = awaitedByKnown(state, service);
+  // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as lost.
+  updateClaim(state, entry, {
+    ...presentBoot(state),
+    ...NO_CONTAINER,
+    run: RUN.started,
+    reason: awaited ?? { kind: 'resumed' },
+  });
+  state.local.work.set(id, work);
+  if (awaited) setPhase(work, 'awaiting');
+  else pull(state, service, work);
+  return true;
+}
+
+const presentBoot = (state: State): { boot: string; engineStart: string } => ({
+  boot: state.facts.boot,
+  engineStart: state.local.engine?.startId ?? '',
+});

@@ -1,0 +1,161 @@
+/**
+ * Decides what follows when a task has failed or ended here: it is over, other hosts take it, or it starts again after a
+ * pause.
+ */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { failureText, reasonText } from '../../auction/claims/texts.ts';
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { updateClaim } from '../../auction/claims/write.ts';
+import { containerName, release } from '../../auction/placement/auction.ts';
+import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
+import { takersOf } from '../../auction/placement/nominate.ts';
+import { hasTried, isOneOff } from '../../auction/placement/one-off.ts';
+import { crashLoop } from '../../auction/placement/quarantine.ts';
+import { ofTask } from '../../auction/placement/task-name.ts';
+import type { Failed, Failure, Reason } from '../../base/reasons/reason.ts';
+import { claimId, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import type { Millis } from '../../base/time.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { hostBody } from '../../membership/verdict/view.ts';
+import { ownRun } from '../../model/schedules/runs.ts';
+import type { Service } from '../../model/services/read.ts';
+import { declineHomes } from '../../model/volumes/home.ts';
+import {
+  type ClaimBody,
+  LATE_CRASHES,
+  MAX_ATTEMPTS,
+  MAX_LINE,
+  NO_CONTAINER,
+  RUN,
+} from '../../rows/records/claim.ts';
+import { backOffMs, type FailureKind, noteFailure } from './failures.ts';
+import { keepFormer } from './former.ts';
+import { keepNew, putBack } from './put-back.ts';
+import { attemptsThatCount, mayRestart, pauseMs, restartPolicyOf } from './restart-policy.ts';
+import { endRun } from './runs.ts';
+
+/**
+ * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts get a task that
+ * could not start, or that is in a crash loop here. Any other task starts here again after a pause.
+ */
+export function failWork(
+  state: State,
+  work: Work,
+  entry: ClaimEntry,
+  reason: Failure,
+  kind: FailureKind = 'crash',
+): void {
+  const service = state.services.get(slotService(work.slot));
+  if (!service || keepFormer(state, work, reason)) return;
+  const policy = restartPolicyOf(service.spec);
+  const hasStarted = kind !== 'no start';
+  const ranMs = entry.body.container === null || work.startedAt === 0 ? 0 : state.now - work.startedAt;
+  const before = attemptsThatCount(policy, entry.body.attempts ?? 0, ranMs);
+  const isDone = kind === 'ended well' && !mayRestart(policy, 0, 0);
+  if (isDone) keepNew(state, work);
+  else if (putBack(state, service, work, entry, reason)) return;
+  // A scheduled task stays on the host that has begun it (rule J1).
+  const isOfRun = ownRun(state, service, work.slot) !== undefined;
+  // A command of `shoal run` that could not start is over once no other host is left to try it (rule D13).
+  const isOver = hasStarted
+    ? !mayRestart(policy, kind === 'ended well' ? 0 : null, before)
+    : isOfRun || (isOneOff(service) && !canOthersTake(state, service, work));
+  if (isOver) {
+    // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished (rule D11).
+    if (hostBody(state, state.self)?.left) return;
+    if (service.schedule) return endRun(state, service, work, entry, reason);
+    const isGivenUp = kind === 'crash' && before > 0;
+    const lastFailure = isGivenUp ? { host: state.self, times: before + 1, reason } : undefined;
+    return finish(state, work, entry, {
+      reason: isGivenUp ? { kind: 'given-up', restarts: before } : reason,
+      lastFailure,
+    });
+  }
+  const failures = noteFailure(state, claimId(work.slot, work.generation), reason, kind);
+  const loop = crashLoop(state, service);
+  const keepsFailing = !hasStarted || loop !== undefined;
+  failures.retryAt = state.now + pauseMs(policy, backOffMs(state, failures), keepsFailing);
+  const lastFailure: Failed = { host: state.self, times: failures.at.length, loop, reason };
+  const news = {
+    crashLoop: loop === undefined ? undefined : lastFailure,
+    attempts: hasStarted ? Math.min(MAX_ATTEMPTS, before + 1) : entry.body.attempts,
+    lastFailure,
+    ...(hasStarted && { lastExit: exitOf(state, entry, reason, kind === 'crash' && ranMs >= LATE_MS) }),
+  };
+  const cause = failureText(state, lastFailure);
+  happened(state, { kind: 'task.failed', ...ofTask(state, work.slot), cause });
+  if (!hasStarted) declineHomes(state, service, work.slot);
+  if (!hasStarted || (loop !== undefined && !isOfRun && canOthersTake(state, service, work)))
+    leaveToOthers(state, work, { row: entry.row, body: { ...entry.body, ...news } }, cause);
+  else {
+    work.container = containerName(state, service, work.slot);
+    const isJob = (kind === 'ended well' && policy === undefined) || undefined;
+    const pause: Reason = { kind: 'starts-again', pauseMs: Math.round(failures.retryAt - state.now), isJob };
+    startLater(state, work, entry, failures.retryAt, { ...news, reason: pause });
+  }
+}
+
+/** A container that crashes after this time is too slow for a crash loop. */
+const LATE_MS = 30_000;
+
+function exitOf(state: State, { body }: ClaimEntry, reason: Failure, isLate: boolean): ClaimBody['lastExit'] {
+  const at = Math.floor(state.wall);
+  const lateCrashes = [...(body.lastExit?.lateCrashes ?? []), ...(isLate ? [at] : [])].slice(-LATE_CRASHES);
+  return { at, text: shorten(reasonText(state, reason), MAX_LINE), lateCrashes };
+}
+
+function leaveToOthers(state: State, work: Work, entry: ClaimEntry, cause: string): void {
+  happened(state, { kind: 'task.quarantined', ...ofTask(state, work.slot), cause });
+  release(state, entry, { kind: 'left-to-others' });
+  state.local.work.delete(claimId(work.slot, work.generation));
+}
+
+type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'reason'>;
+
+function startLater(state: State, work: Work, entry: ClaimEntry, at: Millis, news: News): void {
+  setPhase(work, 'waiting', at);
+  updateClaim(state, entry, {
+    ...news,
+    run: RUN.started,
+    ...NO_CONTAINER,
+  });
+}
+
+function canOthersTake(state: State, service: Service, { slot }: Work): boolean {
+  const { takers } = takersOf(candidatesOf(state), itemOf(service, slot));
+  return takers.some(
+    ({ host, quarantine }) =>
+      host !== state.self &&
+      !quarantine.has(service.id) &&
+      !(isOneOff(service) && hasTried(state, slot, host)),
+  );
+}
+
+/**
+ * Marks the task as finished: its claim keeps the slot and serves nothing. An ended container stays for its output; one that
+ * still runs, but is not healthy, is stopped.
+ */
+function finish(
+  state: State,
+  work: Work,
+  entry: ClaimEntry,
+  why: Pick<ClaimBody, 'reason' | 'lastFailure'>,
+): void {
+  const seen = state.local.containers.get(work.container);
+  const ended = seen?.state === 'exited' ? seen : undefined;
+  updateClaim(state, entry, {
+    run: RUN.healthy,
+    ran: true,
+    finished: true,
+    exitCode: ended?.exitCode ?? -1,
+    ...why,
+    // Name the container here: one that ended at once was never seen running, so the claim does not have it yet.
+    ...NO_CONTAINER,
+    ...(ended && { container: ended.name, containerId: ended.id }),
+  });
+  setPhase(work, 'up');
+  if (!ended) state.local.work.delete(claimId(work.slot, work.generation));
+}

@@ -1,0 +1,28 @@
+import { whyNoLease } from '../../../auction/standby/fence.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+import { hostWord } from '../../../membership/verdict/view.ts';
+import { volumesOf } from '../../../model/volumes/of-slot.ts';
+import { formerOwner, mustInstall } from '../../../model/volumes/takeover.ts';
+import { type Gate, waitFor } from './gate.ts';
+
+const MAX_ERROR = 200;
+
+/** Waits after a takeover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
+export const standby: Gate = (state, { service, work }) => {
+  const volumes = volumesOf(state, service, work.slot).map(({ name }) => name);
+  const volume = volumes.find((name) => mustInstall(state, name));
+  if (volume === undefined) {
+    const why = whyNoLease(state, volumes);
+    return why === null ? 'go' : { wait: { kind: 'other-writer', text: `waits: ${why}` } };
+  }
+  const error = state.standbys.failures.get(volume)?.error;
+  if (error === undefined) return waitFor(`the standby copy of ${volume} to be installed`);
+  // The former owner does not resume by itself, but has its data until the standby is installed.
+  const commands = volumes.flatMap((name) => {
+    const former = formerOwner(state, name);
+    return former ? `\`shoal volume use ${name} ${hostWord(state, former)}\`` : [];
+  });
+  const back = commands.length > 0 ? `; to go back to the former data, run ${commands.join(' and ')}` : '';
+  const text = `the standby copy of ${volume} cannot be installed: ${shorten(error, MAX_ERROR)}${back}`;
+  return { wait: { kind: 'other-writer', text } };
+};

@@ -1,0 +1,34 @@
+/**
+ * Implements the update order `stop-first`: the old task ends before the new one starts. The old task may run
+ * on another host, which stops it once the new claim says that the image is pulled and all is ready.
+ */
+import type { ClaimEntry } from '../../../auction/claims/order.ts';
+import { claimStatus } from '../../../auction/claims/status.ts';
+import { updateClaim } from '../../../auction/claims/write.ts';
+import type { State } from '../../../base/state.ts';
+import { isUnattended } from '../../../membership/verdict/endpoints.ts';
+import { replacementOf } from '../../../model/volumes/replacement.ts';
+import { handsOver } from '../../../model/volumes/unnamed.ts';
+import { RUN } from '../../../rows/records/claim.ts';
+import { entriesOf } from '../../../rows/records/table.ts';
+import type { Gate } from './gate.ts';
+
+/** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
+export const stopFirst: Gate = (state, { service, work, claim }) => {
+  if (!replacementOf(service, handsOver(state, work.slot, state.self)).awaitsEnd) return 'go';
+  const isAwaited = entriesOf(state.table, 'claim', work.slot).some(
+    (entry) =>
+      (entry.row.group < work.generation || entry.body.placed === 'leaves') && isStillThere(state, entry),
+  );
+  if (isAwaited) return { wait: { kind: 'awaits-end' } };
+  if (claim?.body.reason?.kind === 'awaits-end') updateClaim(state, claim, { reason: undefined });
+  return 'go';
+};
+
+/** Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now, so they are not waited for. */
+function isStillThere(state: State, entry: ClaimEntry): boolean {
+  const { origin } = entry.row;
+  const { run, finished, reason } = entry.body;
+  if (isUnattended(state, origin) || !claimStatus(state, entry).counts) return false;
+  return run >= RUN.started ? !finished : reason?.kind === 'gives-way' && !reason.hasEnded;
+}

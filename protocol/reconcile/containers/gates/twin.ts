@@ -1,0 +1,14 @@
+import { sourcesOf, writesVolumes } from '../../../model/volumes/of-slot.ts';
+import type { Gate } from './gate.ts';
+
+/** Keeps the younger of two services with one name off the older one's volumes, also while that one restarts (rules R3, D16). */
+export const twin: Gate = (state, { service }) => {
+  const older = state.services.get(service.conflict ?? '');
+  const volume =
+    older &&
+    writesVolumes(service) &&
+    sourcesOf(service.spec).find((one) => sourcesOf(older.spec).includes(one));
+  if (!volume) return 'go';
+  const text = `${older.name} has ${volume}: both sides of a partition have deployed it, so remove one: \`shoal rm ${service.name}\``;
+  return { wait: { kind: 'other-writer', text } };
+};

@@ -1,0 +1,33 @@
+import type { State } from '../../../base/state.ts';
+import { hostState } from '../../../membership/verdict/view.ts';
+import { isGlobal } from '../../../model/services/read.ts';
+import { isCreated } from '../../../model/volumes/home.ts';
+import { volumesOf } from '../../../model/volumes/of-slot.ts';
+import { latest } from '../../../rows/records/table.ts';
+import { volumeId } from '../../../rows/records/volume.ts';
+import { type Gate, waitFor } from './gate.ts';
+
+/**
+ * Waits before a task creates a volume that another host may have. After a partition, the rows about data follow those of its
+ * service, and a host that leaves may still finish a start (rule D23).
+ */
+export const unheardData: Gate = (state, { service, work }) => {
+  if (isGlobal(service.spec)) return 'go';
+  if (!volumesOf(state, service, work.slot).some(({ name }) => mayExistUnheard(state, name))) return 'go';
+  work.createsAt ??= state.now + state.config.tunables.massGraceMs;
+  if (state.now >= work.createsAt) return 'go';
+  work.dueAt = work.createsAt;
+  return waitFor('news of a host that may have its volume');
+};
+
+/**
+ * True if no copy is known, but the choice of the home is still on its way, the home has left, or the host that made the choice or got it
+ * seems to have failed.
+ */
+function mayExistUnheard(state: State, volume: string): boolean {
+  if (isCreated(state, volume)) return false;
+  const choice = latest(state.table, 'volume', volumeId(volume), 'home');
+  if (!choice) return true;
+  if (choice.body.host && hostState(state, choice.body.host) === 'left') return true;
+  return [choice.row.origin, choice.body.host].some((host) => host && hostState(state, host) === 'failed');
+}

@@ -1,0 +1,88 @@
+/** Gives a task that writes a volume the same hostname in all its containers (rule D24). */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { ObservedContainer, UnnamedVolume } from '../../base/engine.ts';
+import { hash32 } from '../../base/random.ts';
+import { type Slot, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { containerOptions } from '../../model/services/options/index.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import { isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
+import { isGlobal, type Service, shortName } from '../../model/services/read.ts';
+import { hostnamesOf, writeHostnames } from '../../model/volumes/hostnames.ts';
+import { usersOf, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
+
+/** Programs with Docker's socket find their own container by the hostname. */
+function hasOwnWay(service: Service): boolean {
+  const { Hostname, HostConfig = {} } = containerOptions(service.spec);
+  return (
+    isOneOff(service) ||
+    Boolean(Hostname || HostConfig['UTSMode']) ||
+    /^(host|container:)/.test(String(HostConfig['NetworkMode'])) ||
+    joinsOf(service.spec).some(({ part }) => part === 'network') ||
+    mountsOf(service.spec).some(isDockerSocket)
+  );
+}
+
+function namedVolumes(
+  state: State,
+  service: Service,
+  slot: Slot,
+  unnamed: readonly UnnamedVolume[],
+): string[] {
+  const all = [
+    ...writtenVolumesOf(state, service, slot),
+    ...unnamed.flatMap(({ volume, isKept }) => (isKept ? volume : [])),
+  ];
+  return all.length === 0 || hasOwnWay(service) ? [] : all;
+}
+
+const taskOf = (state: State, service: Service, slot: Slot): string =>
+  `${shortName(service)}.${isGlobal(service.spec) ? hostName(state, state.self) : slotIndex(slot)}`;
+
+/** The only task of a volume also gets the only name that the volume has, since its service may have been renamed. */
+function recorded(
+  state: State,
+  service: Service,
+  slot: Slot,
+  volumes: readonly string[],
+): string | undefined {
+  const task = taskOf(state, service, slot);
+  const isAlone = (volume: string): boolean =>
+    !isGlobal(service.spec) &&
+    usersOf(state, volume).every((user) => user.id === service.id || isOneOff(user)) &&
+    !service.slots.some(
+      (other) => other !== slot && writtenVolumesOf(state, service, other).includes(volume),
+    );
+  const all = volumes.map((volume) => ({ volume, names: hostnamesOf(state, volume) }));
+  const own = all.flatMap(({ names }) => names).find(([one]) => one === task);
+  return (own ?? all.find(({ volume, names }) => names.length === 1 && isAlone(volume))?.names[0])?.[1];
+}
+
+/** A first name looks like Docker's. It comes from the volume, so that a tar of its files fits in a new mesh too. */
+export function hostnameFor(
+  state: State,
+  service: Service,
+  slot: Slot,
+  unnamed: readonly UnnamedVolume[],
+): string | undefined {
+  const volumes = namedVolumes(state, service, slot, unnamed);
+  if (volumes.length === 0) return undefined;
+  const digits = (salt: number): string =>
+    hash32(`${salt} ${volumes.toSorted()[0]} ${taskOf(state, service, slot)}`)
+      .toString(16)
+      .padStart(8, '0');
+  return recorded(state, service, slot, volumes) ?? (digits(0) + digits(1)).slice(0, 12);
+}
+
+/** Records the name of a container with its volumes. One that Docker has chosen, as for an older agent, replaces the recorded one. */
+export function noteHostname(state: State, service: Service, slot: Slot, container: ObservedContainer): void {
+  const { id, hostname, unnamed = [] } = container;
+  if (hostname === undefined) return;
+  const task = taskOf(state, service, slot);
+  const isDockers = container.state === 'running' && id.startsWith(hostname);
+  for (const volume of namedVolumes(state, service, slot, unnamed))
+    if (isDockers || !hostnamesOf(state, volume).some(([one]) => one === task))
+      writeHostnames(state, volume, [[task, hostname]]);
+}

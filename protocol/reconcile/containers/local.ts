@@ -1,0 +1,130 @@
+/** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
+
+import type { Work } from '../../auction/claims/work.ts';
+import { type Arrivals, createArrivals } from '../../auction/placement/newcomers.ts';
+import type { ClaimId, EngineInfo, ObservedContainer, Requirement } from '../../base/engine.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { DataDisk, DiskSpace } from '../../base/load.ts';
+import type { Failure } from '../../base/reasons/reason.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { Millis } from '../../base/time.ts';
+import type { RequestCount, Trial } from '../../network/domains/requests.ts';
+
+export interface Failures {
+  slot: Slot;
+  at: Millis[];
+  /** failures in a row, for the pause; a container that stays up sets this to 0 */
+  inRow: number;
+  lastReason: Failure;
+  /** this host does not bid for the slot before this time */
+  retryAt: Millis;
+}
+
+/** A container that has lost its claim: DNS leaves it out first, then it is stopped (rule C13). */
+interface Ending {
+  claim: ClaimId;
+  stopAt: Millis;
+  graceMs: Millis;
+  /** the engine was asked to stop it */
+  asked: boolean;
+  /** the engine is to keep the ended container */
+  keep?: boolean;
+}
+
+/** A task that this host has offered to another one (rule C41). */
+export interface Offer {
+  to: HostId;
+  at: Millis;
+  /** when the other host's container was first seen healthy, and its name */
+  healthy?: { at: Millis; container: string | null };
+}
+
+interface Rebalancing {
+  arrivals: Arrivals;
+  offers: Map<ClaimId, Offer>;
+  /** this host offers nothing before this time */
+  offerAt: Millis;
+  /** count of changes to the table at which no host had an offer; null: check again */
+  lookedAt: number | null;
+}
+
+/** The requests at this host's proxy during one update (rule C29). */
+export interface RequestWatch {
+  countsFrom: Millis;
+  domains: Map<string, { before: RequestCount[]; trial: Trial }>;
+}
+
+export interface LocalState {
+  engine: EngineInfo | null;
+  engineDown: string;
+  /** how this host has booted, if that is why its tasks start again */
+  bootCause?: string | undefined;
+  /** why the proxy of this host does not run as planned */
+  proxyFault: string | null;
+  /** the image of the last proxy that has served; null: this host needs none; absent: not known yet */
+  proxyImage?: string | null;
+  /** the marks of the access rules that the proxy obeys; absent: not known yet */
+  locks?: number[];
+  /** the volumes of stopped services that this host lacks */
+  missingVolumes: string[];
+  /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
+  requests: {
+    domains: Map<string, { at: Millis; counts: RequestCount[] }>;
+    failing: string[];
+    watches: Map<string, RequestWatch>;
+  };
+  /** an inventory has arrived since the engine came up: no other containers run */
+  hasInventory: boolean;
+  containers: Map<string, ObservedContainer>;
+  /** images that the engine is pulling */
+  fetching: Set<string>;
+  /** images that were present, with the time when that was seen */
+  images: Map<string, Millis>;
+  /** images that this host keeps a copy of, with the time of the last check */
+  keptImages: Map<string, Millis>;
+  work: Map<ClaimId, Work>;
+  ending: Map<string, Ending>;
+  /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
+  failures: Map<ClaimId, Failures>;
+  /** host requirements of services: which are met here, which checks are pending, and when to check again */
+  requirements: { known: Map<Requirement, boolean>; asked: Set<Requirement>; lookAt: Millis };
+  usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[]; dataDisks?: DataDisk[] | undefined };
+  /**
+   * epoch to begin once the inventory is known, because other hosts have rows of this host that its store has
+   * lost (rule R5)
+   */
+  nextEpoch: number | null;
+  /** this host may act on its rows: other hosts were heard, or nobody answered for a while (rule C3) */
+  isReady: boolean;
+  /** count of changes to the table at which no claim was left to resume; null: check again */
+  resumedAt: number | null;
+  /** whether this host has reached a rival, which it must before it gives way (rule C10) */
+  reached: Map<string, boolean>;
+  rebalancing: Rebalancing;
+  /** by scheduled job: its latest tick and its wanted slots at the last look */
+  schedules: Map<string, { tick: Millis; wanted: string }>;
+}
+
+export const createLocal = (): LocalState => ({
+  engine: null,
+  engineDown: '',
+  proxyFault: null,
+  missingVolumes: [],
+  requests: { domains: new Map(), failing: [], watches: new Map() },
+  hasInventory: false,
+  containers: new Map(),
+  fetching: new Set(),
+  images: new Map(),
+  keptImages: new Map(),
+  work: new Map(),
+  ending: new Map(),
+  failures: new Map(),
+  requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
+  usage: { cpuMille: 0, memoryMille: 0, disks: [] },
+  nextEpoch: null,
+  isReady: false,
+  resumedAt: null,
+  reached: new Map(),
+  schedules: new Map(),
+  rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, lookedAt: null },
+});

@@ -1,0 +1,219 @@
+/** Updates own claims when their containers start, change, end or disappear. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
+import { containerName } from '../../auction/placement/auction.ts';
+import { noteFetched } from '../../auction/placement/images.ts';
+import { offerIn } from '../../auction/placement/moves.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { isFrozen, whyFrozen } from '../../auction/standby/fence.ts';
+import type { ObservedContainer, ObservedPort } from '../../base/engine.ts';
+import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { listedAddress } from '../../membership/verdict/view.ts';
+import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { noteCopies } from '../../model/volumes/home.ts';
+import { giveUpAddress } from '../../network/overlay/address-owners.ts';
+import { type ClaimPort, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { failWork } from './failed.ts';
+import { endReason } from './failures.ts';
+import { noteHostname } from './hostname.ts';
+import { joinedBy } from './joined.ts';
+import { serviceOfWork } from './put-back.ts';
+import { noteStarted } from './record-unnamed.ts';
+import { setDeadline } from './work.ts';
+
+export function onPullFailed(state: State, image: string, reason: string): void {
+  noteFetched(state, image, reason);
+  const waiting = [...state.local.work.values()].flatMap((work) => {
+    const found = work.phase === 'pulling' ? context(state, work) : undefined;
+    if (!found) return [];
+    const { spec } = serviceOfWork(state, found.service, work);
+    return spec.TaskTemplate.ContainerSpec.Image === image ? { work, entry: found.entry } : [];
+  });
+  // Images are pulled ahead, so perhaps no task waits for this image. It is pulled again when a task needs
+  // it.
+  if (waiting.length > 0)
+    happened(state, { kind: 'image.failed', detail: withoutDigest(image), cause: reason });
+  for (const { work, entry } of waiting)
+    failWork(state, work, entry, { kind: 'image-failed', image, text: reason }, 'no start');
+}
+
+/** Pause before a task asks the engine again for the other writers of its volumes. */
+const BLOCKED_MS = 1_000;
+
+export function onStartFailed(state: State, claim: string, reason: string, isBlocked = false): void {
+  const work = state.local.work.get(claim);
+  const found = work && context(state, work);
+  if (!work || !found || work.phase !== 'starting') return;
+  if (isBlocked) {
+    setPhase(work, 'waiting', state.now + BLOCKED_MS);
+    return updateClaim(state, found.entry, { reason: { kind: 'other-writer', text: reason } });
+  }
+  if (work.address && reason.includes('Address already in use')) giveUpAddress(state, work.address);
+  const kind = work.startedAt === 0 ? 'no start' : 'crash';
+  failWork(state, work, found.entry, { kind: 'start-failed', text: reason }, kind);
+}
+
+/** Updates the claim that a container was started for. Containers without a claim are dealt with in `sweep.ts`. */
+export function onContainer(state: State, container: ObservedContainer): void {
+  const work = state.local.work.get(container.claim);
+  if (work) dropEndedFormer(state, work);
+  const found = work && context(state, work);
+  if (!work || !found || work.container !== container.name) return;
+  if (work.phase === 'starting' && container.state !== 'created') noteStarted(state, container);
+  if (container.state === 'running') onRunning(state, found.service, work, found.entry, container);
+  else if (container.state === 'exited') onEnded(state, found.service, work, found.entry, container);
+}
+
+/**
+ * Removes an old container from its claim if it has ended before its successor is healthy. Otherwise DNS
+ * would answer with it for as long as the successor takes.
+ */
+export function dropEndedFormer(state: State, work: Work): void {
+  const entry = ownClaim(state, work);
+  const { containers } = state.local;
+  if (!entry || work.replaces === undefined || containers.get(work.replaces)?.state === 'running') return;
+  work.replaces = undefined;
+  updateClaim(state, entry, {
+    run: RUN.started,
+    ...NO_CONTAINER,
+    reason: { kind: 'address-lost' },
+  });
+  const successor = containers.get(work.container);
+  if (successor) onContainer(state, successor);
+}
+
+function context(state: State, work: Work): { service: Service; entry: ClaimEntry } | undefined {
+  const entry = ownClaim(state, work);
+  const service = state.services.get(slotService(work.slot));
+  return entry && service ? { service, entry } : undefined;
+}
+
+function onRunning(
+  state: State,
+  service: Service,
+  work: Work,
+  entry: ClaimEntry,
+  seen: ObservedContainer,
+): void {
+  if (isFrozen(state, seen)) {
+    setPhase(work, 'up');
+    const reason = { kind: 'other-writer', text: whyFrozen(state, seen) } as const;
+    return updateClaim(state, entry, { run: RUN.started, ran: true, container: seen.name, reason });
+  }
+  if (seen.health === 'unhealthy') {
+    failWork(state, work, entry, { kind: 'unhealthy', output: seen.probe });
+    return;
+  }
+  noteVolumes(state, service, work, seen);
+  const healthy = seen.health !== 'starting';
+  // After a thaw it has the whole time again to become healthy.
+  const hasBegun = work.phase !== 'up' || entry.body.reason?.kind === 'other-writer';
+  const isFormerServing = work.replaces !== undefined && !healthy;
+  if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
+  if (hasBegun) work.startedAt = state.now;
+  if (hasBegun) setPhase(work, 'up');
+  if (hasBegun || healthy !== (entry.body.run === RUN.healthy)) setDeadline(state, service, work, healthy);
+  if (isFormerServing) return;
+  updateClaim(state, entry, {
+    run: healthy ? RUN.healthy : RUN.started,
+    ran: true,
+    finished: false,
+    boot: state.facts.boot,
+    engineStart: state.local.engine?.startId ?? entry.body.engineStart,
+    container: seen.name,
+    containerId: seen.id,
+    isChecked: seen.health !== 'none' || undefined,
+    isNotListening: seen.isNotListening,
+    imageId: seen.image?.id,
+    digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
+    address: seen.address ?? sharedAddress(state, service, work),
+    ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(service)],
+    reason: healthy ? offerIn(entry) : { kind: 'not-healthy-yet' },
+    ...(healthy && { lastFailure: undefined }),
+    why: work.reasons ?? entry.body.why,
+  });
+}
+
+/**
+ * Notes that this host has the volumes of a container. Skips containers of older versions: they may lack some
+ * of the present volumes, which could not be created any more once noted (rule D2).
+ */
+function noteVolumes(state: State, service: Service, work: Work, seen: ObservedContainer): void {
+  noteHostname(state, serviceOfWork(state, service, work), work.slot, seen);
+  if (isWantedIn(state, service, work.slot, work.generation))
+    noteCopies(state, serviceOfWork(state, service, work), work.slot);
+}
+
+/**
+ * A port that is bound to another address than the host's own, such as 127.0.0.1, is unreachable for other
+ * hosts.
+ */
+function claimPort(state: State, { address, ...port }: ObservedPort): ClaimPort {
+  const isOpen = address === undefined || address === listedAddress(state, state.self)?.address;
+  if (isOpen || port.published === 0) return port;
+  return {
+    ...port,
+    published: 0,
+    bound: `${address.includes(':') ? `[${address}]` : address}:${port.published}`,
+  };
+}
+
+/**
+ * Returns the ports that are published on every host. Other hosts probe them while this host's agent is down
+ * (rule V3).
+ */
+const entryPorts = ({ spec }: Service): ClaimPort[] =>
+  sharedPortsOf(spec).map(({ Protocol = 'tcp', TargetPort, PublishedPort }) => ({
+    protocol: Protocol,
+    target: TargetPort,
+    published: 0,
+    entry: PublishedPort || undefined,
+  }));
+
+/** The address of the container whose network this one uses. */
+const sharedAddress = (state: State, service: Service, { slot }: Work): string | null =>
+  joinedBy(state, service, slot)?.find(({ join }) => join.part === 'network')?.container.address ?? null;
+
+function onEnded(
+  state: State,
+  service: Service,
+  work: Work,
+  entry: ClaimEntry,
+  seen: ObservedContainer,
+): void {
+  // The task has finished, and its end was dealt with.
+  if (entry.body.finished) return;
+  // The container may have ended before it was seen running.
+  noteVolumes(state, service, work, seen);
+  // A command of `shoal run` or a scheduled task is never begun twice (rules D13, J1).
+  if (seen.isHalted && !isOneOff(service) && !service.schedule) {
+    work.container = containerName(state, service, work.slot);
+    setPhase(work, 'waiting', state.now);
+    const text = 'was stopped for a copy of its volume';
+    return updateClaim(state, entry, {
+      run: RUN.started,
+      ...NO_CONTAINER,
+      reason: { kind: 'other-writer', text },
+    });
+  }
+  const reason = endReason(seen, service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes);
+  failWork(state, work, entry, reason, seen.exitCode === 0 ? 'ended well' : 'crash');
+}
+
+export function onGone(state: State, name: string, claim: string): void {
+  const container = state.local.containers.get(name);
+  state.local.containers.delete(name);
+  state.local.ending.delete(name);
+  state.dirty.slots.add(splitClaimId(claim).slot);
+  const work = state.local.work.get(claim);
+  if (work) dropEndedFormer(state, work);
+  const found = work && context(state, work);
+  if (!work || !found || work.container !== name || work.phase !== 'up' || found.entry.body.finished) return;
+  if (container?.state !== 'exited') failWork(state, work, found.entry, { kind: 'container-removed' });
+}

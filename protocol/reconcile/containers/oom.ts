@@ -1,0 +1,18 @@
+/** Notes that the kernel has killed a process for memory in a container that runs on. */
+
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
+import { ofTask } from '../../auction/placement/task-name.ts';
+import { splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+
+/** A server may lose a worker each second, and each note goes to all hosts. */
+const NOTED_EVERY_MS = 60_000;
+
+export function onOom(state: State, name: string): void {
+  const container = state.local.containers.get(name);
+  const claim = container?.state === 'running' ? ownClaim(state, splitClaimId(container.claim)) : undefined;
+  if (!claim || Math.abs(state.wall - (claim.body.oomAt ?? 0)) < NOTED_EVERY_MS) return;
+  updateClaim(state, claim, { oomAt: Math.floor(state.wall) });
+  happened(state, { kind: 'task.out-of-memory', ...ofTask(state, claim.row.id) });
+}

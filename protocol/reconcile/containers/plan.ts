@@ -1,0 +1,202 @@
+/** Turns the specification of a service and a slot into the container to create. */
+
+import type { Work } from '../../auction/claims/work.ts';
+import { dueTaskIn } from '../../auction/placement/slots.ts';
+import type {
+  ContainerOptions,
+  ContainerPlan,
+  ObservedContainer,
+  PortPlan,
+  VolumePlan,
+} from '../../base/engine.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import {
+  JOINED_LABEL,
+  NODE_LABEL,
+  ONE_OFF_LABEL,
+  SERVICE_ID_LABEL,
+  SERVICE_LABEL,
+  TASK_LABEL,
+} from '../../base/formats/labels.ts';
+import { relabelsOf } from '../../base/formats/selinux.ts';
+import { claimId, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { taskIdOf } from '../../base/task-id.ts';
+import { fromNanos, isoText, type Millis } from '../../base/time.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { filePlans } from '../../model/files/uses.ts';
+import { ownRun } from '../../model/schedules/runs.ts';
+import { dnsOf } from '../../model/services/options/dns.ts';
+import { containerOptions } from '../../model/services/options/index.ts';
+import { isRemote, type Mount } from '../../model/services/options/mounts.ts';
+import { hostPortsOf, isGlobal, type Service, shortName } from '../../model/services/read.ts';
+import { foldersOf } from '../../model/volumes/folders.ts';
+import { hasData } from '../../model/volumes/home.ts';
+import { freeVolumesOf, type SlotVolume, volumesOf } from '../../model/volumes/of-slot.ts';
+import { soleWriterOf } from '../../model/volumes/writers.ts';
+import { checkLabel } from '../../network/domains/check-port.ts';
+import { hostnameFor } from './hostname.ts';
+import { type Joined, joinedText, withJoined } from './joined.ts';
+import { type Fill, filledOptions, filler } from './templates.ts';
+import { unnamedPlan } from './unnamed-plan.ts';
+
+/** `joined`: containers of this host whose network, processes or volumes the new one uses. */
+export function containerPlan(
+  state: State,
+  service: Service,
+  work: Work,
+  joined: readonly Joined[],
+): ContainerPlan {
+  const template = service.spec.TaskTemplate.ContainerSpec;
+  const [tied, free] = [volumesOf(state, service, work.slot), freeVolumesOf(service, work.slot)];
+  const volumes = [...tied, ...free];
+  const unnamed = unnamedPlan(state, service, work);
+  const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
+  const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);
+  const files = filePlans(service.spec);
+  const own = {
+    ...ownLabels(state, service, work),
+    ...checkLabel(service.spec),
+    ...(joined.length > 0 && { [JOINED_LABEL]: joinedText(joined) }),
+  };
+  const run = ownRun(state, service, work.slot) ?? dueTaskIn(state, service, work.slot);
+  const fill = filler(state, service, work);
+  const folders = foldersOf(service.spec).map((folder) => ({ ...folder, path: fill(folder.path) }));
+  const Hostname = hostnameFor(state, service, work.slot, unnamed.inherited);
+  const options = filledOptions(
+    withVolumes({ ...containerOptions(service.spec), ...(Hostname && { Hostname }) }, volumes),
+    fill,
+  );
+  // Docker refuses DNS settings for a container that shares the network of another container.
+  const hasResolver = !joined.some(({ join }) => join.part === 'network');
+  return {
+    name: work.container,
+    claim: claimId(work.slot, work.generation),
+    image: template.Image,
+    command: isReset(template.Command) ? [] : template.Command,
+    args: template.Args,
+    env: [...ownEnvironment(own, run?.at, template.Env ?? []), ...(template.Env ?? []).map(fill)],
+    labels: { ...filledLabels(template.Labels, fill), ...own },
+    ports: portPlans(service),
+    ...(volumes.length > 0 && {
+      volumes: volumes.map((volume) => volumePlan(state, volume, free.includes(volume))),
+    }),
+    ...(folders.length > 0 && { folders }),
+    unnamed,
+    ...(soleWriter && { soleWriter }),
+    ...(files.length > 0 && { files }),
+    ...relabelling(service, fill),
+    options: joined.length > 0 ? withJoined(options, joined) : options,
+    ...(hasResolver ? resolving(state, service) : { dns: [], dnsSearch: [] }),
+  };
+}
+
+/** A command of `shoal run` gets `z` for `Z`. Otherwise it would lock the service's running task out of its files. */
+function relabelling({ spec }: Service, fill: Fill): Pick<ContainerPlan, 'relabels'> {
+  const isOneOff = spec.Labels?.[ONE_OFF_LABEL] !== undefined;
+  const all = relabelsOf(spec).map(([source, how]) => [fill(source), isOneOff ? 'z' : how]);
+  return all.length > 0 ? { relabels: Object.fromEntries(all) } : {};
+}
+
+const filledLabels = (labels: Record<string, string> | undefined, fill: Fill): Record<string, string> =>
+  Object.fromEntries(Object.entries(labels ?? {}).map(([key, value]) => [key, fill(value)]));
+
+/**
+ * Containers use the mesh's DNS first. If this host does not run it, they use the service's `dns` servers.
+ */
+function resolving({ config }: State, service: Service): Pick<ContainerPlan, 'dns' | 'dnsSearch'> {
+  const { Nameservers = [], Search = [] } = dnsOf(service.spec);
+  const { containerDns, domain } = config;
+  if (containerDns.length === 0) return { dns: Nameservers, dnsSearch: Search };
+  const others = Search.filter((one) => one !== '.');
+  return { dns: containerDns, dnsSearch: [...searchDomains(service, domain), ...others] };
+}
+
+/** A file server keeps its files when the engine forgets the volume, so that volume may always be created again. A shared folder never is. */
+const volumePlan = (state: State, { name, how }: SlotVolume, isFree: boolean): VolumePlan => ({
+  name,
+  mayCreate: isFree ? !isFolder(name) : isRemote(how.made) || !hasData(state, name),
+  ...how,
+});
+
+/** Each replica has volumes of its own, so their names differ from those in the specification. */
+function withVolumes(options: ContainerOptions, volumes: SlotVolume[]): ContainerOptions {
+  const Mounts = options.HostConfig?.['Mounts'];
+  if (!Array.isArray(Mounts)) return options;
+  const names = new Map(volumes.map(({ source, name }) => [source, name]));
+  const renamed = Mounts.map((mount: Exclude<Mount, { Type: 'tmpfs' }>) => ({
+    ...mount,
+    Source: names.get(mount.Source) ?? mount.Source,
+  }));
+  return { ...options, HostConfig: { ...options.HostConfig, Mounts: renamed } };
+}
+
+/** Docker's API writes `[""]` for "no entrypoint, not even the image's". */
+const isReset = (command: string[] | undefined): boolean => command?.length === 1 && command[0] === '';
+
+/** Search domains of a container: `db` means the service of its own stack first, then any other. */
+const searchDomains = (service: Service, domain: string): string[] =>
+  service.stack ? [`${service.stack}.${domain}`, domain] : [domain];
+
+function ownLabels(state: State, service: Service, work: Work): Record<string, string> {
+  const index = isGlobal(service.spec) ? hostName(state, state.self) : slotIndex(work.slot);
+  return {
+    [SERVICE_LABEL]: service.name,
+    [SERVICE_ID_LABEL]: service.id,
+    [TASK_LABEL]: `${shortName(service)}.${index}`,
+    [NODE_LABEL]: hostName(state, state.self),
+    // Log collectors, dashboards and scripts that were written for Swarm look for these.
+    'com.docker.swarm.node.id': state.self,
+    'com.docker.swarm.service.id': service.id,
+    'com.docker.swarm.service.name': service.name,
+    'com.docker.swarm.task': '',
+    'com.docker.swarm.task.id': taskIdOf(work.slot, work.container),
+    'com.docker.swarm.task.name': work.container,
+    ...(service.stack ? { 'com.docker.stack.namespace': service.stack } : {}),
+  };
+}
+
+/** Lets a container know its task, its host and the time of its run. Variables of the service with the same names win. */
+function ownEnvironment(
+  labels: Record<string, string>,
+  scheduledAt: Millis | undefined,
+  given: string[],
+): string[] {
+  const own = {
+    SHOAL_TASK: labels[TASK_LABEL],
+    SHOAL_HOST: labels[NODE_LABEL],
+    ...(scheduledAt !== undefined && { SHOAL_SCHEDULED_AT: isoText(scheduledAt) }),
+  };
+  const isGiven = (name: string): boolean =>
+    given.some((entry) => entry === name || entry.startsWith(`${name}=`));
+  return Object.entries(own).flatMap(([name, value]) => (isGiven(name) ? [] : [`${name}=${value}`]));
+}
+
+const portPlans = (service: Service): PortPlan[] =>
+  hostPortsOf(service.spec).map((port) => ({
+    protocol: port.Protocol ?? 'tcp',
+    target: port.TargetPort,
+    published: port.PublishedPort ?? 0,
+  }));
+
+/**
+ * Returns the container's own stop grace period. Its service may be gone by now, or specify another period.
+ */
+export const stopGraceOf = (state: State, { stopGraceMs }: ObservedContainer): Millis =>
+  stopGraceMs ?? state.config.tunables.stopGraceMs;
+
+/** Docker's defaults for values that a health check leaves out. */
+const HEALTHCHECK = { intervalMs: 30_000, timeoutMs: 30_000, retries: 3 };
+
+/**
+ * A container may take this long from its start until it is healthy. The engine usually decides earlier, also by the health check
+ * of the image; the deadline is for an engine that never decides.
+ */
+export function startAllowanceMs(state: State, service: Service, container: string): Millis {
+  const seen = state.local.containers.get(container);
+  const check = seen?.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
+  const intervalMs = fromNanos(check?.Interval ?? 0) || HEALTHCHECK.intervalMs;
+  const timeoutMs = fromNanos(check?.Timeout ?? 0) || HEALTHCHECK.timeoutMs;
+  const probesMs = (check?.Retries || HEALTHCHECK.retries) * (intervalMs + timeoutMs);
+  return state.config.tunables.startDeadlineMs + fromNanos(check?.StartPeriod ?? 0) + probesMs;
+}

@@ -1,0 +1,83 @@
+/**
+ * Rolls a task back to its old version if the new version does not get healthy and both write the same
+ * volumes (rule D8). Other tasks need no such step: their old container runs until the new one serves.
+ */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { reasonText } from '../../auction/claims/texts.ts';
+import type { Work } from '../../auction/claims/work.ts';
+import { updateClaim } from '../../auction/claims/write.ts';
+import { containerName, release } from '../../auction/placement/auction.ts';
+import { mayReturn, serviceInSlot } from '../../auction/placement/rollout-rows.ts';
+import type { Failure } from '../../base/reasons/reason.ts';
+import { claimId } from '../../base/slot.ts';
+import { log, type State } from '../../base/state.ts';
+import { specOf } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { updatePolicyOf } from '../../model/services/update-policy.ts';
+import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+
+/** Returns true if the old version starts again. The new one is not tried again before an operator changes the service. */
+export function putBack(
+  state: State,
+  service: Service,
+  work: Work,
+  entry: ClaimEntry,
+  reason: Failure,
+): boolean {
+  // The service asks for the new version whatever happens.
+  if (updatePolicyOf(service).onFailure === 'continue') return false;
+  const former = work.generation === service.generation ? formerClaim(state, work) : undefined;
+  if (!former || specOf(state.table, service, former.row.group) === null) return false;
+  const { group } = former.row;
+  log(
+    state,
+    'warn',
+    `${work.container} did not get healthy, the old version starts again: ${reasonText(state, reason)}`,
+  );
+  const lastFailure = { host: state.self, times: 1, reason };
+  release(state, { row: entry.row, body: { ...entry.body, lastFailure } }, { kind: 'put-back', to: group });
+  state.local.work.delete(claimId(work.slot, work.generation));
+  updateClaim(state, former, {
+    ...NO_CONTAINER,
+    run: RUN.started,
+    boot: state.facts.boot,
+    engineStart: state.local.engine?.startId ?? '',
+    reason: undefined,
+    lastFailure,
+  });
+  state.local.work.set(claimId(work.slot, group), {
+    ...work,
+    generation: group,
+    phase: 'clearing',
+    container: containerName(state, service, work.slot),
+    startedAt: 0,
+    reasons: null,
+  });
+  return true;
+}
+
+/** The latest claim of this host whose container has made way for the new version. */
+const formerClaim = (state: State, work: Work): ClaimEntry | undefined =>
+  formerClaims(state, work).reduce<ClaimEntry | undefined>(
+    (last, entry) => (last && last.row.group > entry.row.group ? last : entry),
+    undefined,
+  );
+
+const formerClaims = (state: State, { slot }: Work): ClaimEntry[] =>
+  entriesOf(state.table, 'claim', slot).filter(
+    (entry) => entry.row.origin === state.self && mayReturn(entry),
+  );
+
+/** Ends the update of this slot, once the new container has been healthy for a while: the old version does not return. */
+export function keepNew(state: State, work: Work): void {
+  for (const former of formerClaims(state, work))
+    updateClaim(state, former, { reason: { kind: 'replaced', by: state.self } });
+}
+
+/** Returns the service in the version that this task runs: after a failed update, the former version. */
+export function serviceOfWork(state: State, service: Service, { slot, generation }: Work): Service {
+  const inSlot = serviceInSlot(state, service, slot);
+  return inSlot.generation === generation ? inSlot : service;
+}

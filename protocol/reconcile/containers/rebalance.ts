@@ -1,0 +1,210 @@
+/**
+ * Moves tasks to hosts that have joined or returned: offers own tasks, accepts offers of other hosts, and
+ * ends each move (rules C41 to C43).
+ */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
+import { bidBody, canBid, createWork, release } from '../../auction/placement/auction.ts';
+import { gainOf, hostsAfter } from '../../auction/placement/balance.ts';
+import { itemOf, ownCandidate } from '../../auction/placement/candidates.ts';
+import { firstRefusal } from '../../auction/placement/constraints/index.ts';
+import { kinOf } from '../../auction/placement/kin.ts';
+import { offerIn, successorOf } from '../../auction/placement/moves.ts';
+import { isInDoubt, noteArrivals, noteShare, takesPart } from '../../auction/placement/newcomers.ts';
+import { nominate } from '../../auction/placement/nominate.ts';
+import { isReached } from '../../auction/placement/release.ts';
+import { meetsRequirements } from '../../auction/placement/requirements.ts';
+import { viewSlot } from '../../auction/placement/slots.ts';
+import type { HostId } from '../../base/identity.ts';
+import { claimId, slotService } from '../../base/slot.ts';
+import { isListed } from '../../base/sorted-list.ts';
+import type { State } from '../../base/state.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { promisedAddress } from '../../network/overlay/address.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import type { Offer } from './local.ts';
+import { isMovable, isSteady } from './movable.ts';
+import { pull } from './work.ts';
+
+/** Most tasks that one host offers at a time. */
+const MAX_OFFERS = 8;
+/** The other host has this long to accept an offer, and its healthy container this long to answer this host. */
+const TIMEOUT_MS = 10_000;
+/** Pause after a check that found nothing to offer, or after an offer that was not accepted. */
+const PAUSE_MS = 5_000;
+
+/** Called once a second. */
+export function rebalance(state: State): void {
+  if (!canBid(state)) return;
+  const { rebalancing } = state.local;
+  noteArrivals(state, rebalancing.arrivals);
+  if (rebalancing.lookedAt !== state.table.changes) followOffers(state);
+  if (rebalancing.arrivals.newcomers.size > 0 && state.now >= rebalancing.offerAt) offerTasks(state);
+}
+
+const offersOf = (state: State): ClaimEntry[] =>
+  [...state.table.claimsByOrigin.keys()]
+    .flatMap((host) => claimsOfHost(state, host).filter(offerIn))
+    .filter(({ row }) => isListed(liveHosts(state), row.origin))
+    .sort((a, b) => Number(a.row.origin > b.row.origin) - Number(a.row.origin < b.row.origin));
+
+const serviceOf = (state: State, { row }: ClaimEntry): Service | undefined =>
+  state.services.get(slotService(row.id));
+
+function followOffers(state: State): void {
+  const { rebalancing } = state.local;
+  const before = rebalancing.offers;
+  const offers = offersOf(state);
+  rebalancing.offers = new Map();
+  rebalancing.lookedAt = offers.length === 0 ? state.table.changes : null;
+  for (const holder of offers) {
+    const to = offerIn(holder)?.to ?? '';
+    const id = claimId(holder.row.id, holder.row.group);
+    if (successorOf(state, holder)) noteShare(state, rebalancing.arrivals, to);
+    if (to === state.self) accept(state, holder);
+    if (holder.row.origin !== state.self) continue;
+    // An offer of an earlier start of the agent is taken back.
+    const offer = before.get(id);
+    const step = offer ? nextStep(state, holder, offer) : 'take back';
+    if (offer && step === 'wait') rebalancing.offers.set(id, offer);
+    else endOffer(state, holder, to, step);
+  }
+}
+
+type Step = 'wait' | 'hand over' | 'take back' | 'give up';
+
+function nextStep(state: State, holder: ClaimEntry, offer: Offer): Step {
+  const service = serviceOf(state, holder);
+  if (!service || !isMovable(state, service) || !takesPart(state, offer.to)) return 'take back';
+  const { holder: present, current } = viewSlot(state, service, holder.row.id);
+  if (present !== holder) return 'take back';
+  const next = successorOf(state, holder);
+  if (!next) return state.now < offer.at + TIMEOUT_MS ? 'wait' : 'take back';
+  if (!current.includes(next) || next.body.finished) return 'give up';
+  if (next.body.run !== RUN.healthy) return next.body.lastFailure || offer.healthy ? 'give up' : 'wait';
+  offer.healthy ??= { at: state.now, container: next.body.container };
+  if (offer.healthy.container !== next.body.container) return 'give up';
+  const provenAt = offer.healthy.at + state.config.tunables.movedTaskMs;
+  if (isReached(state, next) && state.now >= provenAt) return 'hand over';
+  return state.now < provenAt + TIMEOUT_MS ? 'wait' : 'give up';
+}
+
+function endOffer(state: State, holder: ClaimEntry, to: HostId, step: Step): void {
+  const { rebalancing } = state.local;
+  const newcomer = rebalancing.arrivals.newcomers.get(to);
+  if (step === 'hand over') {
+    release(state, holder, { kind: 'moved', to });
+    // The host gets tasks for as long as moves succeed.
+    if (newcomer) newcomer.from = state.now;
+    return;
+  }
+  updateClaim(state, holder, { reason: undefined });
+  if (step === 'give up') newcomer?.failed.add(slotService(holder.row.id));
+  rebalancing.offerAt = state.now + PAUSE_MS;
+}
+
+/**
+ * Starts an offered task here if that still evens out the hosts: other hosts may have offered tasks at the
+ * same moment.
+ */
+function accept(state: State, holder: ClaimEntry): void {
+  const { id: slot, group: generation, origin: from } = holder.row;
+  const service = serviceOf(state, holder);
+  const id = claimId(slot, generation);
+  if (!service || state.local.work.has(id) || !takesPart(state, state.self) || isInDoubt(state)) return;
+  const view = viewSlot(state, service, slot);
+  if (view.holder !== holder || view.nextTerm !== offerIn(holder)?.term) return;
+  // If the move fails, this host gives way again, and for that it must reach the holder (rule C10).
+  if (!isMovable(state, service) || meetsRequirements(state, service) !== true || !isReached(state, holder))
+    return;
+  const accepted = offersOf(state).filter((one) => successorOf(state, one));
+  if (
+    gainOf(
+      hostsAfter(state, accepted),
+      { ...itemOf(service, slot), kin: kinOf(state, service) },
+      from,
+      state.self,
+    ) === 0
+  )
+    return;
+  // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).
+  if (firstRefusal(ownCandidate(state), itemOf(service, slot))) return;
+  const [nomination] = nominate(state, service, [slot], () => 1);
+  if (!nomination) return;
+  const work = { ...createWork(state, service, view, nomination), generation };
+  if (work.reasons) work.reasons.movedFrom = from;
+  // No other host may take the task, so there is no bid and no bid delay.
+  const body = bidBody(state, service, view, nomination);
+  writeClaim(state, slot, generation, {
+    ...body,
+    run: RUN.started,
+    ran: true,
+    lastFailure: undefined,
+    address: promisedAddress(state, service, slot),
+  });
+  state.local.work.set(id, work);
+  pull(state, service, work);
+}
+
+function offerTasks(state: State): void {
+  const { rebalancing } = state.local;
+  if (rebalancing.offers.size >= MAX_OFFERS) return;
+  const due = [...rebalancing.arrivals.newcomers].filter(
+    ([host, { from }]) => state.now >= from && takesPart(state, host),
+  );
+  if (due.length === 0 || !takesPart(state, state.self) || isInDoubt(state)) return;
+  const hasFailed = (to: HostId, service: Service): boolean =>
+    rebalancing.arrivals.newcomers.get(to)?.failed.has(service.id) === true;
+  const own = Map.groupBy(
+    claimsOfHost(state, state.self).filter(
+      ({ body }) => body.run === RUN.healthy && !body.finished && !body.reason,
+    ),
+    (claim) => serviceOf(state, claim),
+  );
+  const movable = [...own].flatMap(([service, claims]) =>
+    service && isMovable(state, service) && isSteady(state, service)
+      ? { service, claims: claims.filter((claim) => isOnlyClaim(state, service, claim)) }
+      : [],
+  );
+  const targets = new Set(due.map(([host]) => host));
+  while (rebalancing.offers.size < MAX_OFFERS) {
+    // Offers of other hosts count only once they are accepted. Otherwise two offers could each be made for the sake of the other one.
+    const planned = offersOf(state).filter((one) => one.row.origin === state.self || successorOf(state, one));
+    const hosts = movable.length > 0 ? hostsAfter(state, planned) : [];
+    const emptiest = hosts
+      .filter(({ host }) => targets.has(host))
+      .sort((a, b) => a.tasks - b.tasks)
+      .slice(0, MAX_TARGETS);
+    const moves = movable.flatMap(({ service, claims }) => {
+      // The tasks of one service are alike, so one stands for all.
+      const [claim] = claims;
+      if (!claim) return [];
+      const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
+      return emptiest
+        .filter(({ host }) => !hasFailed(host, service))
+        .map(({ host: to }) => ({ service, claims, claim, to, gain: gainOf(hosts, item, state.self, to) }));
+    });
+    const [best] = moves.filter(({ gain }) => gain > 0).sort((a, b) => b.gain - a.gain);
+    if (!best) break;
+    best.claims.shift();
+    offer(state, best.service, best.claim, best.to);
+  }
+  if (rebalancing.offers.size === 0) rebalancing.offerAt = state.now + PAUSE_MS;
+}
+
+/** With many newcomers, only this number of the emptiest are tried. That limits the work in a large mesh. */
+const MAX_TARGETS = 16;
+
+function isOnlyClaim(state: State, service: Service, claim: ClaimEntry): boolean {
+  const { current } = viewSlot(state, service, claim.row.id);
+  return current.length === 1 && current[0] === claim;
+}
+
+function offer(state: State, service: Service, claim: ClaimEntry, to: HostId): void {
+  const { nextTerm: term } = viewSlot(state, service, claim.row.id);
+  updateClaim(state, claim, { reason: { kind: 'offered', to, term } });
+  state.local.rebalancing.offers.set(claimId(claim.row.id, claim.row.group), { to, at: state.now });
+}

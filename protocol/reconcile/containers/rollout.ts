@@ -1,0 +1,241 @@
+/**
+ * Drives the rolling update of a service, by default one slot at a time. The service's steward writes which
+ * slots may move, and any other host can take over from those rows (rule C9).
+ */
+
+import { claimStatus } from '../../auction/claims/status.ts';
+import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
+import { firstRefusal } from '../../auction/placement/constraints/index.ts';
+import { needsOperator, obstacleToReturn, versionBefore } from '../../auction/placement/return.ts';
+import {
+  allowedSlots,
+  configStamp,
+  isGivenUp,
+  isStopped,
+  isUnsure,
+  rollsBack,
+  type UpdateFailures,
+  updateFailures,
+} from '../../auction/placement/rollout-rows.ts';
+import type { SlotView } from '../../auction/placement/slots.ts';
+import { updatedBefore } from '../../auction/placement/standings.ts';
+import {
+  failureOf,
+  isAnyShaky,
+  isRecent,
+  isShaky,
+  viewsOf,
+  type Watch,
+  watchUpdate,
+} from '../../auction/placement/watch.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import { lookAgainAt, type State } from '../../base/state.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
+import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isAtStop } from '../../model/services/read.ts';
+import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
+import { MAX_LINE, RUN } from '../../rows/records/claim.ts';
+import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
+import { isWorker } from '../../rows/records/member.ts';
+import { isComplete, nextReturn, type RolloutBody } from '../../rows/records/rollout.ts';
+import { entriesOfService, ownerBody } from '../../rows/records/table.ts';
+import { writeRow } from '../../rows/records/write.ts';
+
+/**
+ * Returns the steward of a service. Hosts that have lost their engine come last: such a host cannot tell what has become of
+ * its own task, and would wait for it for ever.
+ */
+export function stewardOf(state: State, service: string): string {
+  const isPreferred = (host: string): boolean => !state.membership.engineGone.has(host);
+  return responsibleFor(service, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
+}
+
+/**
+ * Lets the next slots move, if this host is the steward and not too many slots are still being replaced.
+ * After the last slot it records that the update is complete.
+ */
+export function driveRollout(state: State, service: Service): void {
+  // A run of a scheduled job ends in its own version, and the next one has the new version.
+  // Without slots the update of a stopped service would count as complete.
+  if (!state.local.isReady || service.schedule || isAtStop(service)) return;
+  // A proxy's verdict may cross the end of the update.
+  if (!hasOldRows(state, service) && !updateFailures(state, service).isOfRequests) return;
+  const steward = stewardOf(state, service.id);
+  const isSteward = steward === state.self;
+  if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
+  if (!(isSteward || runsOldTask(state, service)) || updatedBefore(state, service) !== null) return;
+  const views = viewsOf(state, service);
+  const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
+  if (!isSteward) return;
+  const failed = noteFailures(state, service, watched);
+  if (failed.isOfRequests || isGivenUp(service, failed.slots.size, views.length))
+    return rollsBack(state, service) ? goBack(state, service, failed) : undefined;
+  if (isStopped(state, service) || isAnyShaky(state, service, watched.watch)) return;
+  const outdated = views.filter((view) => view.older.length > 0);
+  if (outdated.length === 0) return noteComplete(state, service, watched);
+  const allowed = allowedSlots(state, service);
+  // A slot that has a holder already needs no permission, since nobody may bid for it.
+  const waiting = outdated.filter((view) => !allowed.has(view.slot) && view.holder === undefined);
+  if (waiting.length === 0) return;
+  const busy = views.filter(
+    (view) => !failed.slots.has(view.slot) && isBusy(state, service, watched, view, allowed),
+  );
+  const next = waiting.slice(0, Math.max(0, watched.policy.parallelism - busy.length));
+  if (next.length > 0) allow(state, service, next);
+}
+
+/** One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is that one. */
+function goesBackForWorker(state: State, service: Service): boolean {
+  if (state.identity.role !== 'operator' || !rollsBack(state, service)) return false;
+  const failed = updateFailures(state, service);
+  if (failed.why === null || !needsOperator(state, service)) return false;
+  if (!failed.isOfRequests && !isGivenUp(service, failed.slots.size, viewsOf(state, service).length))
+    return false;
+  const operators = liveHosts(state).filter((host) => !isWorker(state.table, host));
+  if (responsibleFor(service.id, operators) !== state.self) return false;
+  goBack(state, service, failed);
+  return true;
+}
+
+const runsOldTask = (state: State, { id, generation }: Service): boolean =>
+  claimsOfHost(state, state.self).some(
+    ({ row, body }) => row.group < generation && body.run >= RUN.started && slotService(row.id) === id,
+  );
+
+interface Watched {
+  views: readonly SlotView[];
+  policy: UpdatePolicy;
+  watch: Watch;
+}
+
+/** Returns true if the update counts this slot as one that is being replaced. */
+function isBusy(
+  state: State,
+  service: Service,
+  { policy, watch }: Watched,
+  view: SlotView,
+  allowed: ReadonlySet<Slot>,
+): boolean {
+  const isNew = allowed.has(view.slot) || view.older.length === 0 || view.holder !== undefined;
+  if (isNew && !isMoved(state, view)) return isOnItsWay(state, service, view);
+  return (
+    allowed.has(view.slot) && (!watch.isProven || isRecent(state, service, watch, view.slot, policy.delayMs))
+  );
+}
+
+/** Records that all tasks have the wanted version, once none of them is watched for failures any more. */
+function noteComplete(state: State, service: Service, { views, watch }: Watched): void {
+  // Write no floor while an older generation is wanted again, as after a rollback. The floor would void its claims.
+  const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
+  if (isAlike || isComplete(state.table, service.id, service.generation)) return;
+  if (!views.every((view) => isMoved(state, view))) return;
+  const isWatched = ({ slot }: SlotView): boolean =>
+    isRecent(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
+  if (views.some(isWatched)) return;
+  writeUpdate(state, service, { slots: [], floor: service.generation });
+}
+
+/** Records which new tasks have failed. */
+function noteFailures(state: State, service: Service, { views, policy, watch }: Watched): UpdateFailures {
+  if (policy.onFailure === 'wait') forgetRecovered(state, service, watch);
+  const known = updateFailures(state, service);
+  const news = views
+    // The claim of another host may still show a failure that `forgetRecovered` would forget again at once.
+    .filter(
+      ({ slot }) =>
+        !known.slots.has(slot) && (policy.onFailure !== 'wait' || isShaky(state, service, watch, slot)),
+    )
+    .map((view) => ({ slot: view.slot, why: failureOf(state, service, watch, view) }))
+    .filter(({ why }) => why !== null);
+  const [first] = news;
+  if (!first) return known;
+  const slots = [...known.slots, ...news.map(({ slot }) => slot)];
+  const why = known.why ?? shorten(first.why ?? '', MAX_LINE);
+  writeUpdate(state, service, { failed: { config: configStamp(state.table, service), slots, why } });
+  return { ...known, slots: new Set(slots), why };
+}
+
+/** Without a failure action a failure counts only until its task has recovered. */
+function forgetRecovered(state: State, service: Service, watch: Watch): void {
+  const own = ownUpdate(state, service);
+  if (own?.generation !== service.generation || own.failed?.config !== watch.config) return;
+  const slots = own.failed.slots.filter((slot) => isShaky(state, service, watch, slot));
+  if (!sameValue(slots, own.failed.slots))
+    writeUpdate(state, service, { failed: slots.length > 0 ? { ...own.failed, slots } : undefined });
+}
+
+/**
+ * Rolls the whole service back to its former version, unless `obstacleToReturn` finds a reason to wait (rule
+ * C24).
+ */
+function goBack(state: State, service: Service, { why }: UpdateFailures): void {
+  const to = versionBefore(state, service);
+  const obstacle = obstacleToReturn(state, service);
+  if (obstacle) lookAgainAt(state, service.id, obstacle.until);
+  if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))
+    return;
+  writeReturn(state, service, to, why ?? '');
+}
+
+/** Writes that the service returns from the version in its rows to a former one. */
+export function writeReturn(state: State, service: Service, to: Generation, why: string): void {
+  const times = nextReturn(state.table, service.id);
+  const back = { from: currentGeneration(state.table, service.id), to, why, times, at: state.wall };
+  writeUpdate(state, service, { back });
+}
+
+/** Returns true if there are claims of an older generation: an update is under way, or its end is not recorded yet. */
+export function hasOldRows(state: State, service: Service): boolean {
+  return entriesOfService(state.table, service.id).some(
+    ({ row }) => row.kind === 'claim' && row.group < service.generation,
+  );
+}
+
+/**
+ * Returns true once the new container of a slot is healthy and the old containers are gone. Old containers on
+ * stalled or down hosts are ignored, since those hosts cannot stop them now (rule C22). An old container that
+ * a rollback may still restart is not gone yet (rule D8).
+ */
+const isMoved = (state: State, { slot, holder, older }: SlotView): boolean =>
+  holder?.body.run === RUN.healthy &&
+  older.every(({ row }) => isUnattended(state, row.origin)) &&
+  (isUnattended(state, holder.row.origin) || !isUnsure(state, { slot, holder }));
+
+/**
+ * Returns true if the update must wait for this slot before it goes on to the next. A slot that no host can
+ * take, as for lack of capacity or a free port, does not delay the other slots.
+ */
+function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: SlotView): boolean {
+  // A stalled host keeps the slot until other hosts may take it.
+  if (holder) return state.now < claimStatus(state, holder).opensAt;
+  if (blocked) return true;
+  const item = itemOf(service, slot);
+  // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the other (rule P8).
+  return candidatesOf(state).some((host) => firstRefusal({ ...host, pauses: new Map() }, item) === null);
+}
+
+/** Writes that these slots may move to the wanted generation. */
+function allow(state: State, service: Service, next: readonly SlotView[]): void {
+  const own = ownUpdate(state, service);
+  const slots = own?.generation === service.generation ? own.slots : [];
+  writeUpdate(state, service, { slots: [...slots, ...next.map(({ slot }) => slot)] });
+}
+
+const ownUpdate = ({ table, self }: State, { id }: Service): RolloutBody | undefined =>
+  ownerBody(table, 'rollout', id, 'update', self);
+
+/** Changes the row of this host about the update. A floor makes all older claims void (rule C21). */
+export function writeUpdate(state: State, service: Service, patch: Partial<RolloutBody>): void {
+  const own = ownUpdate(state, service);
+  const { generation } = service;
+  writeRow(state, 'rollout', service.id, 'update', {
+    ...(own?.generation === generation
+      ? own
+      : { generation, slots: [], floor: own?.floor ?? '', back: own?.back, runs: own?.runs }),
+    ...patch,
+  });
+}

@@ -1,0 +1,30 @@
+/** Offers own replicas to other hosts, one at a time, once a changed label rules this host out (rule C47). */
+import { updateClaim } from '../../auction/claims/write.ts';
+import { canBid } from '../../auction/placement/auction.ts';
+import { bareCandidate } from '../../auction/placement/candidates.ts';
+import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
+import { constraintsOf, misplacedTasks } from '../../auction/placement/misplaced.ts';
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { isSteady } from './movable.ts';
+
+/** Called once a second. */
+export function leaveRuledOut(state: State): void {
+  if (!canBid(state)) return;
+  for (const claim of claimsOfHost(state, state.self)) {
+    const service = claim.body.run >= RUN.started ? state.services.get(slotService(claim.row.id)) : undefined;
+    if (!service || constraintsOf(service).length === 0) continue;
+    // The claims of an older agent lack this mark, and get it only where their host suits.
+    if (unmetConstraint(bareCandidate(state, state.self), constraintsOf(service)) === null) {
+      if (claim.body.placed !== 'fits') updateClaim(state, claim, { placed: 'fits' });
+      continue;
+    }
+    if (claim.body.placed === undefined) continue;
+    const moving = misplacedTasks(state, service).filter(({ stays }) => stays === null);
+    if (!moving.some((one) => one.claim === claim)) updateClaim(state, claim, { placed: 'fits' });
+    else if (moving[0]?.claim === claim && isSteady(state, service))
+      updateClaim(state, claim, { placed: 'leaves' });
+  }
+}

@@ -1,0 +1,156 @@
+/** Records the begin and the end of this host's tasks of scheduled jobs, and stops them at their timeout. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { reasonText } from '../../auction/claims/texts.ts';
+import type { Work } from '../../auction/claims/work.ts';
+import { release } from '../../auction/placement/auction.ts';
+import { desiredSlots, dueTaskIn } from '../../auction/placement/slots.ts';
+import { ofTask } from '../../auction/placement/task-name.ts';
+import type { Failure } from '../../base/reasons/reason.ts';
+import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../../base/slot.ts';
+import { lookAgainAt, type State } from '../../base/state.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { isoText, type Millis } from '../../base/time.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { oldestKept, ownRun, ownRuns, runsOf } from '../../model/schedules/runs.ts';
+import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import type { Schedule } from '../../model/services/schedule.ts';
+import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { MAX_RUN_TASKS, MAX_RUN_TEXT, type RunRecord } from '../../rows/records/run.ts';
+import { ownerBody } from '../../rows/records/table.ts';
+import { writeRow } from '../../rows/records/write.ts';
+
+/** Writes the record of a task before its container starts, so that no host begins it again (rule J1). */
+export function beginRun(state: State, service: Service, { slot, container }: Work): void {
+  const begun = ownRun(state, service, slot);
+  if (begun) return patchRun(state, service, begun, { container });
+  const due = dueTaskIn(state, service, slot);
+  if (!due) return;
+  const now = jobTime(state);
+  const { at, isManual, tasks } = due;
+  const run = { at, isManual, tasks, index: slotIndex(slot), container, startedAt: now };
+  const known = runsOf(state, service, now);
+  const from = oldestKept([{ ...run, host: state.self, result: 'running' }, ...known]);
+  const kept = ownRuns(state, service).filter((one) => one.at >= from || one.endedAt === undefined);
+  // A floor voids the claims of older versions, so it must wait until none of them runs (rule C21).
+  const isIdle = known.every(({ result }) => result !== 'running');
+  writeRuns(state, service, [...kept, run].slice(-MAX_RUN_TASKS), isIdle);
+}
+
+/** Records how a task has ended, and gives up its slot. A container that still runs, but is not healthy, is stopped. */
+export function endRun(state: State, service: Service, work: Work, entry: ClaimEntry, reason: Failure): void {
+  const run = ownRun(state, service, work.slot);
+  const seen = state.local.containers.get(work.container);
+  const ended = seen?.state === 'exited' ? seen : undefined;
+  const isWell = reason.kind === 'exited' && reason.code === 0 && !ended?.isHalted;
+  const why = ended?.isHalted ? 'was stopped for a copy of its volume' : reasonText(state, reason);
+  if (run) {
+    const now = jobTime(state);
+    // The container may have ended long ago, while the agent was down. Ticks since then are missed, not skipped.
+    const endedAt = Math.round((ended?.endedAt ?? 0) + now - state.wall);
+    patchRun(state, service, run, {
+      result: isWell ? 'succeeded' : 'failed',
+      exitCode: ended?.exitCode,
+      why: isWell ? undefined : shorten(why, MAX_RUN_TEXT),
+      ...(seen?.state !== 'running' && { endedAt: endedAt >= run.startedAt ? Math.min(endedAt, now) : now }),
+    });
+  }
+  // Name the container here: one that ended at once was never seen running.
+  giveUp(state, entry, ended && { container: ended.name, containerId: ended.id });
+}
+
+function giveUp(state: State, { row, body }: ClaimEntry, patch: Partial<ClaimBody> = {}): void {
+  const cleared = { attempts: undefined, lastFailure: undefined, crashLoop: undefined };
+  release(state, { row, body: { ...body, ...cleared, ...patch } }, { kind: 'run-over' });
+  state.local.work.delete(claimId(row.id, row.group));
+  state.local.failures.delete(claimId(row.id, row.group));
+  state.dirty.works = true;
+}
+
+/** A tick that is this near gets a timer, so that its run begins on the second. */
+const NEAR_MS = 1_500;
+
+/** Called once a second. A timer for a far tick would miss it if the clock is set meanwhile. */
+export function reviewRuns(state: State): void {
+  const { schedules, isReady, hasInventory } = state.local;
+  for (const id of schedules.keys()) if (!state.services.get(id)?.schedule) schedules.delete(id);
+  for (const service of state.services.values()) {
+    const { schedule, id } = service;
+    if (!schedule || !isReady) continue;
+    const now = jobTime(state);
+    const { latest: tick, next } = ticksAround(state.calendar, schedule, now);
+    const before = schedules.get(id);
+    if (before && tick > before.tick && !isAtStop(service)) tellSkipped(state, service, tick);
+    for (const run of hasInventory ? ownRuns(state, service) : [])
+      if (run.endedAt === undefined) watchRun(state, service, schedule, run, now);
+    const wanted = desiredSlots(state, service).join();
+    schedules.set(id, { tick, wanted });
+    const isNear = next - now < NEAR_MS;
+    if (isNear) lookAgainAt(state, id, state.now + next - now + state.config.tunables.batchMs);
+    if (wanted === before?.wanted && !isNear) continue;
+    state.atRest.delete(id);
+    state.dirty.services.add(id);
+  }
+}
+
+function tellSkipped(state: State, service: Service, tick: Millis): void {
+  const run = ownRuns(state, service).find(({ endedAt, at }) => endedAt === undefined && at < tick);
+  if (!run) return;
+  happened(state, {
+    kind: 'job.skipped',
+    ...ofTask(state, slotOf(service.id, run.index)),
+    detail: isoText(tick),
+    cause: `its run of ${isoText(run.at)} has not ended`,
+  });
+}
+
+/** Stops a task at its timeout (rule J3), and completes the record of a task that has lost its claim. */
+function watchRun(
+  state: State,
+  service: Service,
+  { timeoutMs }: Schedule,
+  run: RunRecord,
+  now: Millis,
+): void {
+  const slot = slotOf(service.id, run.index);
+  const claim = claimsOfHost(state, state.self).find(
+    ({ row, body }) => row.id === slot && body.run >= RUN.started,
+  );
+  if (claim && run.result === undefined) {
+    if (isAtStop(service)) {
+      state.dirty.slots.add(slot);
+      return patchRun(state, service, run, { result: 'failed', why: 'was ended by `shoal stop`' });
+    }
+    if (now < run.startedAt + timeoutMs) return;
+    patchRun(state, service, run, { result: 'timed-out', why: `was stopped after ${timeoutMs / 1_000} s` });
+    giveUp(state, claim);
+  } else if (isRunning(state, slot)) return;
+  else if (run.result !== undefined) patchRun(state, service, run, { endedAt: Math.max(now, run.startedAt) });
+  // The end of a lost task is not known, so it counts as having skipped no tick.
+  else patchRun(state, service, run, { result: 'lost', endedAt: run.startedAt });
+}
+
+const isRunning = ({ local }: State, slot: Slot): boolean =>
+  [...local.containers.values()].some(
+    ({ state, claim }) => state === 'running' && splitClaimId(claim).slot === slot,
+  );
+
+function patchRun(state: State, service: Service, run: RunRecord, patch: Partial<RunRecord>): void {
+  const after = { ...run, ...patch };
+  const runs = ownRuns(state, service).map((one) => (one.container === run.container ? after : one));
+  writeRuns(state, service, runs, false);
+  if (patch.result === undefined) return;
+  const about = ofTask(state, slotOf(service.id, run.index));
+  happened(state, { kind: 'job.ended', ...about, detail: patch.result, cause: patch.why ?? null });
+}
+
+function writeRuns(state: State, service: Service, runs: readonly RunRecord[], raisesFloor: boolean): void {
+  const own = ownerBody(state.table, 'rollout', service.id, 'update', state.self);
+  writeRow(state, 'rollout', service.id, 'update', {
+    ...(own ?? { generation: '', slots: [], floor: '' }),
+    ...(raisesFloor && { floor: service.generation }),
+    runs: [...runs],
+  });
+}

@@ -1,0 +1,52 @@
+/** Has the container of a task started, once all gates let it pass. */
+
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
+import { release } from '../../auction/placement/auction.ts';
+import type { ContainerPlan } from '../../base/engine.ts';
+import { invariant } from '../../base/invariants.ts';
+import { emit, type State } from '../../base/state.ts';
+import type { Service } from '../../model/services/read.ts';
+import { leftNames } from '../../network/dns/left-names.ts';
+import { attachmentOf } from '../../network/overlay/address.ts';
+import { spareResolver } from '../../network/overlay/spare-resolver.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { passGates } from './gates/index.ts';
+import { joinedBy } from './joined.ts';
+import { containerPlan } from './plan.ts';
+import { serviceOfWork } from './put-back.ts';
+import { beginRun } from './runs.ts';
+
+export function startWhenClear(state: State, wanted: Service, work: Work): void {
+  const service = serviceOfWork(state, wanted, work);
+  const claim = ownClaim(state, work);
+  let made: ContainerPlan | undefined;
+  const plan = (): ContainerPlan => {
+    made ??= containerPlan(state, service, work, joinedBy(state, service, work.slot) ?? []);
+    return made;
+  };
+  const verdict = passGates(state, { service, work, claim, plan });
+  work.awaited = verdict !== 'go' && 'awaited' in verdict ? verdict.awaited : undefined;
+  if (verdict === 'go') start(state, service, work, plan());
+  else if (claim && 'release' in verdict) release(state, claim, verdict.release);
+  else if (claim && 'wait' in verdict && verdict.wait.kind !== claim.body.reason?.kind)
+    updateClaim(state, claim, { reason: verdict.wait });
+}
+
+function start(state: State, service: Service, work: Work, plan: ContainerPlan): void {
+  const claim = ownClaim(state, work);
+  invariant(claim?.body.run !== RUN.bidding, 'a slot is taken before its container starts');
+  setPhase(work, 'starting');
+  beginRun(state, service, work);
+  const attach = claim && attachmentOf(state, service, claim);
+  if (attach?.address && claim?.body.container === null)
+    updateClaim(state, claim, { address: attach.address });
+  // The container may ask for names and connect in its first moment (rule N11).
+  if (attach?.address && attach.address !== claim?.body.address) state.dirty.slots.add(work.slot);
+  work.address = attach?.address;
+  const spare = plan.dns.length > 0 ? spareResolver(state) : [];
+  const container = attach
+    ? { ...plan, attach: { ...attach, leftNames: leftNames(state, service) }, dns: [...plan.dns, ...spare] }
+    : plan;
+  emit(state, { kind: 'engine', op: { op: 'start', container } });
+}

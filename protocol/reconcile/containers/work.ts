@@ -1,0 +1,220 @@
+/** Takes own claims from the end of the bid delay to a running container, step by step. Each step ends in an engine operation. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
+import { containerName, release } from '../../auction/placement/auction.ts';
+import { itemOf, ownCandidate, ownCandidateNow } from '../../auction/placement/candidates.ts';
+import { firstRefusal } from '../../auction/placement/constraints/index.ts';
+import { room } from '../../auction/placement/constraints/room.ts';
+import { fetchImage, isSeen, noteFetched } from '../../auction/placement/images.ts';
+import { awaitedByKnown } from '../../auction/placement/order.ts';
+import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { type SlotView, unheardHolders, viewSlot } from '../../auction/placement/slots.ts';
+import type { HostId } from '../../base/identity.ts';
+import { claimId, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { answeredBy, isUnconfirmedBy } from '../../gossip/bid-delay.ts';
+import type { Service } from '../../model/services/read.ts';
+import { promisedAddress } from '../../network/overlay/address.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { failWork } from './failed.ts';
+import { resetPause } from './failures.ts';
+import { startAllowanceMs } from './plan.ts';
+import { keepNew, serviceOfWork } from './put-back.ts';
+import { startWhenClear } from './start.ts';
+
+const LOOK_AGAIN_MS = 250;
+
+/**
+ * Takes the next step for each claim whose time has come, and ends the work on claims that were released. Called after each
+ * input; calling it again changes nothing.
+ */
+export function advanceWorks(state: State, touched: Set<string>): void {
+  for (const [id, work] of state.local.work) {
+    const isTouched = touched.has(slotService(work.slot));
+    const isDue =
+      state.now >= work.dueAt || work.phase === 'clearing' || (work.phase === 'awaiting' && isTouched);
+    if (!isDue && !isTouched) continue;
+    const entry = ownClaim(state, work);
+    const service = state.services.get(slotService(work.slot));
+    if (!entry || !service || entry.body.run === RUN.released) state.local.work.delete(id);
+    else if (isDue) advance(state, service, work, entry);
+  }
+}
+
+function advance(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+  switch (work.phase) {
+    case 'delaying':
+      endBidDelay(state, service, work, entry);
+      break;
+    case 'waiting':
+    case 'awaiting':
+      startAgain(state, service, work, entry);
+      break;
+    case 'clearing':
+      startWhenClear(state, service, work);
+      break;
+    case 'up':
+      checkRunning(state, work, entry);
+      break;
+    case 'pulling':
+    case 'starting':
+      break;
+  }
+}
+
+/**
+ * Starts a task again after its pause, if the slot and the room for it are still free. The claim may come from an old store,
+ * and other hosts or tasks may have taken them since.
+ */
+function startAgain(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+  // Containers that run without a claim get theirs back first, and hosts that may hold the slot have to be heard.
+  const isEarly = !state.local.isReady || unheardHolders(state, work.slot, work.generation).length > 0;
+  if (isEarly) {
+    work.dueAt = state.now + LOOK_AGAIN_MS;
+    return;
+  }
+  const refusal = room.refuse(
+    ownCandidateNow(state, (other) => other === entry),
+    itemOf(service, work.slot),
+  );
+  if (refusal !== null) release(state, entry, { kind: 'no-room', text: refusal });
+  else if (entry.body.reason?.kind === 'waits-for') startInOrder(state, service, work, entry);
+  else pull(state, service, work);
+}
+
+/** Starts the task of an earlier boot once the services run that it depends on (rule C25). */
+function startInOrder(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+  const awaited = awaitedByKnown(state, service);
+  updateClaim(state, entry, { reason: awaited ?? { kind: 'resumed' } });
+  if (awaited) setPhase(work, 'awaiting');
+  else pull(state, service, work);
+}
+
+function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+  if (!work.rearmed && state.now > work.dueAt + state.config.tunables.bidDelayLateMs) {
+    // The timer fired late, so better bids may still be unread. Delay the bid once more (rule C6).
+    work.rearmed = true;
+    work.dueAt = state.now + work.bidDelayMs;
+    return;
+  }
+  const view = viewSlot(state, service, work.slot);
+  if (view.current[0] !== entry || !view.open) {
+    // Another bid is better, or the slot is not open now. Look again later, since that can change.
+    work.dueAt = state.now + LOOK_AGAIN_MS;
+    return;
+  }
+  if (entry.body.term < view.nextTerm) {
+    // A lost holder has become known since. Replacing it takes a higher term, which the others must see first (rule C2).
+    updateClaim(state, entry, { term: view.nextTerm });
+    work.dueAt = state.now + work.bidDelayMs;
+    return;
+  }
+  // A rival may not have seen this bid yet, and a better one may be on its way (rule C15).
+  if (isUnconfirmedBy(state, entry.row, rivalsOf(state, work, view))) {
+    work.dueAt = state.now + state.config.tunables.batchMs;
+    return;
+  }
+  const refusal = firstRefusal(ownCandidate(state), itemOf(service, work.slot));
+  if (refusal) {
+    release(state, entry, { kind: 'refused', text: refusal.reason });
+    return;
+  }
+  // For `shoal why`: show the bids that were really made instead of those that were expected.
+  if (work.reasons) {
+    const given = new Map(view.current.map(({ row, body }) => [row.origin, body]));
+    work.reasons.bids = work.reasons.bids.map((bid) => {
+      const { score, term } = given.get(bid.host) ?? bid;
+      return score === bid.score ? { ...bid, term } : { host: bid.host, score, term };
+    });
+  }
+  // Nobody bids against a claim that has started (rule C2). Otherwise a host whose grace ends a little later would start a
+  // second container.
+  updateClaim(state, entry, {
+    run: RUN.started,
+    ran: true,
+    address: promisedAddress(state, service, entry.row.id),
+  });
+  pull(state, service, work);
+}
+
+/** Called when a host has confirmed rows. The planned bid delay comes from earlier floods, and the hosts may be much faster now (rule C6). */
+export function shortenBidDelays(state: State): void {
+  for (const work of state.local.work.values()) {
+    const entry = work.phase === 'delaying' && !work.rearmed ? ownClaim(state, work) : undefined;
+    if (!entry || !work.bidders) continue;
+    work.dueAt = Math.min(work.dueAt, answeredBy(state, entry.row, work.bidders));
+    if (work.dueAt <= state.now) state.dirty.works = true;
+  }
+}
+
+/** Returns the hosts that may bid for the same slot, or have done so. Stalled hosts are left out, since they neither bid nor confirm rows. */
+function rivalsOf({ membership, config }: State, { bidders = [] }: Work, { current }: SlotView): HostId[] {
+  const isAwake = (host: HostId): boolean => {
+    const peer = membership.peers.get(host);
+    return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.slowHostMs;
+  };
+  return [...bidders, ...current.map(({ row }) => row.origin)].filter(isAwake);
+}
+
+/** Gives a task a new container. The old one serves until the new one does, unless both need the same thing. */
+export function replaceContainer(state: State, service: Service, work: Work): void {
+  // A second container would do the work of a scheduled task again (rule J1).
+  if (service.schedule) return;
+  work.replaces = work.container;
+  work.container = containerName(state, service, work.slot);
+  pull(state, service, work);
+}
+
+export function pull(state: State, wanted: Service, work: Work): void {
+  if (!isWantedIn(state, wanted, work.slot, work.generation)) return abandonOld(state, work);
+  const service = serviceOfWork(state, wanted, work);
+  const image = service.spec.TaskTemplate.ContainerSpec.Image;
+  // A task that waits for another writer has its image, and must not ask the registry at each try.
+  const hasImage = isSeen(state, image) || ownClaim(state, work)?.body.reason?.kind === 'other-writer';
+  setPhase(work, hasImage ? 'clearing' : 'pulling');
+  if (work.phase === 'clearing') startWhenClear(state, service, work);
+  else fetchImage(state, service);
+}
+
+/**
+ * Releases a claim of an older version instead of starting its container again. The specification of that version is gone,
+ * and the wanted version takes the slot.
+ */
+function abandonOld(state: State, work: Work): void {
+  const entry = ownClaim(state, work);
+  if (entry) release(state, entry, { kind: 'outdated' });
+  state.local.work.delete(claimId(work.slot, work.generation));
+}
+
+/** Goes on with all tasks that waited for this image. */
+export function onPulled(state: State, image: string): void {
+  noteFetched(state, image, null);
+  for (const work of state.local.work.values()) {
+    const wanted = state.services.get(slotService(work.slot));
+    const service = wanted && serviceOfWork(state, wanted, work);
+    if (work.phase !== 'pulling' || service?.spec.TaskTemplate.ContainerSpec.Image !== image) continue;
+    setPhase(work, 'clearing');
+    startWhenClear(state, service, work);
+  }
+}
+
+/**
+ * Looks at a running container when its time is over. If it is healthy, it has been steady for long enough, and its failures
+ * are forgotten. If not, it has failed, since it should be healthy by now.
+ */
+function checkRunning(state: State, work: Work, entry: ClaimEntry): void {
+  work.dueAt = Number.POSITIVE_INFINITY;
+  if (entry.body.run === RUN.healthy && work.replaces === undefined) {
+    resetPause(state, claimId(work.slot, work.generation));
+    keepNew(state, work);
+  } else failWork(state, work, entry, { kind: 'never-healthy' });
+}
+
+/** Sets when `checkRunning` looks at a running container. */
+export function setDeadline(state: State, service: Service, work: Work, healthy: boolean): void {
+  work.dueAt = healthy
+    ? state.now + state.config.tunables.steadyMs
+    : work.startedAt + startAllowanceMs(state, service, work.container);
+}

@@ -1,0 +1,79 @@
+/** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
+
+import { digestOf, familiarImage } from '../../base/formats/image-name.ts';
+import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { isEverybodyHeard, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { isOfThePast, PREVIOUS_GROUP } from '../../model/services/history.ts';
+import { pinnedTask } from '../../model/services/parts.ts';
+import { liveServices } from '../../model/services/read.ts';
+import { groupRow, serviceRows } from '../../model/services/rows.ts';
+import { settingsOf } from '../../network/domains/documents.ts';
+import { TASK_GROUP } from '../../rows/records/generation.ts';
+import { isRemovedService } from '../../rows/records/service.ts';
+
+export interface Need {
+  image: string;
+  /** the image's id on the machine that built it; null: a registry has the image */
+  builtId: string | null;
+  /** id of the service; null: the proxy */
+  service: string | null;
+  /** `previous` is the version that a plain rollback returns to */
+  version: 'current' | 'previous' | 'older';
+}
+
+export function imageNeeds(state: State): Need[] {
+  const proxy: Need = { image: settingsOf(state).image, builtId: null, service: null, version: 'current' };
+  return [proxy, ...liveServices(state.table).flatMap((service) => needsOf(state, service))];
+}
+
+/** Reads the rows themselves, since a service that only newer hosts can read needs its images too. */
+function needsOf({ table, services }: State, service: string): Need[] {
+  const needOf = (template: unknown, version: Need['version']): Need[] => {
+    const { Image: image, Labels } = Object(Object(template).ContainerSpec);
+    const id = Object(Labels)[BUILT_ID_LABEL];
+    return typeof image === 'string'
+      ? [{ image, builtId: typeof id === 'string' ? id : null, service, version }]
+      : [];
+  };
+  const written = groupRow(table, service, TASK_GROUP);
+  const groups = new Set(serviceRows(table, service).map(({ row }) => row.group));
+  return [
+    ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
+    ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
+    ...needOf(written && pinnedTask(table, service, written), 'current'),
+    ...[...groups].filter(isOfThePast).flatMap((group) => {
+      const { task } = Object(groupRow(table, service, group)?.body.value);
+      return needOf(task, group === PREVIOUS_GROUP ? 'previous' : 'older');
+    }),
+  ];
+}
+
+/** Returns a function that finds the needs for an image, by its id and its names. */
+export function needFinder(needs: readonly Need[]): (id: string, names: readonly string[]) => Need[] {
+  const keyOf = (name: string): string => digestOf(name) ?? familiarImage(name);
+  const byKey = Map.groupBy(needs, ({ image }) => keyOf(image));
+  const byBuild = Map.groupBy(needs, ({ builtId }) => builtId);
+  // Docker takes the beginning of an id for a name too.
+  const byId = needs.filter(({ image }) => /^(sha256:)?[0-9a-f]+$/.test(image));
+  return (id, names) => [
+    // In the containerd image store, the id is the digest.
+    ...[id, ...names].flatMap((name) => byKey.get(keyOf(name)) ?? []),
+    ...(byBuild.get(id) ?? []),
+    ...byId.filter(({ image }) => id.startsWith(image) || id.startsWith(`sha256:${image}`)),
+  ];
+}
+
+/** False if this host has lost the service's rows. Such a service may come back from another host or from a backup. */
+export const isAccountedFor = ({ table }: State, service: string): boolean =>
+  isRemovedService(table, service) || groupRow(table, service, TASK_GROUP) !== undefined;
+
+/** Says why this host may lack versions that other hosts know; null if its state is complete. */
+export function whyIncomplete(state: State): string | null {
+  if (!state.local.isReady || !isEverybodyHeard(state)) return 'it has not heard from all hosts yet';
+  const others = presentHosts(state).filter((host) => host !== state.self);
+  if (others.length === 0) return null;
+  const peers = liveHosts(state).flatMap((host) => state.gossip.peers.get(host) ?? []);
+  if (peers.length === 0) return 'it reaches no other host; bring one back, or remove the lost ones';
+  return peers.every(({ synced }) => synced) ? null : 'it is still catching up with other hosts';
+}

@@ -1,0 +1,213 @@
+/**
+ * A claim: one host bids for a slot in one generation, runs it or has released it. Only that
+ * host writes it (rules C1, C2).
+ */
+
+import type { PortPlan } from '../../base/engine.ts';
+import { type Lines, type Reasons, reasonsOf } from '../../base/reasons/older.ts';
+import { failedCheck, reasonCheck } from '../../base/reasons/reason.ts';
+import { slotService } from '../../base/slot.ts';
+import { LAST_DATE_MS } from '../../base/time.ts';
+import {
+  type Check,
+  dictionary,
+  flag,
+  integer,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  pair,
+  text,
+} from '../../base/wire/shape.ts';
+import { currentGeneration } from './generation.ts';
+import type { Entry, RecordKind } from './kind.ts';
+import { generationFloor } from './rollout.ts';
+import { rowKey } from './row.ts';
+import { isRemovedService } from './service.ts';
+import { entriesOf, type Table } from './table.ts';
+
+export const RUN = { released: -1, bidding: 0, started: 1, healthy: 2 } as const;
+type Run = (typeof RUN)[keyof typeof RUN];
+
+export interface ClaimPort extends PortPlan {
+  /** the host address and port that the port is bound to, such as 127.0.0.1:5432; `published` is 0 then */
+  bound?: string | undefined;
+  /** the port that is published on every host; `published` is 0 then */
+  entry?: number | undefined;
+}
+
+const port: Check<ClaimPort> = object({
+  protocol: oneOf('tcp', 'udp'),
+  target: integer(1, 65535),
+  published: integer(0, 65535),
+  bound: optional(text(80)),
+  entry: optional(integer(1, 65535)),
+});
+
+/** Returns the host port that this port occupies; 0: none. */
+export const takenPort = ({ published, bound }: ClaimPort): number =>
+  published || Number(bound?.slice(bound.lastIndexOf(':') + 1) ?? 0);
+
+interface Bid {
+  host: string;
+  score: number;
+  term: number;
+  /** the terms of the score by name, in thousandths, before the factors that lower it */
+  parts?: Record<string, number> | undefined;
+}
+
+const bid: Check<Bid> = object({
+  host: text(40),
+  score: integer(),
+  term: integer(),
+  parts: optional(dictionary(integer(0, 1000), 20)),
+});
+
+const why = object({
+  bids: list(bid, 200),
+  refused: list(object({ host: text(40), filter: text(40), reason: text(300) }), 200),
+  loads: dictionary(pair(integer(0, 1000), integer(0, 1000)), 200),
+  /** the host that gave the task to this one, without an auction (rule C41) */
+  movedFrom: optional(text(40)),
+});
+
+/**
+ * Limit of terms, far above any real count of takeovers: one above the highest term of any member must still
+ * be valid.
+ */
+export const MAX_TERM = 2 ** 40;
+/** Limit of the restart count, which carries over when the task moves to another host. */
+export const MAX_ATTEMPTS = 2 ** 40;
+/** Longest line of text in a claim. */
+export const MAX_LINE = 500;
+/** Limit of digests: an image may have a different digest in each registry. */
+export const MAX_DIGESTS = 20;
+/** Longest slot and generation together, since probe rows are named by both. */
+const MAX_NAME = 200;
+
+/** So many crashes within an hour are a trouble. */
+export const LATE_CRASHES = 3;
+
+const time = integer(0, LAST_DATE_MS);
+
+const shape = object({
+  run: oneOf<Run>(RUN.released, RUN.bidding, RUN.started, RUN.healthy),
+  /**
+   * true if the task was started at least once; the release of such a claim is kept, or an
+   * old running row could come back
+   */
+  ran: flag,
+  /** true if the task ended as its restart policy allows: it holds the slot and serves nothing */
+  finished: flag,
+  /** the exit code of a finished task */
+  exitCode: optional(integer(-1, 0x7fffffff)),
+  /** name of the host that ran a finished task, if another host has taken over its record (rule D11) */
+  ranOn: optional(text(253)),
+  /** rises by one each time a claim replaces a lost holder; the lower term is the original */
+  term: integer(0, MAX_TERM),
+  /** 0..10^6, larger is better */
+  score: integer(0, 1_000_000),
+  boot: text(200),
+  engineStart: text(200),
+  /** reserved resources, so that all hosts compute the same free capacity */
+  memoryBytes: integer(),
+  nanoCpus: integer(),
+  image: text(),
+  /** the image's id on this host, and its digests in registries if the name has none */
+  imageId: optional(text(100)),
+  digests: optional(list(text(150), MAX_DIGESTS)),
+  /** true if the container has a health check */
+  isChecked: optional(flag),
+  /** true while a container without a health check refuses connections at the ports of its service (rule C32) */
+  isNotListening: optional(flag),
+  /** `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may bid (rule C47) */
+  placed: optional(oneOf('fits', 'leaves')),
+  /** the end of the last container that was started again; `lateCrashes`: the last ends of those that had run for a while */
+  lastExit: optional(object({ at: time, text: text(MAX_LINE), lateCrashes: list(time, LATE_CRASHES) })),
+  /** when the kernel last killed a process for memory while its container ran on */
+  oomAt: optional(time),
+  container: nullable(text(300)),
+  containerId: nullable(text(100)),
+  address: nullable(text(60)),
+  ports: list(port, 200),
+  /** Unix ms of the last change by the host's clock: shown to people, never compared */
+  since: time,
+  /** restarts of this slot and generation that count against the restart policy */
+  attempts: optional(integer(0, MAX_ATTEMPTS)),
+  /** why the task waits, failed or was released */
+  reason: optional(reasonCheck),
+  /** failure of the attempt before this one, on whatever host: shown while the next one is made */
+  lastFailure: optional(failedCheck),
+  /** set if the service is in a crash loop on this host (see placement/quarantine.ts) */
+  crashLoop: optional(failedCheck),
+  /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only reasons/older.ts reads these. */
+  note: text(MAX_LINE),
+  failure: optional(text(MAX_LINE)),
+  quarantine: optional(text(MAX_LINE)),
+  why: optional(why),
+});
+type Shape = ReturnType<typeof shape>;
+type Facts = 'isChecked' | 'isNotListening' | 'placed' | 'lastExit' | 'oomAt';
+export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
+  Partial<Reasons & Pick<Shape, Facts>> &
+  Lines;
+
+const parse = (value: unknown, path: string): ClaimBody => {
+  const body = shape(value, path);
+  return { ...body, ...reasonsOf(body, body) };
+};
+
+export type ClaimReasons = NonNullable<ClaimBody['why']>;
+
+/** Fields of a claim without a container. */
+export const NO_CONTAINER = {
+  container: null,
+  containerId: null,
+  imageId: undefined,
+  digests: undefined,
+  address: null,
+  ports: [],
+};
+
+export const claim: RecordKind<ClaimBody> = {
+  writer: 'owner',
+  retention: 'disk',
+  parse,
+  /** id = slot, group = generation */
+  mayWrite: (id, group) => id.length + group.length <= MAX_NAME,
+  isVoid: (entry, table) =>
+    isRemovedService(table, slotService(entry.row.id)) ||
+    entry.row.group < generationFloor(table, slotService(entry.row.id)) ||
+    (hasNeverRun(entry.body) &&
+      entriesOf(table, 'claim', entry.row.id).some((other) => voids(table, other, entry))),
+  affects: (entry, table) => (ranTerm(entry.body) >= 0 ? entriesOf(table, 'claim', entry.row.id) : []),
+};
+
+const hasNeverRun = (body: ClaimBody): boolean => body.run <= RUN.bidding && !body.ran;
+
+/**
+ * Returns the highest term in which the claim is known to have run; -1: never. The value never falls,
+ * whatever its host writes next.
+ */
+export function ranTerm(body: ClaimBody): number {
+  if (!body.ran && body.run < RUN.started) return -1;
+  return body.run === RUN.bidding ? body.term - 1 : body.term;
+}
+
+/**
+ * True if the row `ran`, which runs or once ran, voids the bid `row` of its own or an older generation (rule C5). A
+ * later release of `ran` changes nothing, or hosts would differ by which row they saw first. Bids with a higher term
+ * stay: they replace a host that was lost or drained. If the specification of its generation is lost, `ran` voids no
+ * older bids, since nobody could fill the slot any more (rule C21).
+ */
+const voids = (table: Table, ran: Entry<ClaimBody>, row: Entry<ClaimBody>): boolean =>
+  ranTerm(ran.body) >= 0 &&
+  rowKey(ran.row) !== rowKey(row.row) &&
+  ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
+    (ran.row.group === row.row.group && ranTerm(ran.body) >= row.body.term));
+
+/** True if the task's image is known to come from a registry. The containerd image store gives every image its id as a digest. */
+export const hasRegistryDigest = ({ digests = [], imageId }: ClaimBody): boolean =>
+  digests.some((digest) => digest !== imageId);

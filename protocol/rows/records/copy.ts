@@ -1,0 +1,52 @@
+/** A host's record that it has a volume with data. It stays when that host is lost or removed: the data may come back (rule D1). */
+import { LAST_DATE_MS } from '../../base/time.ts';
+import { flag, integer, object, oneOf, optional, text } from '../../base/wire/shape.ts';
+import type { RecordKind } from './kind.ts';
+import { isVolumeId } from './volume.ts';
+
+/** The task of a volume without a name. `isFormer`: the task has gone on without it; `holds`: as the engine last saw it (rule D18). */
+const unnamed = object({
+  slot: text(200),
+  task: text(400),
+  path: text(4_096),
+  generation: text(200),
+  isFormer: flag,
+  holds: optional(oneOf('nothing', 'files', 'aof')),
+});
+type Use = ReturnType<typeof unnamed>;
+export type UnnamedUse = Omit<Use, 'holds'> & Partial<Use>;
+
+/**
+ * Describes a set-aside volume. The volume holds the former owner's data after a `takeover`, a copy left by a move, a standby, or files
+ * replaced by a restore. It has the writes up to `at` (rule F5).
+ */
+const aside = object({
+  of: text(200),
+  kind: oneOf('owner', 'copy', 'standby', 'restore'),
+  at: integer(0, LAST_DATE_MS),
+  takeover: optional(integer()),
+});
+export type Aside = Omit<ReturnType<typeof aside>, 'takeover'> & { takeover?: number | undefined };
+
+/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: stamp of the last one before the copy was made (rule F5) */
+const parse = object({
+  since: integer(0, LAST_DATE_MS),
+  gone: flag,
+  unnamed: optional(unnamed),
+  takeover: optional(integer()),
+  aside: optional(aside),
+});
+type Parsed = ReturnType<typeof parse>;
+export interface CopyBody extends Pick<Parsed, 'since' | 'gone'> {
+  unnamed?: UnnamedUse | undefined;
+  takeover?: number | undefined;
+  aside?: Aside | undefined;
+}
+
+export const copy: RecordKind<CopyBody> = {
+  writer: 'owner',
+  retention: 'disk',
+  parse,
+  outlivesOrigin: true,
+  mayWrite: (id, group, origin) => group === origin && isVolumeId(id),
+};

@@ -1,0 +1,116 @@
+/** The record of a host about itself. A higher incarnation voids all accusations of lower ones (rule V15). */
+
+import type { Requirement } from '../../base/engine.ts';
+import { dictionary, flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
+import type { Entry, RecordKind } from './kind.ts';
+import { entriesOf } from './table.ts';
+
+/** Limit of agent starts: they are sent as 32 bits, and the count must still be able to rise. */
+export const MAX_STARTS = 4_000_000_000;
+
+const MAX_LACKS = 500;
+/** The missing requirements may take up this many characters in the record. */
+const MAX_LACKS_LENGTH = 16_000;
+
+/**
+ * Cuts the list of missing requirements to what fits into the record. For a requirement that was cut, the
+ * host refuses a task only after it has won the slot.
+ */
+export function shortenLacks(requirements: Requirement[]): Requirement[] {
+  let length = 0;
+  return requirements.slice(0, MAX_LACKS).filter((one) => {
+    length += one.length;
+    return length <= MAX_LACKS_LENGTH;
+  });
+}
+
+/** Requirements of kinds that only later versions know are kept unchanged. */
+const requirement = (value: unknown, path: string): Requirement => text(4_200)(value, path) as Requirement;
+
+export const MAX_FAILING_DOMAINS = 20;
+export const MAX_DATA_DISKS = 5;
+export const MAX_DISK_NAMES = 600;
+
+/** `names`: its folders and volumes, in words; `isOfFiles`: it lacks inodes, not bytes */
+const dataDisk = object({
+  names: text(MAX_DISK_NAMES),
+  usedMille: integer(0, 1000),
+  isFull: flag,
+  isOfFiles: flag,
+  isOfVolumes: flag,
+});
+
+const parse = object({
+  name: text(253),
+  address: text(253),
+  port: integer(0, 65535),
+  labels: dictionary(text(), 200),
+  incarnation: integer(),
+  /** change with every boot of the machine and every start of the engine (rule C4) */
+  boot: text(200),
+  engineStart: text(200),
+  engineKind: text(20),
+  engineVersion: text(100),
+  os: text(40),
+  arch: text(40),
+  memoryBytes: integer(),
+  nanoCpus: integer(),
+  version: text(40),
+  left: flag,
+  /** true if the host has left because its join failed: that does not use up its invite (rule T10) */
+  withdrawn: optional(flag),
+  /** true if the agent was stopped in good order: its containers run on and count as before (rule V18) */
+  away: optional(flag),
+  /**
+   * nonce of this start of the agent, and the nonce last heard from another host with the same
+   * key (see membership/twin.ts)
+   */
+  nonce: optional(text(100)),
+  twin: optional(text(100)),
+  /**
+   * the count of agent starts in this host's datagrams, once it has heard another host with its key; the host
+   * that keeps the key continues above this count
+   */
+  starts: optional(integer(0, MAX_STARTS)),
+  /** the needs of services that this host meets (`services/needs.ts`) */
+  meets: optional(list(text(40), 200)),
+  /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */
+  level: optional(integer()),
+  engineLabels: optional(dictionary(text(), 200)),
+  /** requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`) */
+  lacks: optional(list(requirement, MAX_LACKS)),
+  /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
+  shut: optional(list(text(300), 50)),
+  /** why this host has no overlay network */
+  noOverlay: optional(text(300)),
+  /** the fullest disk while it is nearly full, in a mesh too large for heartbeats to tell all hosts */
+  fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
+  /** the further disks with data that are nearly full, the fullest first (rule R11) */
+  fullDataDisks: optional(list(dataDisk, MAX_DATA_DISKS)),
+  /** true while the proxy of this host does not run as planned */
+  proxyFails: optional(flag),
+  /** the first reason for that, since it may change with each try */
+  proxyFault: optional(text(300)),
+  /** the image of the last proxy that has served on this host (rule E16) */
+  proxyImage: optional(text(500)),
+  /** the marks of the access rules that the proxy obeys (rule E18) */
+  locks: optional(list(integer(), 5_000)),
+  /** the domains whose latest requests at this host have mostly failed */
+  failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
+  /** volumes of stopped services that this host should have, and lacks */
+  missingVolumes: optional(list(text(300), 20)),
+  /** true if this host has an IPv6 address that clients can reach */
+  ipv6: optional(flag),
+});
+export type HostBody = ReturnType<typeof parse>;
+
+export const host: RecordKind<HostBody> = {
+  writer: 'owner',
+  retention: 'disk',
+  parse,
+  mayWrite: (id, group, origin) => id === origin && group === 'self',
+  affects: (entry, table): Entry[] => [
+    ...entriesOf(table, 'alert', entry.row.id),
+    ...entriesOf(table, 'probe', entry.row.id),
+  ],
+};

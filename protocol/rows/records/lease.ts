@@ -1,0 +1,93 @@
+/**
+ * The block from which a host's containers get their addresses. If two hosts took the same
+ * one, network/lease.ts decides.
+ */
+import { isPrivate, RANGE_BITS } from '../../base/addresses/range.ts';
+import {
+  type Check,
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  only,
+  optional,
+  ShapeError,
+  text,
+} from '../../base/wire/shape.ts';
+import type { RecordKind } from './kind.ts';
+
+/** Only numbers: they are used in commands that program other hosts' kernels. */
+const block = integer(0, 2 ** 24 - 1);
+
+const anyRange = object({ first: block, bits: integer(RANGE_BITS.min, RANGE_BITS.max) });
+
+/**
+ * Checks that the range is private. Kernels would refuse any other range, which would stop the network of
+ * every host.
+ */
+const range = only(anyRange, isPrivate, 'a private range');
+
+/** A plain container on attachable networks (rule A4). */
+const guest = object({
+  /** last byte of its address */
+  number: integer(2, 254),
+  networks: list(text(200), 100),
+  /** its name, then its aliases */
+  names: list(text(253), 100),
+  /** resolvers for names outside the mesh */
+  resolvers: list(text(100), 20),
+  /** all its networks are internal */
+  isEnclosed: flag,
+});
+export type GuestBody = ReturnType<typeof guest>;
+
+/** Checks a public key in the form that `wg` takes, since it becomes part of other hosts' configuration. */
+const publicKey: Check<string> = (value, path) => {
+  if (typeof value === 'string' && /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(value)) return value;
+  throw new ShapeError(`${path}: expected 32 bytes in base64`);
+};
+
+/** A host's end of WireGuard. `isKernel` false: it runs `wireguard-go`. */
+const wireGuard = object({ key: publicKey, isKernel: flag });
+export type WireGuardEnd = ReturnType<typeof wireGuard>;
+
+/** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
+export const MAX_PLAIN = 1_000;
+export const MAX_OBSTACLE_CHARACTERS = 500;
+
+const parse = object({
+  block,
+  /** the mesh's range, as in its oldest lease (rule L2) */
+  range,
+  /** Unix ms by the host's clock: of two leases settled on both sides of a partition, the older one stays (rule L1) */
+  since: integer(),
+  /**
+   * true once other hosts have had time to object: the host now uses the block, and hosts
+   * that have not settled give way
+   */
+  settled: flag,
+  /**
+   * how packets for the block may travel: in a VXLAN tunnel, or routed directly from hosts on the same link
+   */
+  path: oneOf('vxlan', 'host-gw'),
+  /** MTU of the host's own network */
+  mtu: integer(576, 65_535),
+  guests: optional(list(guest, 253)),
+  /** absent: the host cannot encrypt */
+  wireGuard: optional(wireGuard),
+  /** why it cannot, as the end of `h1 has`; absent: it lacks WireGuard's programs */
+  obstacle: optional(text(MAX_OBSTACLE_CHARACTERS)),
+  /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
+  plainWith: optional(list(block, MAX_PLAIN)),
+});
+type Parsed = ReturnType<typeof parse>;
+type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith';
+export type LeaseBody = Omit<Parsed, Optional> & Partial<Pick<Parsed, Optional>>;
+
+export const lease: RecordKind<LeaseBody> = {
+  writer: 'owner',
+  retention: 'disk',
+  parse,
+  mayWrite: (id, group, origin) => id === origin && group === 'block',
+};

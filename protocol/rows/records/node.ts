@@ -1,0 +1,57 @@
+/**
+ * The settings that operators give a host: availability, labels and removal. Each is a field group. The rows
+ * with the id of the mesh contain its own settings (`objects/formats/label.ts`).
+ */
+
+import type { HostId } from '../../base/identity.ts';
+import { list, object, optional, text } from '../../base/wire/shape.ts';
+import type { Entry, RecordKind } from './kind.ts';
+import { isLabelGroup } from './label.ts';
+import type { Row } from './row.ts';
+import { entriesOf, entriesOfOrigin, type Table } from './table.ts';
+
+export const MAX_LABEL_LENGTH = 1_024;
+
+/** `pause`: the host keeps its tasks and takes no new ones. */
+export type Availability = 'active' | 'pause' | 'drain';
+
+const MAX_UPHELD = 500;
+
+/**
+ * `value` is absent if the label was removed. `upheld`, in a removal: the hosts that the removed host had removed, and
+ * that stay removed; absent: all.
+ */
+const parse = object({
+  value: optional(text(MAX_LABEL_LENGTH)),
+  upheld: optional(list(text(40), MAX_UPHELD)),
+});
+export type NodeBody = Partial<ReturnType<typeof parse>>;
+
+export const node: RecordKind<NodeBody> = {
+  writer: 'operator',
+  retention: 'disk',
+  parse,
+  mayWrite: (_id, group) => group === 'availability' || group === 'removed' || isLabelGroup(group),
+  isVoid: ({ row }, table) => isRemoval(row) && isOverruled(table, row),
+  affects: (entry, table) => (isRemoval(entry.row) ? rowsOfAndAbout(table, entry.row.id) : []),
+};
+
+export const isRemoval = ({ kind, group }: Row): boolean => kind === 'node' && group === 'removed';
+
+/** True if the host that wrote this removal was itself removed, by somebody who did not know of it (rule T7). */
+function isOverruled(table: Table, { id, origin }: Row): boolean {
+  const removals = entriesOf(table, 'node', origin).filter(({ row }) => isRemoval(row));
+  return removals.length > 0 && removals.every(({ body }) => body.upheld?.includes(id) === false);
+}
+
+/** Returns the body of the row that removes a host. */
+export function removalOf(table: Table, host: HostId): NodeBody {
+  const upheld = entriesOfOrigin(table, host).flatMap(({ row }) => (isRemoval(row) ? row.id : []));
+  return { value: 'removed', ...(upheld.length <= MAX_UPHELD && { upheld }) };
+}
+
+const rowsOfAndAbout = (table: Table, host: HostId): Entry[] => [
+  ...entriesOfOrigin(table, host),
+  ...entriesOf(table, 'alert', host),
+  ...entriesOf(table, 'probe', host),
+];

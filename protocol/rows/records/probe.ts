@@ -1,0 +1,26 @@
+/** The report of one observer about one endpoint of a host whose agent is down or stalled (rule V11). */
+
+import { flag, integer, object, optional } from '../../base/wire/shape.ts';
+import type { RecordKind } from './kind.ts';
+import { hasEntry, ownerBody } from './table.ts';
+
+/** id = host, group = claim (`slot|generation`) */
+const parse = object({
+  incarnation: integer(),
+  dead: flag,
+  /** a container without a published TCP port answers at its own address (rule V21) */
+  reached: optional(flag),
+});
+export type ProbeBody = ReturnType<typeof parse>;
+
+export const probe: RecordKind<ProbeBody> = {
+  writer: 'owner',
+  retention: 'memory',
+  parse,
+  mayWrite: (id, _group, origin) => id !== origin,
+  isVoid: (entry, table) => {
+    if (hasEntry(table, 'node', entry.row.id, 'removed')) return true;
+    const subject = ownerBody(table, 'host', entry.row.id, 'self');
+    return subject !== undefined && subject.incarnation > entry.body.incarnation;
+  },
+};

@@ -1,0 +1,110 @@
+/** Written by the steward of an update: the slots that may move to the new generation (rule C9). */
+
+import { LAST_DATE_MS } from '../../base/time.ts';
+import { integer, list, object, optional, text } from '../../base/wire/shape.ts';
+import { currentGeneration, type Generation } from './generation.ts';
+import type { RecordKind } from './kind.ts';
+import { isWorker } from './member.ts';
+import { type RunRecord, runRecord } from './run.ts';
+import { isRemovedService } from './service.ts';
+import { entriesOf, entriesOfService, type Table } from './table.ts';
+
+/** Upper limit of the rollback count. `nextReturn` stays within it, whatever a member has written. */
+const MAX_TIMES = 2 ** 30;
+
+/**
+ * id = service, group = 'update'. Slots are only added within a generation, so rows of several stewards can be united.
+ * `floor`: the last generation whose update is complete; claims of older ones are void without tombstones (rule C21).
+ */
+const parse = object({
+  generation: text(80),
+  slots: list(text(80), 10_000),
+  floor: text(80),
+  /** slots whose new task has failed; `config`: stamp of the UpdateConfig by which that was judged */
+  failed: optional(object({ config: text(80), slots: list(text(80), 10_000), why: text(600) })),
+  /** the proxy of this host has seen the release fail requests (rule C29) */
+  requests: optional(object({ config: text(80), why: text(600) })),
+  /**
+   * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
+   * automatic rollbacks since it was created; `at`: Unix ms, shown to people
+   */
+  back: optional(
+    object({
+      from: text(80),
+      to: text(80),
+      why: text(600),
+      times: integer(1, MAX_TIMES),
+      at: integer(0, LAST_DATE_MS),
+    }),
+  ),
+  /** the latest tasks that this host has begun, if the service is a scheduled job */
+  runs: optional(list<RunRecord>(runRecord, 1_000)),
+});
+type Parsed = ReturnType<typeof parse>;
+export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;
+export type Return = NonNullable<Parsed['back']>;
+
+export const rollout: RecordKind<RolloutBody> = {
+  writer: 'owner',
+  retention: 'disk',
+  parse,
+  // Otherwise the floor would fall when its steward is removed, and the claims that it voided would count
+  // again.
+  outlivesOrigin: true,
+  mayWrite: (_id, group) => group === 'update',
+  isVoid: (entry, table) => isRemovedService(table, entry.row.id),
+  affects: (entry, table) => entriesOfService(table, entry.row.id),
+};
+
+/**
+ * Returns the oldest generation of a service whose claims still count; '' if no update was completed. The
+ * floor is never above the generation wanted here: the rows of a newer generation may be late or lost, and no
+ * steward may void the wanted claims (rule C21).
+ */
+export function generationFloor(table: Table, service: string): Generation {
+  const known = table.generationFloors.get(service);
+  if (known !== undefined) return known;
+  const found = findFloor(table, service);
+  table.generationFloors.set(service, found);
+  return found;
+}
+
+/** Returns true if all tasks of a service have reached this generation, and a steward has noted it. */
+export const isComplete = (table: Table, service: string, generation: Generation): boolean =>
+  entriesOf(table, 'rollout', service).some(({ body }) => body.floor >= generation);
+
+/**
+ * Returns the automatic rollback from this generation; undefined if there was none. Both sides of a partition
+ * may have written one, and all hosts choose the same row. `isAllowed` judges the rows of workers (rule T12).
+ */
+export function returnFrom(
+  table: Table,
+  service: string,
+  generation: Generation,
+  isAllowed: (back: Return) => boolean,
+): Return | undefined {
+  let best: Return | undefined;
+  for (const {
+    row,
+    body: { back },
+  } of entriesOf(table, 'rollout', service)) {
+    if (back?.from !== generation || (best && back.to <= best.to)) continue;
+    if (!isWorker(table, row.origin) || isAllowed(back)) best = back;
+  }
+  return best;
+}
+
+/** Returns the count for the next automatic rollback. */
+export const nextReturn = (table: Table, service: string): number =>
+  Math.min(MAX_TIMES, timesReturned(table, service) + 1);
+
+/** Counts how often the service has rolled back automatically. */
+export const timesReturned = (table: Table, service: string): number =>
+  Math.max(0, ...entriesOf(table, 'rollout', service).map(({ body }) => body.back?.times ?? 0));
+
+function findFloor(table: Table, service: string): Generation {
+  let floor = '';
+  for (const { body } of entriesOf(table, 'rollout', service)) if (body.floor > floor) floor = body.floor;
+  const wanted = floor === '' ? '' : currentGeneration(table, service);
+  return floor < wanted ? floor : wanted;
+}

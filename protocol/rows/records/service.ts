@@ -1,0 +1,43 @@
+/**
+ * A service: Docker's ServiceSpec in field groups, so that changes of different groups at the same time are all kept.
+ */
+
+import { integer, object } from '../../base/wire/shape.ts';
+import { HOST_PORTS_GROUP, TASK_GROUP } from './generation.ts';
+import type { RecordKind } from './kind.ts';
+import { entriesOf, entriesOfService, hasEntry, type Table } from './table.ts';
+import { isCollected } from './watermark.ts';
+
+/**
+ * `writes`: how many rows this origin has written for this service, this one included (rule R4).
+ * `value`: the content of the group.
+ */
+const shape = object({ writes: integer(1), value: (value: unknown) => value });
+export type ServiceBody = ReturnType<typeof shape>;
+
+export const REMOVED = 'removed';
+
+export const isRemovedService = (table: Table, id: string): boolean =>
+  hasEntry(table, 'service', id, REMOVED) || isCollected(table, id);
+
+/**
+ * Ids are creation stamps of 25 characters (time.ts). They must not contain the marks that separate the parts
+ * of slots and claims.
+ */
+const ID = /^[^.|]{1,30}$/;
+
+export const service: RecordKind<ServiceBody> = {
+  writer: 'operator',
+  retention: 'disk',
+  parse: shape,
+  mayWrite: (id) => ID.test(id),
+  isVoid: (entry, table) =>
+    isCollected(table, entry.row.id) ||
+    (entry.row.group !== REMOVED && hasEntry(table, 'service', entry.row.id, REMOVED)),
+  affects: (entry, table) => {
+    const { id, group } = entry.row;
+    if (group === REMOVED) return [...entriesOf(table, 'service', id), ...entriesOfService(table, id)];
+    // The floor of a completed update may rise to this generation now that it is known here.
+    return group === TASK_GROUP || group === HOST_PORTS_GROUP ? entriesOfService(table, id) : [];
+  },
+};

@@ -1,0 +1,56 @@
+/**
+ * A host's part in the standby copies of a volume: where it sends them, or the one that it keeps (rule F2). Older hosts do not read this
+ * kind, so they never take a standby for the data.
+ */
+import { MAX_COPIES } from '../../base/formats/standby.ts';
+import { LAST_DATE_MS } from '../../base/time.ts';
+import { flag, integer, list, nullable, object, optional, text } from '../../base/wire/shape.ts';
+import type { RecordKind } from './kind.ts';
+import { isVolumeId } from './volume.ts';
+
+export const MAX_WHY = 400;
+const time = integer(0, LAST_DATE_MS);
+
+const plan = object({
+  keepers: list(text(40), MAX_COPIES),
+  /** when the keepers or the interval last changed, in Unix ms */
+  since: time,
+  everyMs: integer(),
+  /** why the last sync has failed, or why keepers are missing */
+  error: nullable(text(MAX_WHY)),
+  /** set while the pauses take half of their limit or more: what to do (rule M5) */
+  warning: optional(text(MAX_WHY)),
+  /** for `failover: fenced`: the hosts that may take over, and the `since` of the home that they were counted for (rule F8) */
+  fence: optional(object({ heirs: list(text(40), 100), home: time })),
+  /** the pause together with other volumes of the stack was too long (rule F9) */
+  isApart: optional(flag),
+});
+export type StandbyPlan = ReturnType<typeof plan>;
+
+const held = object({
+  from: text(40),
+  line: integer(),
+  /** the copy is younger than three intervals; `takenAt` is then that of some earlier sync (rule F3) */
+  isCurrent: flag,
+  takenAt: time,
+  /** the most writes that a takeover gives up; null: all since `takenAt` */
+  lostMs: nullable(integer()),
+  /** for `failover: auto` while the owner is failed: why this host has not taken over */
+  waits: nullable(text(MAX_WHY)),
+  /** why this host could not start the tasks */
+  fault: optional(text(MAX_WHY)),
+});
+export type Standby = ReturnType<typeof held>;
+
+/** id = volume, group = host; `accepts`: `since` of the owner's copy whose syncs this host is ready for */
+const parse = object({ plan: nullable(plan), accepts: nullable(time), held: nullable(held) });
+export type StandbyBody = ReturnType<typeof parse>;
+
+export const standby: RecordKind<StandbyBody> = {
+  writer: 'owner',
+  retention: 'disk',
+  parse,
+  // Older hosts keep rows of unknown kinds, so a row that ended with its epoch would be repaired for ever.
+  outlivesOrigin: true,
+  mayWrite: (id, group, origin) => group === origin && isVolumeId(id),
+};

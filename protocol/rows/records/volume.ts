@@ -1,0 +1,59 @@
+/** The home of a volume: the host on which its data lives. The record outlives the service and the host (rule D1). */
+
+import { cleanPath, isFolder } from '../../base/formats/folder.ts';
+import { LAST_DATE_MS } from '../../base/time.ts';
+import { flag, integer, list, nullable, object, optional, pair, text } from '../../base/wire/shape.ts';
+import { escapeSlashes, unescapeSlashes } from './escape.ts';
+import type { RecordKind } from './kind.ts';
+import { MAX_NAME } from './row.ts';
+
+/** Id of the rows about a volume. A bind mount counts as a volume too, and its name is its path (rule D6). */
+export const volumeId = escapeSlashes;
+export const volumeOfId = unescapeSlashes;
+
+/**
+ * True for a Docker volume name, with space for the number of a replica, or for the path of a bind mount that
+ * fits into a row id.
+ */
+export const isVolumeName = (name: string): boolean =>
+  isFolder(name)
+    ? name === cleanPath(name) && !/\p{Cc}/u.test(name) && volumeId(name).length <= MAX_NAME
+    : /^[a-zA-Z0-9][\w.-]{0,119}$/.test(name);
+
+/** Each volume has one id, so that no two records tell where its data is. */
+export const isVolumeId = (id: string): boolean => {
+  const name = volumeOfId(id);
+  return volumeId(name) === id && isVolumeName(name);
+};
+
+/** The row fits this many forgotten copies. */
+export const MAX_FORGOTTEN = 500;
+
+/**
+ * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
+ * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
+ * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
+ * not settled yet; `isStandby`: the host has taken over with its standby, or with the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
+ * `movedFrom`: the host whose data it has got by a move
+ */
+const parse = object({
+  host: nullable(text(40)),
+  since: integer(0, LAST_DATE_MS),
+  filled: flag,
+  forgotten: list(pair(text(40), integer()), MAX_FORGOTTEN),
+  isShared: nullable(flag),
+  isStandby: optional(flag),
+  awaitsLease: optional(flag),
+  fromAside: optional(text(200)),
+  movedFrom: optional(text(40)),
+});
+type Parsed = ReturnType<typeof parse>;
+export type VolumeBody = Omit<Parsed, 'isStandby' | 'awaitsLease' | 'fromAside' | 'movedFrom'> &
+  Partial<Parsed>;
+
+export const volume: RecordKind<VolumeBody> = {
+  writer: 'operator',
+  retention: 'disk',
+  parse,
+  mayWrite: (id, group) => group === 'home' && isVolumeId(id),
+};

@@ -1,0 +1,89 @@
+/**
+ * The text that a new host joins with. It holds all that the host needs to prove itself to any member,
+ * offline.
+ */
+
+import { tryOr } from '../../base/failures/try-or.ts';
+import type { MeshId } from '../../base/identity.ts';
+import { escapeBreaks } from '../../base/text/line-breaks.ts';
+import type { Millis } from '../../base/time.ts';
+import { fromBase64url, toBase64url } from '../../base/wire/base64url.ts';
+import { decode, encode } from '../../base/wire/codec.ts';
+import { bytes, type Check, list, object, text } from '../../base/wire/shape.ts';
+import { type Certificate, readChain, sameBytes, spanText, verifyChain } from './certificate.ts';
+import type { Crypto } from './crypto.ts';
+
+interface Invite {
+  mesh: MeshId;
+  /** the certificate of the invite comes first */
+  chain: Certificate[];
+  /** Ed25519 private key (seed, 32 bytes) of the invite: anybody who has the text can join */
+  seed: Uint8Array;
+  /** HOST:PORT of the members to dial first */
+  addresses: string[];
+}
+
+type ParsedInvite = { ok: true; invite: Invite; certificate: Certificate } | { ok: false; why: string };
+
+const PREFIX = 'shoal1:';
+const CHECKSUM_BYTES = 4;
+
+/**
+ * Writes `shoal1:` and the base64url of MessagePack data with the first bytes of its SHA-256. The checksum
+ * reveals a copy with a missing character.
+ */
+export function formatInvite(invite: Invite, hash: Crypto['hash']): string {
+  const { mesh, chain, seed, addresses } = invite;
+  const body = encode({ mesh, chain, seed, addresses });
+  const whole = new Uint8Array(body.length + CHECKSUM_BYTES);
+  whole.set(body);
+  whole.set(hash(body).subarray(0, CHECKSUM_BYTES), body.length);
+  return PREFIX + toBase64url(whole);
+}
+
+/**
+ * Reads an invite, and ignores spaces and line breaks from a terminal. `why` is one line for the person who
+ * pasted the text.
+ */
+export function parseInvite(
+  pasted: string,
+  crypto: Pick<Crypto, 'verify' | 'hash'>,
+  wall: Millis,
+): ParsedInvite {
+  const line = pasted.replace(/\s+/g, '');
+  const version = /^shoal(\d+):/.exec(line);
+  if (!version) return refuse('not an invite: an invite starts with shoal1: (make one with shoal invite)');
+  if (version[0] !== PREFIX) {
+    return refuse(
+      `the invite has version ${version[1]}, and this shoal reads version 1: use the same version of shoal on both hosts`,
+    );
+  }
+  const invite = readInvite(line.slice(PREFIX.length), crypto.hash);
+  if (!invite) return refuse('invite is cut short or mistyped: copy the whole line again');
+  const certificate = invite.chain[0];
+  if (certificate?.kind !== 'invite') return refuse('not an invite: it holds no invite certificate');
+  if (wall > certificate.notAfter) {
+    return refuse(
+      `invite expired ${spanText(wall - certificate.notAfter)} ago: ask for a new one (shoal invite)`,
+    );
+  }
+  const verdict = verifyChain(invite.chain, invite.mesh, crypto, wall);
+  return verdict.ok ? { ok: true, invite, certificate } : refuse(`the invite is not valid: ${verdict.why}`);
+}
+
+const refuse = (why: string): ParsedInvite => ({ ok: false, why: escapeBreaks(why) });
+
+const inviteCheck: Check<Invite> = object({
+  mesh: text(64),
+  chain: readChain,
+  seed: bytes(32, 32),
+  addresses: list(text(300), 32),
+});
+
+function readInvite(letters: string, hash: Crypto['hash']): Invite | undefined {
+  const whole = fromBase64url(letters);
+  if (!whole || whole.length <= CHECKSUM_BYTES) return undefined;
+  const body = whole.subarray(0, -CHECKSUM_BYTES);
+  if (!sameBytes(hash(body).subarray(0, CHECKSUM_BYTES), whole.subarray(-CHECKSUM_BYTES))) return undefined;
+  return tryOr(undefined, () => inviteCheck(decode(body), 'invite'));
+}

@@ -1,5 +1,0 @@
-import { dictionary, text } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-/** Annotations for the container runtime. Docker 24 and newer pass them on. */
-export const annotations = created('HostConfig.Annotations', dictionary(text(4_096)), 'annotations');

@@ -1,4 +1,0 @@
-import { text } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const cgroupParent = created('HostConfig.CgroupParent', text(), 'cgroup_parent');

@@ -1,9 +1,0 @@
-import { integer } from '../../wire/shape.ts';
-import type { Option } from './option.ts';
-
-export const cpuLimit: Option<number> = {
-  key: 'TaskTemplate.Resources.Limits.NanoCPUs',
-  check: integer(),
-  toDocker: (NanoCpus) => ({ HostConfig: { NanoCpus } }),
-  reach: 'stack',
-};

@@ -1,4 +1,0 @@
-import { integer } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const cpuPeriod = created('HostConfig.CpuPeriod', integer(), 'cpu_period', { reach: 'stack' });

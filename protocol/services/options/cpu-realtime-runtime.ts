@@ -1,5 +1,0 @@
-import { integer } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-/** Microseconds of each `CpuRealtimePeriod`. */
-export const cpuRealtimeRuntime = created('HostConfig.CpuRealtimeRuntime', integer(), 'cpu_rt_runtime');

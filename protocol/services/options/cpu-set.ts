@@ -1,6 +1,0 @@
-import { matching } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-const cores = matching(1_000, /^\d+(-\d+)?(,\d+(-\d+)?)*$/, 'numbers of cores, such as 0-3 or 0,2');
-
-export const cpuSet = created('HostConfig.CpusetCpus', cores, 'cpuset', { reach: 'stack' });

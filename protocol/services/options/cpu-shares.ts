@@ -1,4 +1,0 @@
-import { integer } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const cpuShares = created('HostConfig.CpuShares', integer(), 'cpu_shares', { reach: 'stack' });

@@ -1,6 +1,0 @@
-import { list, matching } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-const rule = matching(100, /^[acb] (\d+|\*):(\d+|\*) [rwm]{1,3}$/, "a rule such as 'c 1:3 mr'");
-
-export const deviceRules = created('HostConfig.DeviceCgroupRules', list(rule), 'device_cgroup_rules');

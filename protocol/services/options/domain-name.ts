@@ -1,4 +1,0 @@
-import { text } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const domainName = created('Domainname', text(), 'domainname', { reach: 'stack' });

@@ -1,9 +1,0 @@
-import { flag } from '../../wire/shape.ts';
-import type { Option } from './option.ts';
-
-export const init: Option<boolean> = {
-  key: 'TaskTemplate.ContainerSpec.Init',
-  check: flag,
-  toDocker: (Init) => ({ HostConfig: { Init } }),
-  reach: 'stack',
-};

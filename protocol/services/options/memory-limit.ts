@@ -1,9 +1,0 @@
-import { integer } from '../../wire/shape.ts';
-import type { Option } from './option.ts';
-
-export const memoryLimit: Option<number> = {
-  key: 'TaskTemplate.Resources.Limits.MemoryBytes',
-  check: integer(),
-  toDocker: (Memory) => ({ HostConfig: { Memory } }),
-  reach: 'stack',
-};

@@ -1,6 +1,0 @@
-import { flag } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const oomKillDisable = created('HostConfig.OomKillDisable', flag, 'oom_kill_disable', {
-  reach: 'mesh',
-});

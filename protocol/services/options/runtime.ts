@@ -1,6 +1,0 @@
-import { text } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const runtime = created('HostConfig.Runtime', text(200), 'runtime', {
-  requirements: (name) => [`runtime:${name}`],
-});

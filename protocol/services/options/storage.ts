@@ -1,4 +1,0 @@
-import { dictionary, text } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const storage = created('HostConfig.StorageOpt', dictionary(text()), 'storage_opt', { reach: 'mesh' });

@@ -1,9 +1,0 @@
-import { dictionary, text } from '../../wire/shape.ts';
-import type { Option } from './option.ts';
-
-export const sysctls: Option<Record<string, string>> = {
-  key: 'TaskTemplate.ContainerSpec.Sysctls',
-  check: dictionary(text()),
-  toDocker: (Sysctls) => ({ HostConfig: { Sysctls } }),
-  needs: 'sysctls',
-};

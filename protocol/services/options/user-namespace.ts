@@ -1,4 +1,0 @@
-import { oneOf } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const userNamespace = created('HostConfig.UsernsMode', oneOf('host'), 'userns_mode');

@@ -1,4 +1,0 @@
-import { oneOf } from '../../wire/shape.ts';
-import { created } from './created.ts';
-
-export const utsNamespace = created('HostConfig.UTSMode', oneOf('host'), 'uts');

@@ -1,9 +1,0 @@
-import { text } from '../../wire/shape.ts';
-import type { Option } from './option.ts';
-
-export const workingDir: Option<string> = {
-  key: 'TaskTemplate.ContainerSpec.Dir',
-  check: text(4096),
-  toDocker: (WorkingDir) => ({ WorkingDir }),
-  reach: 'stack',
-};

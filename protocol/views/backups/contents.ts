@@ -1,0 +1,124 @@
+/** Tells which volumes a backup holds, on which hosts they are, and in which containers its commands run (rule G2). */
+
+import { desiredSlots, publishedClaim } from '../../auction/placement/slots.ts';
+import { standbyOf } from '../../auction/standby/info.ts';
+import { lateMs } from '../../auction/standby/sets.ts';
+import type { BackupInfo } from '../../base/contract/backups.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { VolumeInfo } from '../../base/contract/volume-info.ts';
+import { kindOfAddress } from '../../base/formats/backups.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
+import { namesOfVolumes } from '../../model/volumes/known.ts';
+import { freeSourcesOf, isOfSource, madeOf, sourcesOf, systemPathsOf } from '../../model/volumes/of-slot.ts';
+import { volumeInfo } from '../queries/volumes.ts';
+import { type BackupPlan, servicesOfPlan } from './plans.ts';
+
+/** Nobody expects these paths in a backup. */
+const WITHOUT_DATA = /^\/(proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(\/|$)|\.sock$/;
+
+/** Returns the volumes and bind mounts of a service that may have data. */
+export const mountedBy = (spec: ServiceSpec): string[] => [
+  ...sourcesOf(spec),
+  ...freeSourcesOf(spec),
+  ...systemPathsOf(spec).filter((path) => !WITHOUT_DATA.test(path)),
+];
+
+/** Returns why no backup can hold this mount of a service, or null. */
+export function whyLeftOut({ spec }: Pick<Service, 'spec'>, source: string): string | null {
+  if (systemPathsOf(spec).includes(source))
+    return 'each host has its own files at this system path: keep data in a volume, or under /srv';
+  if (sharedFoldersOf(spec).includes(source)) return 'all hosts share it: back it up on its file server';
+  if (madeOf(spec).some(([name, made]) => name === source && made))
+    return 'it has a driver or options, so its files are elsewhere';
+  return isGlobal(spec) ? `the global service ${spec.Name} has other data on each host` : null;
+}
+
+interface Contents extends Pick<BackupInfo, 'leftOut'> {
+  volumes: VolumeInfo[];
+}
+
+export function contentsOf(state: State, plan: BackupPlan): Contents {
+  const { volume: only, exclude = [] } = plan.settings;
+  const services = servicesOfPlan(state, plan);
+  const names = namesOfVolumes(state);
+  const volumes = new Map<string, VolumeInfo>();
+  const leftOut = new Map<string, string>();
+  for (const service of services)
+    for (const source of mountedBy(service.spec)) {
+      if (only !== undefined && source !== only) continue;
+      const why = exclude.includes(source) ? 'it is excluded' : whyLeftOut(service, source);
+      const found = names
+        .filter((name) => isOfSource(source, name))
+        .map((name) => volumeInfo(state, name))
+        .filter(({ copies, lostOn }) => lostOn !== undefined || copies.some(({ isUsed }) => isUsed));
+      if (why !== null || found.length === 0) leftOut.set(source, why ?? 'it has no data yet');
+      else for (const one of found) volumes.set(one.name, one);
+    }
+  for (const name of only === undefined ? names : []) {
+    const { unnamed, usedBy } = volumeInfo(state, name);
+    if (unnamed && services.some((one) => usedBy.includes(one.name)))
+      leftOut.set(`${unnamed.path} of ${unnamed.task}`, 'the volume has no name: give it one');
+  }
+  return {
+    volumes: [...volumes.values()]
+      .filter(({ name }) => !leftOut.has(name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    leftOut: [...leftOut].map(([name, why]) => ({ name, why })),
+  };
+}
+
+/** Volumes of one host that a backup holds as of one moment. */
+export interface Part {
+  host: HostId;
+  volumes: string[];
+  commands: { container: string; before?: string | undefined; after?: string | undefined }[];
+  /** the host whose standbys restic reads, and the timeout for their next sync */
+  standby?: { host: HostId; waitMs: number };
+}
+
+/** A backup waits for the next sync of a standby only if syncs are this frequent. */
+const MAX_EVERY_MS = 120_000;
+
+/** A standby does not suit commands, which must enclose its pause, nor a folder, which its host may lack. `set` names its volumes. */
+function standbyFor(state: State, { settings, members }: BackupPlan, volume: string) {
+  const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
+  const standby = hasCommands || kindOfAddress(settings.to) === 'folder' ? null : standbyOf(state, volume);
+  const host = standby?.copies.find(({ stage }) => stage === 'current')?.hostId;
+  if (!standby?.settings || host === undefined || standby.settings.everyMs > MAX_EVERY_MS) return null;
+  return { set: standby.volumes.join(), host, waitMs: lateMs(standby.settings.everyMs) };
+}
+
+/** Returns one line if no complete backup can be made now. */
+export function partsOf(state: State, plan: BackupPlan): Part[] | string {
+  const { volumes, leftOut } = contentsOf(state, plan);
+  if (plan.kind === 'volume' && volumes.length === 0)
+    return `${plan.name} cannot be read, since ${leftOut[0]?.why ?? 'no service mounts it'}`;
+  const parts = new Map<string, Part>();
+  for (const { name, copies, lostOn } of volumes) {
+    const copy = copies.find(({ isUsed }) => isUsed);
+    if (!copy || lostOn !== undefined) return `${name} is lost, and waits for a restore`;
+    if (copy.state !== 'alive' && copy.state !== 'suspect')
+      return `${name} is on ${copy.host}, whose state is ${copy.state}`;
+    const standby = standbyFor(state, plan, name);
+    const key = standby ? `${copy.hostId} ${standby.set}` : copy.hostId;
+    const part = parts.get(key) ?? { host: copy.hostId, volumes: [], commands: [] };
+    if (standby) part.standby = { host: standby.host, waitMs: standby.waitMs };
+    part.volumes.push(name);
+    parts.set(key, part);
+  }
+  for (const { service, settings } of plan.members) {
+    const { before, after } = settings;
+    if (before === undefined && after === undefined) continue;
+    for (const slot of desiredSlots(state, service)) {
+      const claim = publishedClaim(state, slot);
+      const part = claim && parts.get(claim.row.origin);
+      if (!part || !claim.body.container)
+        return `a task of ${service.name} does not run, so the commands of the backup cannot run in it`;
+      part.commands.push({ container: claim.body.container, before, after });
+    }
+  }
+  return [...parts.values()];
+}

@@ -1,0 +1,108 @@
+/** Reads the stored results of a backup plan, and decides when its next backup is due or late (rules G1, G4). */
+
+import type { State } from '../../base/state.ts';
+import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { flag, integer, list, nullable, object, optional, text } from '../../base/wire/shape.ts';
+import { hostState } from '../../membership/verdict/view.ts';
+import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
+import type { Calendar, Schedule } from '../../model/services/schedule.ts';
+import { ERROR_LENGTH, readDuty } from '../../rows/records/duty.ts';
+import type { BackupPlan } from './plans.ts';
+
+export const MAX_LISTED = 100;
+export const MAX_DELETED = 20;
+const time = integer(0, LAST_DATE_MS);
+const id = text(64);
+const listed = object({ id, at: time, dataAt: optional(time) });
+
+const shape = object({
+  /** when the mesh first saw this plan */
+  since: time,
+  /** the number of failed tries before the latest one; null once a try has succeeded */
+  begun: nullable(integer()),
+  /** the last request of an operator that a try has taken up, and whether it may create the repository again */
+  asked: nullable(id),
+  mayInit: flag,
+  last: nullable(
+    object({
+      id,
+      at: time,
+      tookMs: integer(),
+      pauseMs: integer(),
+      bytes: integer(),
+      addedBytes: integer(),
+      warning: nullable(text(ERROR_LENGTH)),
+      deleted: optional(list(listed, MAX_DELETED)),
+    }),
+  ),
+  /** successes in a row that had a warning */
+  warnings: integer(),
+  count: integer(),
+  backups: list(listed, MAX_LISTED),
+});
+export type BackupMemory = ReturnType<typeof shape>;
+
+export const BACKUPS = { type: 'backup', shape };
+
+const scheduleOf = ({ settings }: BackupPlan): Schedule => ({
+  expression: settings.schedule,
+  zone: settings.timezone ?? 'UTC',
+  timeoutMs: 0,
+});
+
+export const ticksOf = (state: State, plan: BackupPlan): ReturnType<typeof ticksAround> =>
+  ticksAround(state.calendar, scheduleOf(plan), jobTime(state));
+
+/** Returns the time at which the plan existed at the latest. */
+export const firstSeen = ({ members }: BackupPlan): Millis =>
+  Math.min(...members.map(({ service }) => service.updatedAt));
+
+/** Ticks up to this time need no backup. A stack that was removed and deployed again makes up for none. */
+export const coveredUntil = (plan: BackupPlan, memory: BackupMemory | null): Millis =>
+  Math.max(
+    memory?.since ?? firstSeen(plan),
+    memory?.last?.at ?? 0,
+    Math.min(...plan.members.map(({ service }) => service.createdAt)),
+  );
+
+const MAX_GRACE_MS = 3_600_000;
+/** The last deadline of each plan, since the calendar may take a millisecond and troubles are listed each second. */
+const deadlines = new WeakMap<Calendar, Map<string, { key: string; at: Millis }>>();
+
+/** A backup is late an hour after its tick, or three intervals if that is less, plus twice the time that the last one took. */
+function lateAt({ calendar }: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
+  const { expression, zone } = scheduleOf(plan);
+  const covered = coveredUntil(plan, memory);
+  const known = deadlines.get(calendar) ?? new Map<string, { key: string; at: Millis }>();
+  deadlines.set(calendar, known);
+  const key = `${zone} ${expression} ${covered}`;
+  let held = known.get(plan.name);
+  if (held?.key !== key) {
+    const tick = calendar.next(expression, zone, covered) ?? LAST_DATE_MS;
+    const intervalMs = (calendar.next(expression, zone, tick) ?? LAST_DATE_MS) - tick;
+    held = { key, at: tick + Math.min(MAX_GRACE_MS, 3 * intervalMs) };
+    known.set(plan.name, held);
+  }
+  return held.at + 2 * (memory?.last?.tookMs ?? 0);
+}
+
+export interface BackupStanding {
+  memory: BackupMemory | null;
+  /** the failure of the last try, and the number of failures in a row */
+  error: string | null;
+  tries: number;
+  isRunning: boolean;
+  isLate: boolean;
+}
+
+export function backupStanding(state: State, plan: BackupPlan): BackupStanding {
+  const duty = readDuty(state.table, BACKUPS, plan);
+  const memory = duty?.memory ?? null;
+  return {
+    memory,
+    error: duty?.error ?? null,
+    tries: duty?.tries ?? 0,
+    isRunning: duty !== null && memory?.begun === duty.tries && hostState(state, duty.host) === 'alive',
+    isLate: jobTime(state) > lateAt(state, plan, memory),
+  };
+}

@@ -1,0 +1,180 @@
+/** Plans a clone: its services, the source of each volume, and all refusals that the records allow. */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { CloneChoice } from '../../base/contract/clones.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { cleanPath, isFolder, isSystemPath } from '../../base/formats/folder.ts';
+import type { State } from '../../base/state.ts';
+import { hint } from '../../base/text/nearest.ts';
+import { isDrillStack } from '../../base/words/clones.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
+import { findStack, isFailure } from '../../model/services/find.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import { mountsOf } from '../../model/services/options/mesh-socket.ts';
+import { isGlobal, replicasOf, type Service, shortName } from '../../model/services/read.ts';
+import { isOfSource } from '../../model/volumes/of-slot.ts';
+import { networksOf } from '../../network/overlay/circles.ts';
+import { guestsOf } from '../../network/overlay/guests.ts';
+import { listVolumes } from '../queries/volumes.ts';
+import { hostAccessOf } from './isolation.ts';
+import { type Copy, copiesFor, whyUnfit } from './sources.ts';
+import { type Cloning, cloneSpec, nameInClone } from './spec.ts';
+import { type Store, storesOf } from './stores.ts';
+
+export interface ClonePlan {
+  specs: ServiceSpec[];
+  copies: Copy[];
+  /** all volumes of the clone, also those that start empty */
+  volumes: string[];
+  notes: string[];
+}
+
+const MAX_NAME = 63;
+
+const refuse = (why: string): Failure => failure('BAD_REQUEST', why);
+
+/** Users may write a name of the stack with or without its prefix. */
+export const isNamed = (stack: string, given: string, whole: string): boolean =>
+  given === whole || `${stack}_${given}` === whole;
+
+function unknownOf(stack: string, given: readonly string[], known: readonly string[]): string | undefined {
+  const name = given.find((one) => !known.some((whole) => isNamed(stack, one, whole)));
+  return name === undefined ? undefined : `${name}${hint(name, new Set(known))}`;
+}
+
+function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'>): string | undefined {
+  const advice = `leave it out with --without ${shortName(service)}`;
+  const access = hostAccessOf(service.spec);
+  if (access) return `${service.name} ${access}, so no clone of it can be isolated: ${advice}`;
+  const joined = joinsOf(service.spec).find((one) => !services.some(({ name }) => name === one.service));
+  if (joined) return `${service.name} shares a part of ${joined.service}, which is not cloned: ${advice}`;
+  const name = nameInClone(as, service);
+  return name.length > MAX_NAME
+    ? `the name ${name} would have over ${MAX_NAME} characters: ${advice}`
+    : undefined;
+}
+
+/** Refuses a clone whose stack, services or networks exist. */
+export function refuseTaken(state: State, as: string, specs: readonly ServiceSpec[]): Failure | null {
+  const taken = (what: string, or = ''): Failure =>
+    failure('NAME_TAKEN', `${what}: give the clone another name${or}`);
+  const all = [...state.services.values()];
+  // DNS ignores case, so `db.Shop` would answer for `db.shop`.
+  const held = all.find(({ stack }) => stack?.toLowerCase() === as.toLowerCase());
+  if (held) {
+    const or = cloneOf(held.spec) === undefined ? '' : `, or run \`shoal rm --stack ${held.stack}\``;
+    return taken(`the stack ${held.stack} exists`, or);
+  }
+  const networks = specs.flatMap((spec) => networksOf({ spec, stack: as }));
+  for (const service of all) {
+    if (specs.some(({ Name }) => Name === service.ownName))
+      return taken(`a service ${service.ownName} exists`);
+    const network = networksOf(service).find((name) => networks.includes(name));
+    if (network) return taken(`${service.name} is on a network ${network} already`);
+  }
+  const joined = [...guestsOf(state).values()]
+    .flatMap((guest) => guest.networks)
+    .find((name) => networks.includes(name));
+  return joined === undefined ? null : taken(`a container is on a network ${joined} already`);
+}
+
+/** A service without tasks counts as healthy, although nothing has read its data. */
+function refuseIdle(stores: readonly Store[], copies: readonly Copy[]): Failure | null {
+  const idle = stores.find(
+    ({ users, volumes }) =>
+      users.every(({ spec }) => !isGlobal(spec) && replicasOf(spec) === 0) &&
+      volumes.some(({ as }) => copies.some((copy) => copy.as === as)),
+  );
+  if (!idle) return null;
+  const name = shortName(idle.users[0]!);
+  return refuse(
+    `no task would start with ${idle.source}, since ${name} has 0 replicas: scale it up, or leave it out with --without ${name}`,
+  );
+}
+
+/** Older data under a name of the clone would be taken for a copy. */
+function refuseVolumes(state: State, stores: readonly Store[]): Failure | null {
+  const names = listVolumes(state)
+    .filter(
+      ({ name, copies, services }) =>
+        copies.length + services.length > 0 && stores.some(({ as }) => isOfSource(as, name)),
+    )
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  return failure(
+    'NAME_TAKEN',
+    `the clone needs new volumes, and there is ${names.join(', ')} already: give it another name, or run \`shoal volume rm ${names.join(' ')}\``,
+  );
+}
+
+function mountNotes({ services, stores }: Cloning): string[] {
+  const folders = stores.map(({ source }) => source).filter(isFolder);
+  const binds = services.flatMap(({ spec }) => mountsOf(spec)).filter((mount) => mount.Type === 'bind');
+  return binds.flatMap(({ Source, ReadOnly }) => {
+    const path = cleanPath(Source);
+    if (!ReadOnly && isSystemPath(path)) return `${path} of the host is mounted read-only`;
+    const outer = folders.find((folder) => path.startsWith(`${folder}/`));
+    if (outer === undefined) return [];
+    return folders.includes(path)
+      ? `${path} and ${outer} become separate volumes`
+      : `${path} is mounted read-only from the original, and not from the copy of ${outer}`;
+  });
+}
+
+/** `choice.from` is absent for a drill without a preference. */
+export function planClone(state: State, stack: string, as: string, choice: CloneChoice): ClonePlan | Failure {
+  const { without = [], empty = [], from } = choice;
+  const found = findStack(state, stack);
+  if (isFailure(found)) return found;
+  const all = found.filter((one) => !isOneOff(one));
+  const stranger = unknownOf(
+    stack,
+    without,
+    all.map(({ name }) => name),
+  );
+  if (stranger) return refuse(`${stack} has no service to leave out named ${stranger}`);
+  const wanted = all.filter(({ name }) => !without.some((one) => isNamed(stack, one, name)));
+  const services = wanted.filter(({ schedule }) => !schedule);
+  if (services.length === 0) return refuse(`no service of ${stack} is left to clone`);
+  const [fault] = services.flatMap((one) => serviceFault(one, { stack, as, services }) ?? []);
+  if (fault) return refuse(fault);
+  if (liveHosts(state).every((host) => whyUnfit(state, host) !== null))
+    return refuse(
+      'a clone needs a host with the overlay network that takes tasks: `shoal doctor` tells why there is none',
+    );
+  const stores = storesOf(state, stack, as, services);
+  const unknown = unknownOf(
+    stack,
+    empty,
+    storesOf(state, stack, as, all).map(({ source }) => source),
+  );
+  if (unknown) return refuse(`${stack} has no data to leave out named ${unknown}`);
+  const data = copiesFor(
+    state,
+    stores,
+    from,
+    ({ source, isBlank = false }) =>
+      (isBlank && from !== 'live') || empty.some((one) => isNamed(stack, one, source)),
+  );
+  if (typeof data === 'string') return refuse(data);
+  if (from !== 'live' && !data.copies.some((copy) => (from ?? copy.from) === copy.from))
+    return refuse(`no volume of ${stack} has a ${from ?? 'backup or standby'} to start from`);
+  const cloning = { stack, as, services, stores };
+  const specs = services.map((service) => cloneSpec(cloning, service));
+  const jobs = wanted.flatMap(({ name, schedule }) =>
+    schedule ? `${name} is left out, since it has a schedule` : [],
+  );
+  return (
+    (isDrillStack(as) ? refuseIdle(stores, data.copies) : null) ??
+    refuseTaken(state, as, specs) ??
+    refuseVolumes(state, stores) ?? {
+      specs,
+      copies: data.copies,
+      volumes: stores.flatMap(({ volumes }) => volumes.map((one) => one.as)),
+      notes: [...new Set([...jobs, ...data.notes, ...mountNotes(cloning)])],
+    }
+  );
+}

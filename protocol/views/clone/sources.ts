@@ -1,0 +1,119 @@
+/** Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless somebody has said so (rule Q4). */
+
+import { bareCandidate } from '../../auction/placement/candidates.ts';
+import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
+import { standbyOf } from '../../auction/standby/info.ts';
+import type { DataSource } from '../../base/contract/clones.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { CLONES } from '../../model/services/options/clone.ts';
+import { homeOf, isCreated } from '../../model/volumes/home.ts';
+import { lostOn } from '../../model/volumes/lost.ts';
+import { bestStandby } from '../../model/volumes/standbys.ts';
+import { contentsOf } from '../backups/contents.ts';
+import { backupPlans } from '../backups/plans.ts';
+import type { Store } from './stores.ts';
+
+export interface Copy {
+  volume: string;
+  as: string;
+  isShared: boolean;
+  from: DataSource;
+  host: HostId;
+}
+
+/** Returns why a host can run no task of a clone, as the rest of a sentence about it. */
+export function whyUnfit(state: State, host: HostId): string | null {
+  if (!liveHosts(state).includes(host)) return `is ${hostState(state, host)}`;
+  const { meets, drained, paused } = bareCandidate(state, host);
+  if (!meets.includes(CLONES)) return 'cannot isolate a clone, since it has no overlay network';
+  return drained || paused ? 'takes no new tasks' : null;
+}
+
+/** Volumes that were on one host stay together, also if that host is gone. */
+function hostForBackup(state: State, stores: readonly Store[], home: HostId | null): HostId | undefined {
+  if (home !== null && whyUnfit(state, home) === null) return home;
+  const constraints = stores
+    .filter(({ volumes }) => volumes.some(({ name }) => homeOf(state, name) === home))
+    .flatMap(({ users }) => users.flatMap((one) => one.constraints));
+  return liveHosts(state).find(
+    (host) =>
+      whyUnfit(state, host) === null && unmetConstraint(bareCandidate(state, host), constraints) === null,
+  );
+}
+
+type Place = Pick<Copy, 'from' | 'host'>;
+
+const NO_SOURCE = 'it has no backup and no standby';
+
+function placeOn(state: State, from: DataSource, host: HostId): Place | string {
+  const why = whyUnfit(state, host);
+  return why === null ? { from, host } : `its ${from} copy is on ${hostName(state, host)}, which ${why}`;
+}
+
+function livePlace(state: State, volume: string): Place | string {
+  const home = homeOf(state, volume);
+  return home === null || lostOn(state, volume) !== null ? 'it is lost' : placeOn(state, 'live', home);
+}
+
+/** Returns a function that finds the backup or standby of a volume, or says why there is none. */
+function savedPlaces(state: State, stores: readonly Store[], preferred: DataSource | undefined) {
+  const saved = new Set(
+    backupPlans(state).flatMap((plan) => contentsOf(state, plan).volumes.map(({ name }) => name)),
+  );
+  const used = new Set(stores.flatMap(({ volumes }) => volumes.map(({ name }) => name)));
+  return (volume: string): Place | string => {
+    // The volumes of tasks that live together must come from one source, or they would be on different hosts.
+    const standby = standbyOf(state, volume);
+    const group = standby?.volumes.includes(volume)
+      ? standby.volumes.filter((name) => used.has(name))
+      : [volume];
+    const keeper = standby && bestStandby(state, group.toSorted()[0] ?? volume);
+    if (keeper && (preferred === 'standby' || !group.every((name) => saved.has(name))))
+      return placeOn(state, 'standby', keeper.host);
+    if (standby && (preferred === 'standby' || !saved.has(volume)))
+      return 'no live host has a whole standby of it';
+    if (!saved.has(volume)) return NO_SOURCE;
+    const host = hostForBackup(state, stores, homeOf(state, volume));
+    return host === undefined ? 'no host suits its services' : { from: 'backup', host };
+  };
+}
+
+/** The backup of another stack may exclude the same volume, which says nothing about this one. */
+const isExcluded = (state: State, { source, users }: Store): boolean =>
+  backupPlans(state).some(
+    ({ stack, settings }) => settings.exclude?.includes(source) && users.some((one) => one.stack === stack),
+  );
+
+/** Returns one line if a volume cannot get its data. `from` is absent for a drill without a preference. */
+export function copiesFor(
+  state: State,
+  stores: readonly Store[],
+  from: DataSource | undefined,
+  isEmpty: (store: Store) => boolean,
+): { copies: Copy[]; notes: string[] } | string {
+  const placeOf =
+    from === 'live' ? (name: string) => livePlace(state, name) : savedPlaces(state, stores, from);
+  const copies: Copy[] = [];
+  const notes = stores.filter(isEmpty).map(({ source }) => `${source} starts empty`);
+  for (const store of stores.filter((one) => !isEmpty(one))) {
+    const { source, isShared, volumes, obstacle } = store;
+    for (const { name: volume, as } of volumes) {
+      if (!obstacle && !isCreated(state, volume) && lostOn(state, volume) === null) {
+        notes.push(`${volume} starts empty, since it has no data yet`);
+        continue;
+      }
+      const place = obstacle ?? placeOf(volume);
+      // An excluded volume may have a standby or a backup of its own, whose lack the drill must show.
+      const isUnsaved = from !== 'live' && (place === obstacle || place === NO_SOURCE);
+      if (typeof place !== 'string') copies.push({ volume, as, isShared, ...place });
+      else if (isUnsaved && isExcluded(state, store))
+        notes.push(`${source} starts empty, since backups exclude it`);
+      else
+        return `${source} cannot be copied: ${place}. To start without its data, add --empty ${shellWord(source)}`;
+    }
+  }
+  return { copies, notes: [...new Set(notes)] };
+}

@@ -1,0 +1,133 @@
+/** Derives the specification of a cloned service. Only the labels that are listed here are inherited, so later ones stay behind too (rule Q1). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { dependsOnText } from '../../base/formats/depends-on.ts';
+import { cleanPath } from '../../base/formats/folder.ts';
+import {
+  BUILT_ID_LABEL,
+  CLONE_LABEL,
+  CREATE_LABEL,
+  DEPENDS_ON_LABEL,
+  INTERNAL_OPTION,
+  IPC_LABEL,
+  JOINS_LABEL,
+  NETWORK_LABEL,
+  PULL_POLICY_LABEL,
+  SAME_HOST_LABEL,
+  SHM_SIZE_LABEL,
+} from '../../base/formats/labels.ts';
+import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
+import { attachmentsOf } from '../../model/services/attachments.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import { mountsOf } from '../../model/services/options/mesh-socket.ts';
+import type { Mount } from '../../model/services/options/mounts.ts';
+import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
+import { type Service, shortName } from '../../model/services/read.ts';
+import { checkLabel } from '../../network/domains/check-port.ts';
+import { networksOf } from '../../network/overlay/circles.ts';
+import type { Store } from './stores.ts';
+
+export interface Cloning {
+  stack: string;
+  as: string;
+  /** the services that are cloned */
+  services: readonly Service[];
+  stores: readonly Store[];
+}
+
+const OF_SERVICES = [IMAGE_LABEL, PULL_POLICY_LABEL];
+const OF_CONTAINERS = [NETWORK_LABEL, IPC_LABEL, SHM_SIZE_LABEL, CREATE_LABEL, BUILT_ID_LABEL];
+
+const picked = (labels: Record<string, string> = {}, keys: readonly string[]): Record<string, string> =>
+  Object.fromEntries(Object.entries(labels).filter(([key]) => keys.includes(key)));
+
+export const nameInClone = (as: string, service: Service): string => `${as}_${shortName(service)}`;
+
+function renamed({ as, services }: Cloning, name: string): string | undefined {
+  const service = services.find((one) => one.name === name);
+  return service && nameInClone(as, service);
+}
+
+/** A network of another stack keeps its whole name behind the prefix, so that it stays apart from the stack's own. */
+const networkIn = ({ stack, as }: Cloning, name: string): string =>
+  name.startsWith(`${stack}_`) ? `${as}${name.slice(stack.length)}` : `${as}_external_${name}`;
+
+/** The original's names become aliases, since programs may have them in their settings. */
+function networksIn(cloning: Cloning, service: Service): unknown[] {
+  const aliases = new Map(attachmentsOf(service.spec).map((one) => [one.network, one.aliases]));
+  const former = [service.name, `${shortName(service)}.${cloning.stack}`];
+  return networksOf(service).map((name) => ({
+    Target: networkIn(cloning, name),
+    Aliases: [...new Set([...(aliases.get(name) ?? []), ...former])],
+    DriverOpts: { [INTERNAL_OPTION]: 'true' },
+  }));
+}
+
+function mountIn({ stores }: Cloning, mount: Mount): Mount {
+  if (mount.Type === 'tmpfs') return mount;
+  const { Type, Source, Target, ReadOnly } = mount;
+  const source = Type === 'bind' ? cleanPath(Source) : Source;
+  const store = stores.find((one) => one.source === source);
+  if (!store)
+    return Type === 'bind' ? { Type, Source, Target, ReadOnly: true } : { Type, Source: '', Target };
+  // Docker fills an empty volume from the image, which it never does to a bind mount.
+  const { NoCopy, Subpath } =
+    mount.Type === 'volume' ? (mount.VolumeOptions ?? {}) : { NoCopy: true, Subpath: '' };
+  const VolumeOptions = {
+    ...(NoCopy && { NoCopy }),
+    ...(Subpath && { Subpath }),
+    ...(store.isShared && { Labels: { [SAME_HOST_LABEL]: 'true' } }),
+  };
+  return { Type: 'volume', Source: store.as, Target, ...(ReadOnly && { ReadOnly }), VolumeOptions };
+}
+
+function mountsIn(cloning: Cloning, service: Service): Mount[] {
+  const named = cloning.stores.flatMap(({ path, as, users }): Mount[] =>
+    path !== undefined && users.includes(service) ? [{ Type: 'volume', Source: as, Target: path }] : [],
+  );
+  const others = mountsOf(service.spec).filter(
+    ({ Target }) => !named.some((one) => one.Target === cleanPath(Target)),
+  );
+  return [...others.map((mount) => mountIn(cloning, mount)), ...named];
+}
+
+export function cloneSpec(cloning: Cloning, service: Service): ServiceSpec {
+  const { Labels, Mode, UpdateConfig, RollbackConfig, EndpointSpec, TaskTemplate } = service.spec;
+  // A log driver may send to a server, from the host's own address.
+  const { Networks: _networks, LogDriver: _driver, ForceUpdate: _forced, ...task } = TaskTemplate;
+  const { Mounts: _mounts, ...container } = task.ContainerSpec;
+  const dependsOn = service.dependsOn.flatMap((one) => {
+    const name = renamed(cloning, one.service);
+    return name === undefined ? [] : { ...one, service: name };
+  });
+  const joins = joinsOf(service.spec).map(
+    (one) => `${one.part}=${renamed(cloning, one.service)}${one.isReadOnly ? ':ro' : ''}`,
+  );
+  const Mounts = mountsIn(cloning, service);
+  return {
+    Name: nameInClone(cloning.as, service),
+    Labels: {
+      ...picked(Labels, OF_SERVICES),
+      [STACK_LABEL]: cloning.as,
+      ...(dependsOn.length > 0 && { [DEPENDS_ON_LABEL]: dependsOnText(dependsOn) }),
+    },
+    ...(Mode && { Mode }),
+    ...(UpdateConfig && { UpdateConfig }),
+    ...(RollbackConfig && { RollbackConfig }),
+    ...(EndpointSpec?.Mode && { EndpointSpec: { Mode: EndpointSpec.Mode } }),
+    ...(isOnMeshNetwork(service.spec) && { Networks: networksIn(cloning, service) }),
+    TaskTemplate: {
+      ...task,
+      ContainerSpec: {
+        ...container,
+        Labels: {
+          ...picked(container.Labels, OF_CONTAINERS),
+          ...checkLabel(service.spec),
+          ...(joins.length > 0 && { [JOINS_LABEL]: joins.join(' ') }),
+          [CLONE_LABEL]: cloning.stack,
+        },
+        ...(Mounts.length > 0 && { Mounts }),
+      },
+    },
+  };
+}

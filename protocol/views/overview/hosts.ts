@@ -1,0 +1,21 @@
+/** Decides when a host counts as changed. Its measured values differ at every look, and would flood the stream. */
+import type { HostInfo } from '../../base/contract/hosts.ts';
+import { sameValue } from '../../base/wire/same.ts';
+
+/** Smallest change of processor or memory use that is worth a line. */
+const LOAD_STEP_MILLE = 20;
+
+const MEASURED = { heardMsAgo: null, load: null, clockOffsetMs: null, rttMs: null };
+
+export const hasSameFacts = (a: HostInfo, b: HostInfo): boolean =>
+  sameValue({ ...a, ...MEASURED }, { ...b, ...MEASURED });
+
+export function hasSimilarLoad({ load: a }: HostInfo, { load: b }: HostInfo): boolean {
+  if (!a || !b) return a === b;
+  return (
+    Math.abs(a.cpuMille - b.cpuMille) < LOAD_STEP_MILLE &&
+    Math.abs(a.memoryMille - b.memoryMille) < LOAD_STEP_MILLE &&
+    a.containers === b.containers &&
+    sameValue(a.disk, b.disk)
+  );
+}

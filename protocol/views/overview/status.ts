@@ -1,0 +1,58 @@
+/** Answers "is all well?" for the mesh or for one stack. */
+import type { StatusInfo } from '../../base/contract/status.ts';
+import type { Trouble } from '../../base/contract/troubles.ts';
+import type { State } from '../../base/state.ts';
+import { hostState, presentHosts } from '../../membership/verdict/view.ts';
+import { usersOf } from '../../model/volumes/of-slot.ts';
+import { routesOf } from '../../network/domains/routes.ts';
+import { backupPlans } from '../backups/plans.ts';
+import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { listRisks } from '../risks/index.ts';
+import { listTroubles } from '../troubles/index.ts';
+
+export function statusOf(state: State, stack?: string): StatusInfo {
+  const reports = [...state.services.values()]
+    .filter((service) => stack === undefined || service.stack === stack)
+    .map((service) => serviceReport(state, service));
+  const troubles = listTroubles(state, reports)
+    .filter((trouble) => stack === undefined || concerns(state, trouble, stack, reports))
+    .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+  const hosts = presentHosts(state);
+  const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
+  const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
+  return {
+    isWell: troubles.length === 0,
+    troubles,
+    risks: listRisks(state, stack),
+    hosts: { alive: hosts.filter((host) => hostState(state, host) === 'alive').length, all: hosts.length },
+    tasks: { running: sum('running'), desired: sum('desired') },
+    services: reports.length,
+    ...(stopped.length > 0 && { stopped }),
+  };
+}
+
+function concerns(
+  state: State,
+  { kind, subject: { type, name } }: Trouble,
+  stack: string,
+  reports: ServiceReport[],
+): boolean {
+  const domains = reports.flatMap(({ service }) => routesOf(service.spec).map((route) => route.name));
+  const isOnHost = ({ info, tasks }: ServiceReport): boolean =>
+    tasks.some(({ host }) => host === name) ||
+    info.shutPorts?.some((line) => line.startsWith(`on ${name},`)) === true;
+  switch (type) {
+    case 'host':
+      return kind === 'proxy-fault' ? domains.length > 0 : reports.some(isOnHost);
+    case 'domain':
+      return domains.includes(name);
+    case 'backup':
+      return backupPlans(state).some((plan) => plan.name === name && plan.stack === stack);
+    case 'volume':
+      return usersOf(state, name).some((service) => service.stack === stack);
+    case 'drill':
+      return name === stack;
+    default:
+      return type === 'service';
+  }
+}

@@ -1,0 +1,74 @@
+/** Says for each set of services what becomes of the digest that its tag has now. */
+
+import { viewsOf } from '../../auction/placement/watch.ts';
+import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';
+import { timeWord } from '../../base/formats/auto-update.ts';
+import type { State } from '../../base/state.ts';
+import { isoText, LAST_DATE_MS } from '../../base/time.ts';
+import { checksOf, type LastCheck } from '../../model/autoupdate/checks.ts';
+import { followersOf } from '../../model/autoupdate/followers.ts';
+import { hasDigest, refusalOf } from '../../model/autoupdate/refused.ts';
+import { faultOf, type UpdateSet, updateSets } from '../../model/autoupdate/sets.ts';
+import type { Service } from '../../model/services/read.ts';
+import { updateInfo } from './update.ts';
+
+interface Standing extends Pick<AutoUpdateInfo, 'state' | 'message'> {
+  /** the members that are to get the digest now */
+  due?: Service[];
+}
+
+export function standingOf(state: State, set: UpdateSet, last: LastCheck | null): Standing {
+  const fault = faultOf(set);
+  if (fault) return { state: 'blocked', message: fault };
+  if (!last) return { state: 'unchecked', message: null };
+  const refusals = set.members.flatMap((one) => refusalOf(state, one, last.digest, last) ?? []);
+  const refusal = refusals.find(({ hasFailed }) => hasFailed) ?? refusals[0];
+  if (refusal) return { state: 'refused', message: refusal.why };
+  const behind = set.members.filter((one) => !hasDigest(one, last.digest));
+  const busy = updateAmong(state, [...set.members, ...followersOf(state, behind)]);
+  if (behind.length === 0) return { state: busy ? 'updating' : 'current', message: busy };
+  const unfit = last.unfit.find(({ id }) => behind.some((one) => one.id === id));
+  if (unfit) return { state: 'blocked', message: unfit.why };
+  const ripeAt = Math.min(LAST_DATE_MS, last.since + set.minAgeMs);
+  if (state.wall < ripeAt)
+    return {
+      state: 'waiting',
+      message: `for min_age of ${timeWord(set.minAgeMs)}, until ${minuteText(ripeAt)}`,
+    };
+  if (busy) return { state: 'waiting', message: `for the update of ${busy}` };
+  return { state: 'waiting', message: 'for one more check', due: behind };
+}
+
+const minuteText = (ms: number): string => `${isoText(ms).slice(0, -8).replace('T', ' ')} UTC`;
+
+/** Describes the first update that is under way, or has paused. */
+function updateAmong(state: State, services: readonly Service[]): string | null {
+  for (const service of services) {
+    const { update, progress } = updateInfo(state, service, viewsOf(state, service));
+    if (update !== null) return `${service.name}: ${progress ?? update}`;
+  }
+  return null;
+}
+
+export function autoUpdateInfo(state: State, set: UpdateSet): AutoUpdateInfo {
+  const checks = checksOf(state, set.tag);
+  const last = checks?.memory ?? null;
+  const { state: word, message } = standingOf(state, set, last);
+  return {
+    image: set.tag,
+    stack: set.stack,
+    services: set.members.map(({ name }) => name),
+    everyMs: set.everyMs,
+    minAgeMs: set.minAgeMs,
+    checkedAt: last && isoText(last.at),
+    checkedBy: last?.by ?? null,
+    digest: last?.digest ?? null,
+    seenAt: last && isoText(last.since),
+    error: checks?.error ?? null,
+    state: word,
+    message,
+  };
+}
+
+export const listAutoUpdates = (state: State): AutoUpdateInfo[] =>
+  updateSets(state).map((set) => autoUpdateInfo(state, set));

@@ -1,0 +1,90 @@
+/** Lists the desired state as objects that commands can create again: the main part of a backup. */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../../base/contract/api.ts';
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hostName, knownHosts, operatorLabels } from '../../membership/verdict/view.ts';
+import { refusedDigests } from '../../model/autoupdate/refused.ts';
+import { updateSets } from '../../model/autoupdate/sets.ts';
+import { list } from '../../model/objects/store.ts';
+import { network } from '../../model/objects/types/network.ts';
+import { serviceRows } from '../../model/services/rows.ts';
+import { filledHome } from '../../model/volumes/home.ts';
+import { hostnamesOf } from '../../model/volumes/hostnames.ts';
+import { isGivenUpSince, lostHome } from '../../model/volumes/lost.ts';
+import { heldSharing, unnamedUseOf } from '../../model/volumes/of-slot.ts';
+import { allUnnamed } from '../../model/volumes/unnamed.ts';
+import { succeededBy } from '../../model/volumes/writers.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import { entriesOf, latest } from '../../rows/records/table.ts';
+import { volumeId } from '../../rows/records/volume.ts';
+import { listVolumes } from './volumes.ts';
+
+/** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */
+export function backupServices(state: State): BackupService[] {
+  const inUse = allUnnamed(state).filter(({ volume, isFormer }) => !isFormer && unnamedUseOf(state, volume));
+  const sets = updateSets(state);
+  return [...state.services.values()]
+    .filter((service) => !isOneOff(service))
+    .map((service) => {
+      const { id, name, spec } = service;
+      const set = sets.find(({ members }) => members.includes(service));
+      const refused = set ? refusedDigests(state, set, service) : [];
+      const succeeds = succeededBy(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
+      const unnamed = [...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : [])))];
+      return {
+        name,
+        spec,
+        ...(succeeds.length > 0 && { succeeds }),
+        ...(unnamed.length > 0 && { unnamed }),
+        ...(refused.length > 0 && { refused }),
+        stamp: stampOf(serviceRows(state.table, id)),
+      };
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Lists the hosts that operators have changed. */
+export const backupHosts = (state: State): BackupHost[] =>
+  knownHosts(state)
+    .filter((host) => entriesOf(state.table, 'node', host).length > 0)
+    .map((host) => ({
+      id: host,
+      name: hostName(state, host),
+      availability: availabilityOf(state, host),
+      ...(latest(state.table, 'node', host, 'availability')?.body.value === 'pause' && { isPaused: true }),
+      labels: operatorLabels(state, host),
+      stamp: stampOf(entriesOf(state.table, 'node', host)),
+    }));
+
+/** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
+export const backupVolumes = (state: State): BackupVolume[] =>
+  // No task would follow a volume without a name to a new host.
+  listVolumes(state)
+    .filter(({ unnamed }) => !unnamed)
+    .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
+      const hostnames = hostnamesOf(state, name);
+      const rest = {
+        ...(hostnames.length > 0 && { hostnames }),
+        isShared: heldSharing(state, name) ?? false,
+        stamp: stampOf(entriesOf(state.table, 'volume', volumeId(name))),
+      };
+      if (lostOn !== undefined)
+        return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
+      const hasData = host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed);
+      const beganEmpty = filledHome(state, name) === null && !isGivenUpSince(state, name, 0);
+      return hasData
+        ? [{ name, host: hostId, hostName: host, ...(beganEmpty && { beganEmpty }), ...rest }]
+        : [];
+    });
+
+export const backupNetworks = (state: State): NetworkInput[] =>
+  list(state, network).flatMap(({ value }) => value ?? []);
+
+const stampOf = (entries: readonly Entry[]): number => Math.max(0, ...entries.map(({ row }) => row.hlc));
+
+function availabilityOf({ table }: State, host: string): BackupHost['availability'] {
+  const value = latest(table, 'node', host, 'availability')?.body.value;
+  return value === 'active' || value === 'drain' ? value : null;
+}

@@ -1,0 +1,65 @@
+/** Tells the agent where to ask a container whether it is well, or listens (rules C31, C32). */
+
+import { ownClaim } from '../../auction/claims/write.ts';
+import { LISTEN_MS } from '../../auction/placement/release.ts';
+import type { SlotView } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import type { ServiceInfo } from '../../base/contract/api.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
+import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { routedPorts } from '../../network/domains/routes.ts';
+import { RUN } from '../../rows/records/claim.ts';
+
+export interface Checked {
+  /** null: not known yet */
+  address: string | null;
+  /** the ports of its domains, or else those that open on every host */
+  ports: number[];
+  /** the claim says so of this container, as after a restart of the agent */
+  wasHealthy: boolean;
+  wasNotListening: boolean;
+}
+
+/** Returns null if this host does not know the container's service. */
+export function checkedOf(state: State, container: ObservedContainer): Checked | null {
+  const spec = state.services.get(slotService(container.claim))?.spec;
+  const held = ownClaim(state, splitClaimId(container.claim))?.body;
+  const body = held?.container === container.name ? held : undefined;
+  if (!spec) return null;
+  return {
+    address: isOnHostNetwork(spec) ? '127.0.0.1' : (container.address ?? body?.address ?? null),
+    ports: awaitedPorts(spec),
+    wasHealthy: body?.run === RUN.healthy,
+    wasNotListening: body === undefined || body.isNotListening === true,
+  };
+}
+
+function awaitedPorts(spec: ServiceSpec): number[] {
+  const routed = routedPorts(spec);
+  const shared = sharedPortsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
+  return routed.length > 0 ? routed : shared.map(({ TargetPort }) => TargetPort);
+}
+
+/** Names the tasks for which no update would wait any longer. */
+export function notListeningOf(
+  state: State,
+  { spec }: Service,
+  views: readonly SlotView[],
+): Pick<ServiceInfo, 'notListening'> {
+  const tasks = views.flatMap(({ slot, holder }) =>
+    holder?.body.isNotListening &&
+    holder.body.run === RUN.healthy &&
+    state.wall - holder.body.since >= LISTEN_MS
+      ? taskName(state, slot)
+      : [],
+  );
+  const ports = awaitedPorts(spec);
+  if (tasks.length === 0 || ports.length === 0) return {};
+  const notListening = `nothing listens at port ${ports.join(' or ')} of ${fewOf(tasks, 3)}: check the port, and that the program listens at 0.0.0.0`;
+  return { notListening };
+}

@@ -1,0 +1,51 @@
+/** Lists what this host tries for `shoal doctor`: the ports and domains of services, at itself and at other hosts. */
+
+import type { State } from '../../base/state.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { hostBody, hostName, listedAddress, liveHosts } from '../../membership/verdict/view.ts';
+import { EVERY_HOST } from '../../model/services/needs.ts';
+import { certificateOf } from '../../network/domains/documents.ts';
+import { domainsOf } from '../../network/domains/routes.ts';
+import { backendOf } from '../../network/overlay/backends.ts';
+import { entriesHere } from '../../network/overlay/entries.ts';
+
+/** A host tries itself and the next hosts, so that the work does not grow with the square of their number. */
+const MAX_HOSTS = 5;
+
+export interface EntryTargets {
+  /** this host first */
+  hosts: { name: string; address: string; hasPorts: boolean; hasProxy: boolean }[];
+  /** TCP ports that are open on every host and have tasks */
+  ports: { port: number; target: number }[];
+  /** serial: of the certificate; null: the name has none */
+  names: { name: string; serial: string | null }[];
+  /** `endpoint`: `address:port` of one task that the proxy of this host sends requests to */
+  backends: { name: string; service: string; port: number; endpoint: string }[];
+}
+
+export function entryTargets(state: State): EntryTargets {
+  const live = [...new Set([state.self, ...liveHosts(state)])].sort();
+  const own = live.indexOf(state.self);
+  const domains = domainsOf(state);
+  const routes = hasProxy(state, state.self)
+    ? domains.flatMap((domain) => domain.routes).filter(({ redirect }) => redirect === null)
+    : [];
+  return {
+    hosts: [...live.slice(own), ...live.slice(0, own)].slice(0, MAX_HOSTS).map((host) => ({
+      name: hostName(state, host),
+      address: listedAddress(state, host)?.address ?? '',
+      hasPorts: hostBody(state, host)?.meets?.includes(EVERY_HOST) ?? false,
+      hasProxy: hasProxy(state, host),
+    })),
+    ports: (entriesHere(state) ?? []).filter(({ protocol, to }) => protocol === 'tcp' && to.length > 0),
+    names: domains.map(({ name, isPlain }) => ({
+      name,
+      serial: isPlain ? null : (certificateOf(state, name)?.serial ?? null),
+    })),
+    backends: routes.flatMap(({ name, service, port }) => {
+      const to = backendOf(state, service.id, port)?.to ?? [];
+      const endpoint = to[own % to.length];
+      return endpoint === undefined ? [] : { name, service: service.name, port, endpoint };
+    }),
+  };
+}

@@ -1,0 +1,43 @@
+/** Tells operators what removed hosts could read (rule S2). */
+
+import type { FileKind } from '../../base/contract/files.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { exposedObjects, exposedTargets, exposedTo } from '../../model/objects/exposed.ts';
+import { versions } from '../../model/objects/files/versions.ts';
+import { dnsZone } from '../../model/objects/types/dns-zone.ts';
+import { readDocument } from '../../network/domains/documents.ts';
+
+const removed = (hosts: string[]): string =>
+  `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
+
+/** Returns one line for each exposed secret, login, certificate and target of alerts, with the way to replace it. */
+export const exposureLines = (state: State): string[] => [
+  ...(['secret', 'login', 'certificate'] as const).flatMap((kind) => {
+    const names = new Set(versions(state.table).flatMap((one) => (one.kind === kind ? one.name : [])));
+    return [...names].sort().flatMap((name) => {
+      const hosts = exposedTo(state, kind, name);
+      return hosts.length === 0 ? [] : `${removed(hosts)} could read ${adviceFor(state, kind, name)}`;
+    });
+  }),
+  ...exposedTargets(state).map(
+    ({ name, hosts }) =>
+      `${removed(hosts)} could read the address of the target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
+  ),
+  ...exposedObjects(state, dnsZone).map(
+    ({ name, hosts }) =>
+      `${removed(hosts)} could read the key of the zone ${name}: revoke it, and give a new one with \`shoal domains zone add ${name}\``,
+  ),
+];
+
+function adviceFor(state: State, kind: FileKind, name: string): string {
+  const word = shellWord(name);
+  if (kind === 'secret') return `the secret ${name}: give it a new value with \`shoal secret set ${word}\``;
+  if (kind === 'login')
+    return `the login for ${name}: change its password or token, and run \`shoal login ${word}\``;
+  const remedy =
+    readDocument(state, 'certificate', name)?.authority === null
+      ? `store one with a new key by \`shoal domains cert ${word} CHAIN KEY\``
+      : 'shoal orders a new one while a service has the domain, see `shoal domains`';
+  return `the key of the certificate of ${name}: ${remedy}`;
+}

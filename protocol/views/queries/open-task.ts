@@ -1,0 +1,171 @@
+/** Describes a wanted slot that no host holds: which host bids for it, or why none can take it. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
+import { lastFailure } from '../../auction/placement/auction.ts';
+import { unmetEverywhere } from '../../auction/placement/constraints/expression.ts';
+import { missingEverywhere } from '../../auction/placement/constraints/requirements.ts';
+import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
+import { awaitedInSlot } from '../../auction/placement/order.ts';
+import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots, type SlotView } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import { hasQueue } from '../../auction/placement/turns.ts';
+import { awaitedDatabase } from '../../auction/placement/unnamed-home.ts';
+import type { TaskInfo } from '../../base/contract/api.ts';
+import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
+import { type Slot, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { isoText } from '../../base/time.ts';
+import { hostName, presentHosts } from '../../membership/verdict/view.ts';
+import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
+import { forgetAdvice, isOut, lostHomeAdvice, rejoinAdvice, volumesAt } from '../../model/volumes/advice.ts';
+import { homesElsewhere } from '../../model/volumes/home.ts';
+import { whyLost } from '../../model/volumes/lost.ts';
+import { volumesOf } from '../../model/volumes/of-slot.ts';
+import { takeoverAdvice, volumeToTakeOver } from '../../model/volumes/standbys.ts';
+import { RUN } from '../../rows/records/claim.ts';
+
+/** Tells how the auction of a slot would end now. */
+export type Forecast = (slot: Slot) => Nomination | undefined;
+
+export const forecastAlone =
+  (state: State, service: Service): Forecast =>
+  (slot) =>
+    nominate(state, service, [slot], () => 1)[0];
+
+/**
+ * Returns a forecast for many slots of a service. The open slots share one auction, as they do when hosts
+ * bid. One auction for each slot would take quadratic time.
+ */
+export function forecastAll(state: State, service: Service): Forecast {
+  let open: Map<Slot, Nomination> | undefined;
+  return (slot) => {
+    if (!state.openSlots.has(slot)) return forecastAlone(state, service)(slot);
+    if (!open) {
+      const slots = desiredSlots(state, service).filter((one) => state.openSlots.has(one));
+      open = new Map(nominate(state, service, slots, () => 1).map((one) => [one.slot, one]));
+    }
+    return open.get(slot);
+  };
+}
+
+export function openTask(
+  state: State,
+  service: Service,
+  view: SlotView,
+  entries: ClaimEntry[],
+  forecast: Forecast,
+): TaskInfo {
+  const { slot } = view;
+  const best = view.current[0];
+  const latest = entries
+    .filter((e) => e.body.run === RUN.released)
+    .sort((a, b) => b.body.since - a.body.since)[0];
+  return {
+    name: taskName(state, slot),
+    service: service.name,
+    serviceId: service.id,
+    slot: slotIndex(slot),
+    host: best ? hostName(state, best.row.origin) : null,
+    hostId: best?.row.origin ?? null,
+    state: best ? 'bidding' : 'pending',
+    image: withoutDigest(service.spec.TaskTemplate.ContainerSpec.Image),
+    digest: digestOf(service.spec.TaskTemplate.ContainerSpec.Image),
+    since: latest ? isoText(latest.body.since) : null,
+    containerId: null,
+    ports: [],
+    address: null,
+    exitCode: null,
+    reserved: reservationsOf(service.spec.TaskTemplate),
+    restarts: Math.max(0, ...wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0)),
+    message: whyOpen(state, service, view, forecast),
+  };
+}
+
+/** Refusals that only repeat the last failure: the host waits before it tries again. */
+const AFTER_FAILURES = ['pause', 'quarantine'];
+
+function whyOpen(
+  state: State,
+  service: Service,
+  { slot, blocked }: SlotView,
+  forecast: Forecast,
+): string | null {
+  const lost = whyLost(state, service, slot);
+  if (lost) return lost;
+  const awaited = awaitedInSlot(state, service, slot);
+  if (awaited) return reasonText(state, awaited);
+  if (hasQueue(service) && !state.openSlots.has(slot))
+    return `waits for its turn: at most ${concurrencyOf(service.spec)} run at a time`;
+  const failed = lastFailure(state, service, slot);
+  const reasons = failed === undefined ? [] : [lastFailureText(state, failed)];
+  if (blocked) reasons.push('its host was lost a moment ago: other hosts wait a little before they take it');
+  const nomination = forecast(slot);
+  const refusal = nomination && whyNowhere(state, service, nomination);
+  if (refusal) reasons.push(refusal);
+  return reasons.length > 0 ? reasons.join('; ') : null;
+}
+
+/** Returns why no host can take the slot. Null: some host can, or all hosts only pause after a failure. */
+export function whyNowhere(state: State, service: Service, nomination: Nomination): string | null {
+  if (nomination.expected !== null) return null;
+  if (nomination.refused.length === 0) return 'no live host could take it';
+  const others = nomination.refused.filter(({ filter }) => !AFTER_FAILURES.includes(filter));
+  if (others.length === 0) return null;
+  if (others.every(({ filter }) => filter === 'together')) return others[0]?.reason ?? null;
+  return awaitedHost(state, service, nomination.slot, others) ?? refusalText(state, nomination, others);
+}
+
+/** Names the host that has the data of this task, if nothing else keeps the task from running. */
+function awaitedHost(
+  state: State,
+  service: Service,
+  slot: Slot,
+  refused: Nomination['refused'],
+): string | undefined {
+  const [{ host } = { host: '' }] = refused;
+  const [named] = homesElsewhere(state, service, slot, host);
+  const database = named === undefined ? awaitedDatabase(state, slot) : undefined;
+  const home = named ?? database?.host;
+  // A host that has joined again may have lost its labels too.
+  if (home === undefined || (!isOut(state, home) && refused.some(({ filter }) => filter !== 'data')))
+    return undefined;
+  const waits = `waits for ${hostName(state, home)}, which has its data`;
+  if (database)
+    return `${waits} in ${database.path}: ${rejoinAdvice(state, database.volume, home) ?? `if that host is lost, ${forgetAdvice(state, database.volume, home)}`}`;
+  const copied = volumeToTakeOver(state, slot);
+  if (copied !== undefined && !rejoinAdvice(state, copied, home))
+    return `${waits}: ${takeoverAdvice(state, copied)}`;
+  if (!isOut(state, home)) return waits;
+  const lost = volumesAt(state, home);
+  // The volume may be one of a task that this one runs together with.
+  const volume = volumesOf(state, service, slot).find(({ name }) => lost.includes(name))?.name;
+  const advice = volume ? lostHomeAdvice(state, volume, home) : '`shoal volume ls` names the volume';
+  return `${waits} but is no longer in the mesh: ${advice}`;
+}
+
+/** Maximum number of reasons in one line. `shoal why` shows them all. */
+const MAX_REASONS = 4;
+const MAX_HOSTS = 3;
+
+/**
+ * Explains why no host takes the task: `no host has the label disk=ssd`, or `no host takes it: h1, h3: drained; h2:
+ * port 80/tcp is taken by web.1`.
+ */
+function refusalText(state: State, { item, refused }: Nomination, told: Nomination['refused']): string {
+  const groups = [...Map.groupBy(told, ({ reason }) => reason)];
+  const [common] = groups.length === 1 && told.length === refused.length ? groups : [];
+  const present = presentHosts(state);
+  const isAll = present.length <= refused.length;
+  const everywhere =
+    common && (unmetEverywhere(item, common[0], isAll) ?? missingEverywhere(item, common[0], isAll));
+  if (everywhere) return everywhere;
+  const parts = groups.slice(0, MAX_REASONS).map(([reason, hosts]) => {
+    const names = hosts.map(({ host }) => hostName(state, host));
+    return `${fewOf(names, MAX_HOSTS)}: ${reason}`;
+  });
+  const rest = groups.length - parts.length;
+  return `no host takes it: ${[...parts, ...(rest > 0 ? [`${rest} more reasons`] : [])].join('; ')}`;
+}

@@ -1,0 +1,169 @@
+/** Services as the API shows them. */
+
+import { reasonText } from '../../auction/claims/texts.ts';
+import { hasEndedBadly } from '../../auction/placement/awaited.ts';
+import { formerInSlot } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
+import { updatedBefore } from '../../auction/placement/standings.ts';
+import { isStopping, silentAtWork } from '../../auction/placement/stopping.ts';
+import type { ServiceDetail, ServiceInfo, TaskInfo } from '../../base/contract/api.ts';
+import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isoText, type Millis } from '../../base/time.ts';
+import { jobFault, lastEnded } from '../../base/words/job-words.ts';
+import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
+import { read } from '../../model/objects/store.ts';
+import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
+import { attachmentsOf } from '../../model/services/attachments.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
+import { modeOf } from '../../model/services/parts.ts';
+import { isAtStop, portsOf, releaseOf, type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { watchTimesOf } from '../../model/services/update-policy.ts';
+import { lostPort } from '../../network/overlay/entries.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { notListeningOf } from './checks.ts';
+import { jobInfo } from './jobs.ts';
+import { tasksOf, tasksOfSlot } from './tasks.ts';
+import { updateInfo } from './update.ts';
+
+export function serviceInfo(state: State, service: Service): ServiceInfo {
+  const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
+  const running = views.filter((v) =>
+    [v.holder ?? lastResortIn(state, v.slot), ...v.older, ...v.leaving].some(
+      (c) => c?.body.run === RUN.healthy && !hasEndedBadly(c.body),
+    ),
+  );
+  const update = updateInfo(state, service, views);
+  const expiry = read(state, stackVolumes, service.stack ?? '')?.expiry;
+  return {
+    id: service.id,
+    name: service.name,
+    stack: service.stack,
+    mode: modeOf(service.spec),
+    image: withoutDigest(service.spec.TaskTemplate.ContainerSpec.Image),
+    digest: digestOf(service.spec.TaskTemplate.ContainerSpec.Image),
+    running: running.length,
+    desired: views.length,
+    ports: portsOf(service.spec).map(
+      (p) => `${p.PublishedPort || '*'}->${p.TargetPort}/${p.Protocol ?? 'tcp'}`,
+    ),
+    version: service.version,
+    conflict: service.conflict,
+    ...update,
+    release: releaseOf(service),
+    monitorMs: watchTimesOf(service, state.config.tunables).laterMs,
+    isAwaited: isAwaitedJob(state, service),
+    networks: attachmentsOf(service.spec).map(({ network }) => network),
+    dependsOn: [...service.dependsOn],
+    updated: update.update === null ? null : updatedCount(service, views),
+    message: troubleOf(state, service, views),
+    ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
+    ...(expiry && { expiresAt: isoText(expiry.at) }),
+    ...scheduleInfo(state, service),
+    ...(isAtStop(service) && {
+      stopped: isStopping(state, service) ? 'stopping' : 'stopped',
+      mayRunOn: silentAtWork(state, service),
+    }),
+    ...shutPortsOf(state, service),
+    ...notListeningOf(state, service, views),
+  };
+}
+
+function shutPortsOf(state: State, { spec }: Service): Pick<ServiceInfo, 'shutPorts'> {
+  const starts = sharedPortsOf(spec).map(
+    ({ PublishedPort, Protocol = 'tcp' }) => `port ${PublishedPort}/${Protocol} `,
+  );
+  const shutPorts = (starts.length > 0 ? liveHosts(state) : []).flatMap((host) =>
+    (hostBody(state, host)?.shut ?? [])
+      .filter((line) => starts.some((start) => line.startsWith(start)))
+      .map((line) => `on ${hostName(state, host)}, ${line}`),
+  );
+  return shutPorts.length > 0 ? { shutPorts } : {};
+}
+
+function scheduleInfo(state: State, service: Service): Partial<ServiceInfo> | null {
+  const job = jobInfo(state, service);
+  if (!job) return null;
+  const [result = 'running', message] = [lastEnded(job)?.result, jobFault(job)];
+  const lastResult = result === 'running' ? null : result;
+  return { schedule: job.schedule, nextRun: job.next, lastResult, ...(message && { message }) };
+}
+
+const updatedCount = ({ next }: Service, views: readonly SlotView[]): number =>
+  next?.spec
+    ? 0
+    : views.filter(({ holder }) => holder?.body.run === RUN.healthy && !hasEndedBadly(holder.body)).length;
+
+/** A service with all that `shoal services` and `shoal ps` say about it. */
+export interface ServiceReport {
+  service: Service;
+  info: ServiceInfo;
+  tasks: TaskInfo[];
+  /** the wanted slots */
+  slots: ReadonlySet<Slot>;
+}
+
+export const serviceReport = (state: State, service: Service): ServiceReport => ({
+  service,
+  info: serviceInfo(state, service),
+  tasks: tasksOf(state, service),
+  slots: new Set(desiredSlots(state, service)),
+});
+
+export function lostPortText(state: State, service: Service): string | null {
+  const lost = lostPort(state, service.id);
+  return lost ? `port ${lost.port} belongs to ${state.services.get(lost.owner)?.name}, which is older` : null;
+}
+
+/** Returns true if another service waits for this one to complete, in its present or its next release. */
+function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean {
+  const waiting = [...(order.dependants.get(ownName) ?? []), ...order.releases.keys()];
+  return waiting
+    .flatMap((id) => services.get(id) ?? [])
+    .flatMap(({ dependsOn, next }) => [...dependsOn, ...(next?.awaits ?? [])])
+    .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
+}
+
+/** Most slots that are explained: each needs an auction, and the first ones speak for the others. */
+const MAX_LOOKED_AT = 3;
+
+function troubleOf(state: State, service: Service, views: SlotView[]): string | null {
+  const lost = lostPortText(state, service);
+  if (lost) return lost;
+  const first = updatedBefore(state, service);
+  if (first !== null) return reasonText(state, { kind: 'follows', service: first });
+  const troubled = views
+    .filter(
+      ({ slot, holder }) =>
+        holder?.body.run !== RUN.healthy || hasEndedBadly(holder.body) || formerInSlot(state, service, slot),
+    )
+    .slice(0, MAX_LOOKED_AT);
+  for (const { slot } of troubled) {
+    const told = tasksOfSlot(state, service, slot, true).find(({ message }) => message !== null);
+    if (told) return `${told.name}: ${told.message}`;
+  }
+  return null;
+}
+
+export const serviceDetail = (state: State, service: Service): ServiceDetail => ({
+  ...serviceInfo(state, service),
+  spec: service.spec,
+  createdAt: isoText(service.createdAt),
+  updatedAt: isoText(service.updatedAt),
+  tasks: tasksOf(state, service),
+});
+
+export const listServices = (state: State): ServiceInfo[] =>
+  [...state.services.values()]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .map((service) => serviceInfo(state, service));
+
+/** Returns the time since the present update last brought a task to the new version; 0 without an update. */
+export function updateWaitMs(state: State, service: Service): Millis {
+  if (serviceInfo(state, service).update === null) return 0;
+  const moved = desiredSlots(state, service)
+    .map((slot) => viewSlot(state, service, slot).holder)
+    .flatMap((holder) => (holder?.body.run === RUN.healthy ? [holder.body.since] : []));
+  return Math.max(0, state.wall - Math.max(service.updatedAt, ...moved));
+}

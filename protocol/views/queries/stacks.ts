@@ -1,0 +1,71 @@
+/** A stack as the API shows it: its services, its deploys and its compose file. */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { StackConfig, StackDeploy, StackDetail } from '../../base/contract/stacks.ts';
+import type { State } from '../../base/state.ts';
+import { type Hlc, hlcWall, isoText } from '../../base/time.ts';
+import { read } from '../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+import { stackFile } from '../../model/objects/types/stack-file.ts';
+import { NEXT_GROUP } from '../../model/services/next-release.ts';
+import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
+import { serviceRows } from '../../model/services/rows.ts';
+import { routesOf } from '../../network/domains/routes.ts';
+import { isLabelGroup } from '../../rows/records/label.ts';
+import { serviceInfo } from './services.ts';
+import { listVolumes } from './volumes.ts';
+
+/** The services of a stack, by name, without those of `shoal run`. */
+export const membersOf = ({ services }: State, stack: string): Service[] =>
+  [...services.values()]
+    .filter((one) => one.stack === stack && !isOneOff(one))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+
+export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): StackDeploy => ({
+  number,
+  at: isoText(at),
+  by,
+  caller,
+  services: services.map(({ service, result, changes }) => ({ service, result, changes })),
+});
+
+export const stackHistory = (state: State, stack: string): StackDeploy[] =>
+  (read(state, stackDeploys, stack) ?? []).map(deployInfo).reverse();
+
+export function stackDetail(state: State, name: string): StackDetail {
+  const members = membersOf(state, name);
+  const isMember = (service: string): boolean => members.some((one) => one.name === service);
+  return {
+    name,
+    services: members.map((one) => serviceInfo(state, one)),
+    volumes: listVolumes(state).flatMap((one) => (one.services.some(isMember) ? one.name : [])),
+    domains: [...new Set(members.flatMap(({ spec }) => routesOf(spec).map((route) => route.name)))],
+    lastDeploy: stackHistory(state, name)[0] ?? null,
+  };
+}
+
+const { pin: _pin, monitor: _monitor, ...OF_SPEC } = GROUPS;
+const SPECIFYING: string[] = [...Object.values(OF_SPEC), NEXT_GROUP];
+
+const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hlc): boolean =>
+  Math.max(back?.at ?? 0, auto?.at ?? 0) > hlcWall(stamp) ||
+  serviceRows(table, id).some(
+    ({ row: { group, hlc } }) =>
+      hlc > stamp && group !== STOPPED_GROUP && (isLabelGroup(group) || SPECIFYING.includes(group)),
+  );
+
+export function stackConfig(state: State, stack: string): StackConfig {
+  const held = read(state, stackFile, stack);
+  if (!held) return { text: null, at: null, changed: [] };
+  const members = membersOf(state, stack);
+  const changed = [
+    ...members.flatMap((one) => (isChangedSince(state, one, held.stamp) ? one.name : [])),
+    ...held.services.filter((name) => !members.some((one) => one.name === name)),
+  ];
+  return {
+    text: held.text,
+    at: isoText(hlcWall(held.stamp)),
+    changed,
+    ...(held.deployer && { deployer: held.deployer }),
+  };
+}

@@ -1,0 +1,117 @@
+/** Decides which tags a command needs looked up, and whether it can do without their digests (rule N4). */
+
+import { runningClaims } from '../../auction/placement/slots.ts';
+import type { PullChoice, ServiceSpec } from '../../base/contract/spec.ts';
+import { digestOf, imageFault, registryIn, repositoryOf } from '../../base/formats/image-name.ts';
+import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
+import type { Command } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { asksUpdates } from '../../model/autoupdate/sets.ts';
+import { checkStored } from '../../model/services/check.ts';
+import { findService, isFailure, serviceNamed } from '../../model/services/find.ts';
+import { imageIn, isFixed, isOfTag } from '../../model/services/image.ts';
+import { isBuilt } from '../../model/services/options/built.ts';
+import type { Service } from '../../model/services/read.ts';
+import { hasRegistryDigest } from '../../rows/records/claim.ts';
+
+/**
+ * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as `linux/amd64` and
+ * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
+ * `isPresent`: it has the image, from wherever.
+ */
+export type TagFinding =
+  { digest: string; platforms?: string[] } | { why: string; isLocal: boolean; isPresent?: boolean };
+
+/** findings by image name, as written in the command */
+export type TagFindings = Record<string, TagFinding>;
+
+export interface TagQuery {
+  image: string;
+  /** digest that the services of this tag have now */
+  known?: string;
+  /** says when the command fails without a digest; `unlessLocal` excepts an image that was built or loaded here */
+  need?: 'always' | 'unlessLocal';
+}
+
+/** A tag that a command gives to a service. */
+export interface TagUse {
+  service: string;
+  image: string;
+  held: Service | undefined;
+  policy: string | undefined;
+  /** Automatic updates are refused without a digest, so the lookup must wait for a slow registry. */
+  isFollowed?: boolean;
+}
+
+/** Lists the tags that must be looked up before this command. Only deploys and new images need that. */
+export function tagsToRead(state: State, command: Command): TagQuery[] {
+  const uses = tagUsesIn(state, command);
+  return [...new Set(uses.map(({ image }) => image))].map((image) =>
+    queryOf(
+      state,
+      image,
+      uses.filter((use) => use.image === image),
+    ),
+  );
+}
+
+/** Makes the query for a client of Docker's API, which does not say for which service it asks. */
+export function clientQuery(state: State, image: string): TagQuery {
+  const uses = [...state.services.values()].map((held) => ({
+    service: held.name,
+    image,
+    held,
+    policy: undefined,
+  }));
+  const { need } = queryOf(state, image, uses);
+  return { image, ...(need && { need }) };
+}
+
+function queryOf(state: State, image: string, uses: readonly TagUse[]): TagQuery {
+  const digests = new Set(uses.map((use) => (isSameTag(use) ? digestOf(imageIn(use.held!.spec)) : null)));
+  const [known] = digests.size === 1 ? digests : [];
+  const needs = uses.map((use) => (use.isFollowed ? 'always' : needOf(state, use)));
+  const need = needs.includes('always') ? 'always' : needs.find((one) => one !== undefined);
+  return { image, ...(known && { known }), ...(need && { need }) };
+}
+
+export function tagUsesIn(state: State, command: Command): TagUse[] {
+  if (command.command === 'deploy')
+    return command.services.flatMap((candidate) => {
+      const checked = checkStored(candidate);
+      if ('why' in checked) return [];
+      const { spec } = checked;
+      return useOf(serviceNamed(state, spec.Name), spec, imageIn(spec), command.pull);
+    });
+  if (command.command !== 'update' || command.change.image === undefined) return [];
+  const service = findService(state, command.service);
+  return isFailure(service) ? [] : useOf(service, service.spec, command.change.image, command.change.pull);
+}
+
+function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): TagUse[] {
+  const isOwn = isBuilt(spec) && image === imageIn(spec);
+  if (imageFault(image) !== null || isFixed(image) || isOwn) return [];
+  const written = spec.Labels?.[PULL_POLICY_LABEL];
+  // Hosts pull nothing for a service with `never`, so they could not get a new digest.
+  const use = {
+    service: held?.name ?? spec.Name,
+    image,
+    held,
+    policy: written === 'never' ? written : (pull ?? written),
+    isFollowed: asksUpdates({ spec }),
+  };
+  return use.policy === 'never' || (use.policy === 'missing' && isSameTag(use)) ? [] : [use];
+}
+
+export const isSameTag = ({ held, image }: TagUse): boolean =>
+  held !== undefined && isOfTag(imageIn(held.spec), image);
+
+export function needOf(state: State, { held, image, policy }: TagUse): TagQuery['need'] {
+  if (!held || isBuilt(held.spec)) return undefined;
+  const [former, next] = [repositoryOf(imageIn(held.spec)), repositoryOf(image)];
+  if (registryIn(former) !== registryIn(next)) return undefined;
+  if (digestOf(imageIn(held.spec)) !== null)
+    return former === next && policy !== 'missing' ? 'always' : 'unlessLocal';
+  const isPulled = runningClaims(state, held).some(({ body }) => hasRegistryDigest(body));
+  return isPulled ? 'unlessLocal' : undefined;
+}

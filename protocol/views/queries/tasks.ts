@@ -1,0 +1,212 @@
+/** Tasks as the API shows them: one for each wanted slot, and one for each other claim that still runs. */
+
+import { type ClaimEntry, compareClaims } from '../../auction/claims/order.ts';
+import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.ts';
+import { claimText } from '../../auction/claims/texts.ts';
+import { formerInSlot, isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots, lastResortIn, viewSlot } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
+import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
+import { isFailed } from '../../base/reasons/reason.ts';
+import { claimId, type Slot, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isoText } from '../../base/time.ts';
+import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import { hostName, hostState } from '../../membership/verdict/view.ts';
+import { runsOf } from '../../model/schedules/runs.ts';
+import { jobTime } from '../../model/schedules/ticks.ts';
+import { versionNumbers } from '../../model/services/history.ts';
+import { isGlobal, type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { type ClaimBody, RUN, takenPort } from '../../rows/records/claim.ts';
+import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import { differingImages } from './image-ids.ts';
+import { forecastAll, forecastAlone, openTask } from './open-task.ts';
+import { updateInfo } from './update.ts';
+
+/** Lists the tasks of a service. `all` adds released and masked claims, with the reason why they ended. */
+export function tasksOf(state: State, service: Service, all = false): TaskInfo[] {
+  const desired = desiredSlots(state, service);
+  const wanted = new Set(desired);
+  const forecast = forecastAll(state, service);
+  const images = differingImages(state, service);
+  const numbers = versionNumbers(state, service.id);
+  const tasks = slotsWithTasks(state, service)
+    .flatMap((slot) => claimedTasks(state, service, slot, wanted.has(slot), all, forecast))
+    .map(({ info, claim }) => ({
+      ...info,
+      version: numbers.get(claim?.row.group ?? service.generation) ?? null,
+      message: info.message ?? (info.hostId && images.get(info.hostId)) ?? null,
+    }));
+  const { progress } = updateInfo(
+    state,
+    service,
+    desired.map((slot) => viewSlot(state, service, slot)),
+  );
+  // One task is enough to say what the update of the whole service does.
+  const first = tasks.find(({ state: is, message }) => is === 'running' && message === null);
+  return progress === null
+    ? tasks
+    : tasks.map((task) => (task === first ? { ...task, message: progress } : task));
+}
+
+/** The wanted slots, and all others that have a claim. */
+export function slotsWithTasks(state: State, service: Service): Slot[] {
+  const claimed = entriesOfService(state.table, service.id)
+    .filter((e) => e.row.kind === 'claim')
+    .map((e) => e.row.id);
+  return [...new Set([...desiredSlots(state, service), ...claimed])].sort(bySlot);
+}
+
+export const tasksOfSlot = (...wanted: Parameters<typeof claimedTasks>): TaskInfo[] =>
+  claimedTasks(...wanted).map(({ info }) => info);
+
+/** A task, and its claim if a host has started it. */
+interface ClaimedTask {
+  info: TaskInfo;
+  claim?: ClaimEntry;
+}
+
+export function claimedTasks(
+  state: State,
+  service: Service,
+  slot: Slot,
+  desired: boolean,
+  all = false,
+  forecast = forecastAlone(state, service),
+): ClaimedTask[] {
+  const entries = entriesOf(state.table, 'claim', slot).toSorted(compareClaims);
+  const lastResort = desired || isGlobal(service.spec) ? lastResortIn(state, slot) : undefined;
+  const running = entries.filter((e) => e.body.run >= RUN.started && (!isLost(state, e) || e === lastResort));
+  const shown = all ? entries.filter(wasTask) : running;
+  const tasks = shown
+    .map((claim): ClaimedTask => ({ info: taskInfo(state, service, claim), claim }))
+    .sort(servingFirst);
+  const view = desired ? viewSlot(state, service, slot) : undefined;
+  // A new task stands below the one that serves until it is ready, which is of an older version or on a drained host.
+  // A finished job is not tried again.
+  const isOver = running.some(
+    ({ row, body }) => body.finished && isWantedIn(state, service, slot, row.group),
+  );
+  const isKept = lastResort !== undefined && !view?.current.length && !forecast(slot)?.expected;
+  if (view && !isKept && (running.length === 0 || (view.open && !isOver)))
+    tasks.push({ info: openTask(state, service, view, entries, forecast) });
+  return tasks;
+}
+
+const servingFirst = ({ info: a }: ClaimedTask, { info: b }: ClaimedTask): number =>
+  Number(b.state === 'running') - Number(a.state === 'running');
+
+/** True for claims that were more than a bid, or than a start that came after another host's. */
+const wasTask = ({ body }: ClaimEntry): boolean =>
+  body.run >= RUN.started ||
+  (body.run === RUN.released && (body.container !== null || isFailed(body.reason)));
+
+function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
+  const { row, body } = entry;
+  const ports = body.ports
+    .filter((p) => takenPort(p) > 0)
+    .map((p) => `${p.bound ?? p.published}->${p.target}/${p.protocol}`);
+  const shared = sharedPortsOf(service.spec).map(
+    (p) => `${p.PublishedPort}->${p.TargetPort}/${p.Protocol ?? 'tcp'}`,
+  );
+  return {
+    name: taskName(state, row.id),
+    service: service.name,
+    serviceId: service.id,
+    slot: slotIndex(row.id),
+    host: hostName(state, row.origin),
+    hostId: row.origin,
+    state: stateOf(state, entry),
+    image: withoutDigest(body.image),
+    digest: digestOf(body.image),
+    since: isoText(body.since),
+    containerId: body.containerId,
+    ports: body.run >= RUN.started ? [...ports, ...shared] : ports,
+    address: body.address,
+    exitCode: body.finished ? (body.exitCode ?? -1) : null,
+    isFormer: service.next?.spec !== undefined || !isWantedIn(state, service, row.id, row.group),
+    hasHealthCheck: body.isChecked === true,
+    reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
+    restarts: body.attempts ?? 0,
+    ...(body.lastExit && {
+      lastExit: { at: isoText(body.lastExit.at), text: body.lastExit.text },
+    }),
+    ...(body.oomAt !== undefined && { outOfMemoryAt: isoText(body.oomAt) }),
+    message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
+    ...runEnd(state, service, body),
+  };
+}
+
+const LEAVES = 'moves, since its host no longer meets the constraints';
+
+const RUN_ENDS = { succeeded: 'finished', failed: 'failed', 'timed-out': 'failed', lost: 'lost' } as const;
+
+/** A scheduled task releases its claim however it has ended, so only the record of its run has the result. */
+function runEnd(state: State, service: Service, body: ClaimBody): Partial<TaskInfo> | null {
+  if (!service.schedule || body.run !== RUN.released) return null;
+  const run = runsOf(state, service, jobTime(state)).find(({ container }) => container === body.container);
+  if (!run || run.result === 'running') return null;
+  return { state: RUN_ENDS[run.result], exitCode: run.exitCode ?? -1, message: run.why ?? null };
+}
+
+/**
+ * Returns the claim's message. The record of a finished job may have moved to a host that never ran it, so it names
+ * the host that did.
+ */
+function messageOf(state: State, body: ClaimBody): string | null {
+  const text = claimText(state, body) ?? (body.placed === 'leaves' ? LEAVES : null);
+  if (body.ranOn === undefined) return text;
+  return text === null ? `ran on ${body.ranOn}` : `${text}; ran on ${body.ranOn}`;
+}
+
+/** Says which newer version has failed, if the task has returned to this one. */
+function failedUpdate(state: State, service: Service, { row }: ClaimEntry): string | null {
+  if (formerInSlot(state, service, row.id) !== row.group) return null;
+  const failed = entriesOf(state.table, 'claim', row.id).find(({ body }) => body.reason?.kind === 'put-back');
+  return failed ? `${withoutDigest(failed.body.image)}: ${claimText(state, failed.body)}` : null;
+}
+
+/** Says why a claim does not count although its host never released it. Null: it counts. */
+function whyLost(state: State, entry: ClaimEntry): string | null {
+  if (stateOf(state, entry) === 'running' && isLastResort(state, entry))
+    return `answers, but no agent looks after it: see ${hostName(state, entry.row.origin)} in \`shoal hosts\``;
+  if (stateOf(state, entry) !== 'lost') return null;
+  const host = entry.row.origin;
+  switch (hostState(state, host)) {
+    case 'left':
+      return 'its host has left the mesh';
+    case 'failed':
+      return 'its host has failed';
+    case 'unknown':
+      return `its host has not been heard since ${hostName(state, state.self)} started`;
+    default:
+  }
+  return isUnattended(state, host)
+    ? 'the agent of its host is silent, and the task does not answer'
+    : 'its host, or the container engine there, has restarted';
+}
+
+function stateOf(state: State, entry: ClaimEntry): TaskState {
+  const { body } = entry;
+  if (body.run === RUN.released) return isFailed(body.reason) ? 'failed' : 'stopped';
+  if (!claimStatus(state, entry).counts && !isLastResort(state, entry)) return 'lost';
+  if (body.finished) return body.exitCode === 0 ? 'finished' : 'failed';
+  if (body.run === RUN.healthy) return 'running';
+  if (body.run === RUN.started && body.container === null && isFailed(body.reason)) return 'failed';
+  if (body.run === RUN.started && ['waits-for', 'other-writer'].includes(body.reason?.kind ?? ''))
+    return 'pending';
+  if (body.run === RUN.started) return phaseOf(state, entry) === 'pulling' ? 'pulling' : 'starting';
+  return phaseOf(state, entry);
+}
+
+function phaseOf(state: State, entry: ClaimEntry): TaskState {
+  const work = state.local.work.get(claimId(entry.row.id, entry.row.group));
+  return entry.row.origin === state.self && work?.phase === 'pulling' ? 'pulling' : 'bidding';
+}
+
+function bySlot(a: Slot, b: Slot): number {
+  const x = slotIndex(a);
+  const y = slotIndex(b);
+  return Number(x) - Number(y) || (x < y ? -1 : 1);
+}

@@ -1,0 +1,149 @@
+/** Says what the update of a service does now, and why, from the rows that all hosts hold. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { reasonText } from '../../auction/claims/texts.ts';
+import { unmetOf } from '../../auction/placement/awaited.ts';
+import { waitFor } from '../../auction/placement/order.ts';
+import { obstacleToReturn, versionBefore } from '../../auction/placement/return.ts';
+import {
+  allowedSlots,
+  isGivenUp,
+  isPausedBy,
+  isStopped,
+  isUnsure,
+  keepsData,
+  rollsBack,
+  updateFailures,
+} from '../../auction/placement/rollout-rows.ts';
+import type { SlotView } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import type { ServiceInfo } from '../../base/contract/api.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { clockOffset } from '../../membership/verdict/clocks.ts';
+import type { NextRelease } from '../../model/services/next-release.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isAtStop } from '../../model/services/read.ts';
+import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { isComplete } from '../../rows/records/rollout.ts';
+import { entriesOfService } from '../../rows/records/table.ts';
+
+type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>>;
+
+export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
+  const about = { wentBack: service.back !== undefined, isWatched: false };
+  if (isAtStop(service)) return { ...about, update: null, progress: null };
+  if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
+  if (service.schedule) return { ...about, update: null, progress: null };
+  const failures = updateFailures(state, service);
+  if (failures.isOfRequests && !rollsBack(state, service))
+    return {
+      ...about,
+      update: 'paused',
+      progress: `the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`,
+    };
+  if (failures.isOfRequests && !obstacleToReturn(state, service) && versionBefore(state, service) !== null)
+    return { ...about, update: 'updating', progress: `goes back: ${failures.why}` };
+  if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
+    return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
+  if (isStopped(state, service)) return { ...about, update: 'paused', progress: null };
+  const isUpdating = isUnderWay(state, service, views);
+  if (isUpdating && isPausedBy(service, failures.slots.size, views.length))
+    return {
+      ...about,
+      update: 'paused',
+      progress: `the update waits for a task that has failed: ${failures.why}`,
+    };
+  const steps = isUpdating ? stepOf(state, service, views) : undefined;
+  const texts = [service.back && returnText(service, isUpdating), steps?.text].filter((text) => text);
+  return {
+    ...about,
+    update: isUpdating ? 'updating' : null,
+    progress: texts.join('; ') || null,
+    isWatched: steps?.isWatched ?? false,
+  };
+}
+
+/** Says what a release waits for (rule C27). */
+function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'progress'> {
+  const unmet = unmetOf(state, next);
+  if (unmet?.hasFailed)
+    return { update: 'paused', progress: `keeps its present release, since ${unmet.service} has failed` };
+  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waits for an operator host to begin it';
+  return { update: 'updating', progress: `the new release ${awaited}` };
+}
+
+/** Says which tasks take the requests that a release has failed (rule C29). */
+function whoServes(state: State, service: Service, views: readonly SlotView[]): string {
+  const former = views.filter(({ older }) => older.length > 0).length;
+  if (keepsData(state, service)) return 'its new tasks have data, so they go on serving';
+  if (former === 0) return 'its former tasks have ended, so the new ones go on serving';
+  return former === views.length
+    ? 'the former tasks serve'
+    : `only ${former} of the ${views.length} former tasks still run, and take all requests`;
+}
+
+function whyPaused(state: State, service: Service, why: string | null): string {
+  const failed = why ?? 'a new task failed';
+  if (updatePolicyOf(service).onFailure !== 'rollback') return `the update has stopped: ${failed}`;
+  if (versionBefore(state, service) === null)
+    return `the update has stopped, since no former version is kept: ${failed}`;
+  const obstacle = obstacleToReturn(state, service);
+  return obstacle ? `does not go back yet, since ${obstacle.why}: ${failed}` : `goes back: ${failed}`;
+}
+
+const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
+  `${isOnItsWay ? 'goes' : 'went'} back to the version before: ${back?.why}`;
+
+/** True while tasks are being replaced, or the new tasks are still monitored for failures. */
+function isUnderWay(state: State, service: Service, views: readonly SlotView[]): boolean {
+  if (isComplete(state.table, service.id, service.generation)) return false;
+  if (views.some((view) => view.older.length > 0 || isUnsure(state, view))) return true;
+  // No steward notes the end of an update that keeps containers of an equal version (rule C23).
+  const keepsAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
+  return !keepsAlike && hasFormerTasks(state, service);
+}
+
+const hasFormerTasks = (state: State, service: Service): boolean =>
+  entriesOfService(state.table, service.id).some(
+    ({ row }) => row.kind === 'claim' && row.group < service.generation,
+  );
+
+function stepOf(
+  state: State,
+  service: Service,
+  views: readonly SlotView[],
+): { text: string; isWatched: boolean } {
+  const { delayMs } = updatePolicyOf(service);
+  const { firstMs, laterMs } = watchTimesOf(service, state.config.tunables);
+  const allowed = allowedSlots(state, service);
+  const serves = ({ holder }: SlotView): boolean =>
+    holder?.row.group === service.generation && holder.body.run === RUN.healthy;
+  const serving = views.filter(serves);
+  const awaited = serving.find(
+    ({ holder, older }) => holder?.body.isNotListening && older.some(({ body }) => !body.isNotListening),
+  );
+  if (awaited)
+    return { text: `waits until the new ${taskName(state, awaited.slot)} listens`, isWatched: false };
+  const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
+  const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
+  if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)
+    return { text: `watches the first new task for ${seconds(firstMs)}`, isWatched: true };
+  const done = serving.filter(({ older }) => older.length === 0).length;
+  if (done === views.length)
+    return {
+      text: `watches the new tasks for ${seconds(laterMs)}`,
+      isWatched: ages.some((ms) => ms < laterMs),
+    };
+  const pause = isCalm && delayMs > 0 ? `, waits ${seconds(delayMs)} after each` : '';
+  return { text: `${done} of ${views.length} replaced${pause}`, isWatched: false };
+}
+
+/** Returns how long a claim has been as it is, by the clock of its host as far as that is known here. */
+export function ageOf(state: State, { row, body }: ClaimEntry): Millis {
+  const peer = state.membership.peers.get(row.origin);
+  return Math.max(0, Math.round(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - body.since));
+}
+
+const seconds = (ms: Millis): string => `${Math.round(ms / 100) / 10} s`;

@@ -1,0 +1,71 @@
+/** The versions of a service with their differences, and what a return to each would do. */
+
+import { desiredSlots } from '../../auction/placement/slots.ts';
+import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
+import type { Right } from '../../base/contract/rights.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import type { Made } from '../../model/services/changes.ts';
+import { differencesOf } from '../../model/services/differences.ts';
+import { historyOf, versionsOf, withMade } from '../../model/services/history.ts';
+import { isJob } from '../../model/services/parts.ts';
+import type { Service } from '../../model/services/read.ts';
+import { updatePolicyOf } from '../../model/services/update-policy.ts';
+import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
+import { startsFirst, unnamedOf } from '../../model/volumes/unnamed.ts';
+
+export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
+  const versions = versionsOf(state, service.id);
+  const compare = (before: ServiceSpec | undefined, after: ServiceSpec): Difference[] =>
+    differencesOf(before, after).map((one) => (right === 'admin' ? one : withoutValues(one)));
+  const hasUnnamed = desiredSlots(state, service).some((slot) =>
+    unnamedOf(state, slot).some(({ isFormer }) => !isFormer),
+  );
+  return historyOf(state, service.id).map((info) => {
+    const at = versions.findIndex(({ number }) => number === info.number);
+    const [before, made] = [versions[at - 1], versions[at]!];
+    const spec = info.current ? service.spec : withMade(service.spec, made);
+    // `RollbackConfig` applies to a service that is like a former generation.
+    const then = { ...service, spec, alike: info.current ? [] : [service.generation] };
+    const details = {
+      differences: compare(before && specOfMade(before), specOfMade(made)),
+      fromNow: compare(service.spec, spec),
+      replacement: replacementInfo(then, hasUnnamed),
+    };
+    return { ...info, details };
+  });
+}
+
+const specOfMade = ({ task, hostPorts, shared = [] }: Made): ServiceSpec => ({
+  Name: '',
+  TaskTemplate: task,
+  Ports: [...shared, ...hostPorts],
+});
+
+/** Only an admin gets the values of environment variables (rule A5). */
+const withoutValues = ({ key, before, after }: Difference): Difference =>
+  key.startsWith('environment ')
+    ? { key, before: before === null ? null : '(hidden)', after: after === null ? null : '(hidden)' }
+    : { key, before, after };
+
+function replacementInfo(service: Service, hasUnnamed: boolean): ReplacementInfo {
+  const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
+  const handsOver = hasUnnamed && !startsFirst(service);
+  return {
+    stopsFirst: whyStopsFirst(service, handsOver),
+    parallelism: Number.isFinite(parallelism) ? parallelism : null,
+    delayMs,
+    onFailure,
+    volumes: [...new Set(sourcesOf(service.spec))],
+    unnamed: hasUnnamed ? (handsOver ? 'kept' : 'empty') : null,
+  };
+}
+
+function whyStopsFirst(service: Service, handsOver: boolean): ReplacementInfo['stopsFirst'] {
+  const reasons: ReplacementInfo['stopsFirst'] = [];
+  if (replacementOf(service, handsOver).needsData) reasons.push('data');
+  if (updatePolicyOf(service).isStopFirst) reasons.push(isJob(service.spec) ? 'job' : 'order');
+  if (needsHostPort(service)) reasons.push('port');
+  return reasons;
+}

@@ -1,0 +1,128 @@
+/** Explains why a task runs where it does, or does not run: bids, refusals and loads, as the winner's claim has kept them. */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { expression } from '../../auction/placement/constraints/expression.ts';
+import { requirements } from '../../auction/placement/constraints/requirements.ts';
+import type { Nomination } from '../../auction/placement/nominate.ts';
+import { desiredSlots, viewSlot } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import type { TaskInfo, TaskState, WhyInfo } from '../../base/contract/api.ts';
+import { type Slot, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hostName, loadOf } from '../../membership/verdict/view.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import type { ClaimReasons } from '../../rows/records/claim.ts';
+import { type Forecast, forecastAll } from './open-task.ts';
+import { tasksOf } from './tasks.ts';
+
+/** `index`: the number or host name of one slot; null: all slots. */
+export function whyService(state: State, service: Service, index: string | null): WhyInfo[] {
+  const slots = desiredSlots(state, service).filter((slot) => {
+    if (index === null) return true;
+    const own = slotIndex(slot);
+    return own === index || (isGlobal(service.spec) && hostName(state, own) === index);
+  });
+  const tasks = Map.groupBy(tasksOf(state, service), ({ slot }) => slot);
+  const forecast = forecastAll(state, service);
+  // Besides the reasons stored in a claim, only missing host requirements are shown. They are the same for
+  // all replicas, so one forecast is enough.
+  let shared: Nomination | undefined;
+  const forKept: Forecast = isGlobal(service.spec) ? forecast : (slot) => (shared ??= forecast(slot));
+  return slots.map((slot) =>
+    whySlot(state, service, slot, tasks.get(slotIndex(slot)) ?? [], (kept) =>
+      (kept ? forKept : forecast)(slot),
+    ),
+  );
+}
+
+function whySlot(
+  state: State,
+  service: Service,
+  slot: Slot,
+  tasks: TaskInfo[],
+  forecast: (kept: ClaimReasons | undefined) => Nomination | undefined,
+): WhyInfo {
+  const view = viewSlot(state, service, slot);
+  const [task] = tasks;
+  const tried = tasks.slice(1).find(({ state: is }) => BEFORE_RUNNING.has(is));
+  const winner = view.holder ?? view.older[0] ?? view.leaving[0];
+  // While a new task is to replace this one, explain the new one.
+  const reasons = view.open ? undefined : winner?.body.why;
+  const now = forecast(reasons);
+  return {
+    task: taskName(state, slot),
+    holder: task?.host ?? (winner ? hostName(state, winner.row.origin) : null),
+    state: task?.state ?? 'pending',
+    message: (tried ? triedText(tried) : task?.message) ?? movedText(state, reasons),
+    bids: bidsOf(state, winner, reasons, view.current),
+    refused: refusalsOf(reasons, now).map((r) => ({
+      ...r,
+      host: hostName(state, r.host),
+    })),
+    loads: loadsOf(state, reasons, now),
+  };
+}
+
+/**
+ * Adds the hosts that lack a requirement now. Hosts may still be checking a new requirement when the best
+ * host bids, so its claim may not name them.
+ */
+function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined): ClaimReasons['refused'] {
+  const present = now?.refused ?? [];
+  if (!kept) return present;
+  const named = new Set(kept.refused.map(({ host }) => host));
+  // A label may have changed since the auction.
+  const isOver = ({ host, filter }: (typeof present)[number]): boolean =>
+    filter === expression.name && now !== undefined && !present.some((one) => one.host === host);
+  return [
+    ...kept.refused.filter((one) => !isOver(one)),
+    ...present.filter(({ host, filter }) => filter === requirements.name && !named.has(host)),
+  ];
+}
+
+const movedText = (state: State, kept: ClaimReasons | undefined): string | null =>
+  kept?.movedFrom === undefined
+    ? null
+    : `moved from ${hostName(state, kept.movedFrom)} to even out the hosts`;
+
+const BEFORE_RUNNING = new Set<TaskState>(['pending', 'bidding', 'pulling', 'starting', 'failed']);
+
+const triedText = ({ image, state, message }: TaskInfo): string =>
+  `the new task with image ${image} is ${state}${message === null ? '' : `: ${message}`}`;
+
+function bidsOf(
+  state: State,
+  winner: ClaimEntry | undefined,
+  reasons: ClaimReasons | undefined,
+  current: ClaimEntry[],
+): WhyInfo['bids'] {
+  const kept = reasons?.bids ?? [];
+  const live = current.map(({ row, body }) => ({ host: row.origin, score: body.score, term: body.term }));
+  const bids: ClaimReasons['bids'] = kept.length > 0 ? kept : live;
+  return bids.map(({ parts, ...bid }) => ({
+    ...bid,
+    host: hostName(state, bid.host),
+    won: bid.host === winner?.row.origin,
+    ...(parts && { parts: sharesOf(bid.score, parts) }),
+  }));
+}
+
+/** Divides a score among its terms. A factor that has lowered the score, as for a full disk, lowers each term. */
+function sharesOf(score: number, parts: Record<string, number>): { name: string; score: number }[] {
+  const sum = Object.values(parts).reduce((all, part) => all + part, 0) || 1;
+  return Object.entries(parts).map(([name, part]) => ({ name, score: Math.round((score * part) / sum) }));
+}
+
+function loadsOf(
+  state: State,
+  reasons: ClaimReasons | undefined,
+  now: Nomination | undefined,
+): WhyInfo['loads'] {
+  const loads = reasons?.loads ?? now?.loads ?? {};
+  return Object.entries(loads).map(([host, [cpuMille, tasks]]) => {
+    const load = loadOf(state, host);
+    const heard = state.membership.peers.get(host)?.load;
+    const ageMs = host === state.self ? 0 : heard ? Math.round(state.now - heard.at) : null;
+    return { host: hostName(state, host), load: load ? { ...load, cpuMille } : null, ageMs, tasks };
+  });
+}

@@ -1,0 +1,128 @@
+/** Describes the zones: where each name points, and why a host is left out. */
+
+import type { DomainInfo } from '../../base/contract/domains.ts';
+import type { Pointing, ZoneInfo } from '../../base/contract/zones.ts';
+import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { isoText } from '../../base/time.ts';
+import { hostName, hostWord } from '../../membership/verdict/view.ts';
+import { mayName } from '../../network/domains/access/console.ts';
+import {
+  cachedMs,
+  type Fitness,
+  fitnessOf,
+  proxyHosts,
+  publicAddressesOf,
+} from '../../network/domains/zones/hosts.ts';
+import {
+  MAX_NAMES,
+  memoryOfZone,
+  namesIn,
+  standingOfZone,
+  type Zone,
+  type ZoneMemory,
+  zoneOf,
+  zonesOf,
+} from '../../network/domains/zones/zone.ts';
+
+export const NO_ADDRESS = `no host has a public address: give each one with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+
+const WHY_OUT: Partial<Record<Fitness, string>> = {
+  doubted: 'it is not alive',
+  broken: 'its proxy has a fault',
+  lost: 'it has failed',
+  renewing: 'it replaces its proxy',
+  drained: 'it is drained',
+};
+
+function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
+  const addresses = publicAddressesOf(state, host);
+  if (addresses.length === 0)
+    return `it has no public address, which \`shoal host label ${hostWord(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\` gives it`;
+  if (cachedMs(state, memory, host) === null) return null;
+  const why = WHY_OUT[fitnessOf(state, host)];
+  if (why) return why;
+  const entry = memory.addresses.find(({ address }) => addresses.includes(address));
+  if (!entry || memory.names.every((one) => one.state === 'foreign')) return 'no name needs it yet';
+  if (!entry.answers && !entry.isBelieved)
+    return `no proxy of this mesh answers at port 80 of ${entry.address}`;
+  return entry.addAt > state.wall
+    ? `it has failed twice within an hour, and waits until ${isoText(entry.addAt).slice(11, 16)} UTC`
+    : 'it must first be alive for 30 s';
+}
+
+const hostsOf = (state: State, memory: ZoneMemory): ZoneInfo['hosts'] =>
+  proxyHosts(state)
+    .map((host) => ({
+      name: hostName(state, host),
+      addresses: publicAddressesOf(state, host),
+      whyOut: whyOut(state, memory, host),
+      cachedMs: cachedMs(state, memory, host),
+    }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+
+function pointingOf(mesh: State, memory: ZoneMemory, name: string): Pointing {
+  const { state = 'unchecked', others = [] } = memory.names.find((one) => one.name === name) ?? {};
+  const inDns = memory.addresses.flatMap(({ address, outSince }) =>
+    outSince === null && mayName(mesh, name, address) ? address : [],
+  );
+  const own = state === 'own' || state === 'wildcard' ? inDns.sort() : [];
+  return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
+}
+
+function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
+  const error = memory && (standingOfZone(state, zone)?.error ?? memory.refusal);
+  return [
+    error && `the zone ${zone.name} cannot be read or changed: ${error}`,
+    memory &&
+      memory.names.length >= MAX_NAMES &&
+      `shoal keeps at most ${MAX_NAMES} names in the zone ${zone.name}: expose a wildcard for further ones`,
+    memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_ADDRESS,
+  ].filter((line) => typeof line === 'string');
+}
+
+const takeNote = (name: string): string =>
+  `${name} has records that are not this mesh's, and shoal leaves them alone: \`shoal domains zone take ${shellWord(name)}\` replaces them`;
+
+const believedNotes = ({ addresses }: ZoneMemory): string[] =>
+  addresses.some(({ isBelieved, outSince }) => isBelieved && outSince === null)
+    ? ['no host reaches the public addresses, as behind some NATs, so shoal believes the labels']
+    : [];
+
+export const listZones = (state: State): ZoneInfo[] =>
+  zonesOf(state).map((zone) => {
+    const memory = memoryOfZone(state, zone);
+    const names = memory
+      ? namesIn(state, zone).map((name) => ({ name, ...pointingOf(state, memory, name) }))
+      : [];
+    const by = memory && standingOfZone(state, zone)?.host;
+    return {
+      name: zone.name,
+      provider: zone.settings?.provider ?? null,
+      isCertificatesOnly: memory === null,
+      names,
+      hosts: memory ? hostsOf(state, memory) : [],
+      by: by ? hostName(state, by) : null,
+      faults: zoneFaults(state, zone, memory),
+      notes: [
+        ...names.filter((one) => one.state === 'foreign').map(({ name }) => takeNote(name)),
+        ...(memory ? believedNotes(memory) : []),
+      ],
+    };
+  });
+
+/** Returns what the zone adds to the description of a domain. */
+export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records' | 'faults' | 'notes'> {
+  const zone = zoneOf(state, name);
+  const memory = zone && memoryOfZone(state, zone);
+  const faults = zone ? zoneFaults(state, zone, memory ?? null) : [];
+  if (!memory) return { faults };
+  const records = pointingOf(state, memory, name);
+  const leftOut = hostsOf(state, memory).flatMap((host) =>
+    host.whyOut ? `DNS leaves out ${host.name}: ${host.whyOut}` : [],
+  );
+  if (records.state === 'foreign') return { records, faults, notes: [takeNote(name)] };
+  return { records, faults, notes: records.state === 'unchecked' ? [] : leftOut };
+}

@@ -1,0 +1,29 @@
+/** Lists the risks of the mesh or of a stack: each kind once, and once more for its dismissed subjects. */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { Risk } from '../../base/contract/status.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { mutesOf } from '../../model/objects/mutes.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
+import { RISKS } from './kinds.ts';
+
+export function listRisks(state: State, stack?: string): Risk[] {
+  const mutes = mutesOf(state);
+  const services = [...state.services.values()].filter(
+    (one) =>
+      (stack === undefined || one.stack === stack) && !isOneOff(one) && cloneOf(one.spec) === undefined,
+  );
+  return Object.entries(RISKS).flatMap(([kind, { subjects: find, text, fix }]) => {
+    const found = [...new Set(find(state, services))].sort();
+    return [...Map.groupBy(found, (subject) => mutes.has(`${kind}:${subject}`))].map(
+      ([isDismissed, subjects]) => ({
+        kind,
+        subjects,
+        fix,
+        isDismissed,
+        text: text(fewOf(subjects, 5), state),
+      }),
+    );
+  });
+}

@@ -1,0 +1,108 @@
+/** All kinds of risks: what would hurt on a bad day, and the line that ends it. To add one, declare it here. */
+
+import { misplacedTasks } from '../../auction/placement/misplaced.ts';
+import { desiredSlots, runningClaims } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import { isPublic } from '../../base/formats/public-address.ts';
+import type { State } from '../../base/state.ts';
+import { hostName, listedAddress, presentHosts } from '../../membership/verdict/view.ts';
+import { list } from '../../model/objects/store.ts';
+import { target } from '../../model/objects/types/target.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isOfSource, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
+import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
+import { routedPorts, routesOf } from '../../network/domains/routes.ts';
+import { isEncrypted } from '../../network/overlay/encrypted.ts';
+import { contentsOf } from '../backups/contents.ts';
+import { backupPlans } from '../backups/plans.ts';
+import { listVolumes } from '../queries/volumes.ts';
+
+interface Kind {
+  /** Lists what has this risk, among these services and the mesh. */
+  subjects(state: State, services: readonly Service[]): string[];
+  text(subjects: string, state: State): string;
+  fix: string;
+}
+
+const ofMesh = (isAtRisk: boolean): string[] => (isAtRisk ? ['mesh'] : []);
+const withDomains = (services: readonly Service[]): Service[] =>
+  services.filter(({ spec }) => routedPorts(spec).length > 0);
+
+export const RISKS: Record<string, Kind> = {
+  'no-alerts': {
+    subjects: (state) => ofMesh(list(state, target).every(({ value }) => value?.kind === 'watcher')),
+    text: () => 'nobody is told when something goes wrong',
+    fix: 'shoal notify add URL',
+  },
+  'no-backup': {
+    subjects(state, services) {
+      const saved = backupPlans(state).flatMap((plan) =>
+        contentsOf(state, plan).volumes.map(({ name }) => name),
+      );
+      const excluded = backupPlans(state).flatMap(({ settings }) => settings.exclude ?? []);
+      const isWritten = (name: string) => (service: Service) =>
+        services.includes(service) &&
+        (writesVolumes(service) || !sourcesOf(service.spec).some((source) => isOfSource(source, name)));
+      return listVolumes(state)
+        .filter(
+          ({ name, usedBy, unnamed }) =>
+            usedBy.length > 0 && !saved.includes(name) && (!unnamed || unnamed.isDatabase),
+        )
+        .filter(
+          ({ name }) =>
+            usersOf(state, name).some(isWritten(name)) &&
+            !excluded.some((source) => isOfSource(source, name)),
+        )
+        .map(({ name, unnamed }) => unnamed?.task ?? name);
+    },
+    text: (volumes) => `no backup has the data of ${volumes}`,
+    fix: 'x-shoal: {backup: {to: REPOSITORY, password: SECRET}}',
+  },
+  'single-task': {
+    subjects: (state, services) =>
+      withDomains(services)
+        .filter((service) => desiredSlots(state, service).length === 1)
+        .flatMap(({ spec }) =>
+          routesOf(spec).flatMap(({ name, redirect }) => (redirect === null ? name : [])),
+        ),
+    text: (domains) => `a single task serves ${domains}`,
+    fix: 'deploy: {replicas: 2}',
+  },
+  'no-check': {
+    subjects: (state, services) =>
+      withDomains(services)
+        .filter((service) =>
+          runningClaims(state, service).some(({ body }) => body.container !== null && !body.isChecked),
+        )
+        .map(({ name }) => name),
+    text: (services) => `no health check guards the domains of ${services}`,
+    fix: 'x-shoal: {check: /healthz}',
+  },
+  misplaced: {
+    subjects: (state, services) =>
+      services
+        .flatMap((service) => misplacedTasks(state, service))
+        .flatMap(({ claim: { row }, stays }) =>
+          stays === null ? [] : `${taskName(state, row.id)}@${hostName(state, row.origin)}`,
+        ),
+    text: (tasks) => `the constraints rule out the host of ${tasks}, so a new container may find none`,
+    fix: 'shoal host label HOST KEY=VALUE',
+  },
+  'plain-network': {
+    subjects(state) {
+      const hosts = presentHosts(state);
+      return ofMesh(
+        !isEncrypted(state) &&
+          hosts.length > 1 &&
+          hosts.some((host) => isPublic(listedAddress(state, host)?.address ?? '')),
+      );
+    },
+    text: () => 'the traffic of containers goes unencrypted between public addresses',
+    fix: 'shoal network encrypt on',
+  },
+  'old-proxy': {
+    subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyFault(state) !== null),
+    text: (_, state) => oldProxyFault(state) ?? '',
+    fix: PROXY_UPDATE,
+  },
+};

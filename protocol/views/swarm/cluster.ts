@@ -1,0 +1,109 @@
+/** The mesh as a swarm. Each of its settings is an object of the type `mesh-setting`. */
+
+import { BLOCK_BITS, type Range, rangeText } from '../../base/addresses/range.ts';
+import { LABEL_PREFIX, NAME_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { leasesOf } from '../../model/leases.ts';
+import { list } from '../../model/objects/store.ts';
+import { meshSetting } from '../../model/objects/types/mesh-setting.ts';
+import { decodeChain } from '../../rows/trust/certificate.ts';
+import { nodeObject } from './nodes.ts';
+import type { Labels, SwarmObject } from './objects.ts';
+
+/**
+ * Swarm's tuning numbers for parts that the mesh does not have, with Swarm's defaults. They have no effect on
+ * services, but are stored and shown: tools compare what they read with what they wrote.
+ */
+const IDLE = {
+  Orchestration: { TaskHistoryRetentionLimit: 5 },
+  Raft: {
+    SnapshotInterval: 10_000,
+    KeepOldSnapshots: 0,
+    LogEntriesForSlowFollowers: 500,
+    ElectionTick: 10,
+    HeartbeatTick: 1,
+  },
+};
+type Part = keyof typeof IDLE;
+const PARTS = Object.keys(IDLE) as Part[];
+
+export interface ClusterSpec extends Partial<Record<Part, Record<string, number | undefined> | undefined>> {
+  Name?: string | undefined;
+  Labels?: Labels | undefined;
+}
+
+interface SwarmCluster extends SwarmObject {
+  Spec: ClusterSpec;
+  TLSInfo: object;
+  RootRotationInProgress: boolean;
+  DefaultAddrPool: string[] | null;
+  SubnetSize: number;
+}
+
+const DEFAULT_NAME = 'default';
+const ABSENT = {
+  Dispatcher: {},
+  CAConfig: {},
+  TaskDefaults: {},
+  EncryptionConfig: { AutoLockManagers: false },
+};
+
+/** The addresses of containers. A new mesh has its first lease only after some seconds. */
+export const meshRange = (state: State): Range | null =>
+  leasesOf(state).range ?? state.config.network?.range ?? null;
+
+export const settingLabels = (state: State): Labels =>
+  Object.fromEntries(
+    list(state, meshSetting).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
+  );
+
+export function swarmCluster(state: State): SwarmCluster {
+  const { mesh, chain } = state.identity;
+  const range = meshRange(state);
+  return {
+    ...nodeObject(state, mesh, decodeChain(chain).at(-1)?.notBefore ?? 0),
+    Spec: { ...specOf(settingLabels(state)), ...ABSENT },
+    TLSInfo: {},
+    RootRotationInProgress: false,
+    DefaultAddrPool: range && [rangeText(range)],
+    SubnetSize: BLOCK_BITS,
+  };
+}
+
+const numbersIn = (part: Part) =>
+  Object.entries(IDLE[part]).map(([key, usual]) => ({ key, usual, label: `${LABEL_PREFIX}${part}.${key}` }));
+
+function specOf(labels: Labels): ClusterSpec {
+  const numbers = (part: Part): Record<string, number> =>
+    Object.fromEntries(
+      numbersIn(part).map(({ key, usual, label }) => {
+        const stored = Number(labels[label]);
+        return [key, Number.isSafeInteger(stored) ? stored : usual];
+      }),
+    );
+  return {
+    Name: labels[NAME_LABEL] ?? DEFAULT_NAME,
+    Labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith(LABEL_PREFIX))),
+    Orchestration: numbers('Orchestration'),
+    Raft: numbers('Raft'),
+  };
+}
+
+/** The labels that stand for a specification. Defaults need none. */
+export function clusterLabels(spec: ClusterSpec): Labels {
+  const { Name = DEFAULT_NAME, Labels } = spec;
+  const numbers = PARTS.flatMap((part) =>
+    numbersIn(part).flatMap(({ key, usual, label }) => {
+      // Clients in Go send zero for a number of Raft that they do not set.
+      const given = part === 'Raft' ? spec[part]?.[key] || usual : (spec[part]?.[key] ?? usual);
+      return given === usual ? [] : [[label, String(given)]];
+    }),
+  );
+  return { ...Labels, ...(Name !== DEFAULT_NAME && { [NAME_LABEL]: Name }), ...Object.fromEntries(numbers) };
+}
+
+/** Names the numbers that operators have set, and that have no effect. */
+export function idleSettings(state: State): string[] {
+  const labels = settingLabels(state);
+  return PARTS.flatMap((part) => numbersIn(part).flatMap(({ key, label }) => (label in labels ? key : [])));
+}

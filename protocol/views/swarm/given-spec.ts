@@ -1,0 +1,157 @@
+/** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
+import type { Failure } from '../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  ENCRYPTED_LABEL,
+  EXTERNAL_LABEL,
+  INTERNAL_OPTION,
+  NETWORK_LABEL,
+  SELINUX_LABEL,
+} from '../../base/formats/labels.ts';
+import { IMAGE_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { integer, list, object, optional, readStored, text } from '../../base/wire/shape.ts';
+import { usesOf, withVersions } from '../../model/files/uses.ts';
+import { saysVip } from '../../model/services/addresses.ts';
+import { attachmentsOf } from '../../model/services/attachments.ts';
+import { checkSpec } from '../../model/services/check.ts';
+import { chosenPortsOf, withoutChosenPorts, withPorts } from '../../model/services/chosen-ports.ts';
+import { isFailure } from '../../model/services/find.ts';
+import { isObject, portsOf } from '../../model/services/parts.ts';
+import { meaningOf } from './go-json.ts';
+import { BUILT_IN, findNetwork } from './networks.ts';
+import { withNewerKeys } from './newer-keys.ts';
+import {
+  shownAttachments,
+  shownEndpoint,
+  shownMode,
+  shownPolicy,
+  shownTemplate,
+  templateWithDefaults,
+} from './shown-spec.ts';
+
+/** `body`: untrusted, after `fromGoJson`. */
+export function givenSpec(state: State, body: Record<string, unknown>): ServiceSpec | Failure {
+  const task = Object(body['TaskTemplate']);
+  if (!task.ContainerSpec?.Image)
+    return failure('BAD_SPEC', 'ContainerSpec: image reference must be provided');
+  const { Mounts } = task.ContainerSpec;
+  const ContainerSpec = {
+    ...task.ContainerSpec,
+    ...(Array.isArray(Mounts) && { Mounts: Mounts.map(plainMount) }),
+  };
+  const checked = checkSpec({ ...body, TaskTemplate: { ...task, ContainerSpec } });
+  if ('why' in checked) return failure('BAD_SPEC', checked.why);
+  const { spec } = checked;
+  // The core takes any value here, and Docker's clients could not read a list of services with a wrong one.
+  if (!readStored(unread, spec, ''))
+    return failure(
+      'BAD_SPEC',
+      `service ${spec.Name}: ForceUpdate, Platforms or the Name of a port has a wrong type`,
+    );
+  const modes = Object.keys(spec.Mode ?? {});
+  const Mode = shownMode(spec);
+  if (modes.some((mode) => !(mode in Mode)))
+    return failure(
+      'BAD_SPEC',
+      `service ${spec.Name}: Mode needs one of Replicated, Global, ReplicatedJob, GlobalJob`,
+    );
+  return withNetworkNames(state, { ...spec, Mode });
+}
+
+/** A mount without a type is a folder of the host. `Consistency` means nothing on Linux. */
+function plainMount(mount: unknown): unknown {
+  if (!isObject(mount)) return mount;
+  const { Consistency: _consistency, ...rest } = mount;
+  return { Type: 'bind', ...rest };
+}
+
+const platform = object({ Architecture: optional(text()), OS: optional(text()) });
+const unread = object({
+  TaskTemplate: object({
+    ForceUpdate: optional(integer()),
+    Placement: optional(object({ Platforms: optional(list(platform)) })),
+  }),
+  EndpointSpec: optional(object({ Ports: optional(list(object({ Name: optional(text()) }))) })),
+});
+
+const attachments = list(object({ Target: text(), Aliases: optional(list(text(253))) }), 100);
+
+/** Networks are stored by name, and beside the task template: another network is no reason to replace containers. */
+function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSpec): ServiceSpec | Failure {
+  const { Networks: listed = beside ?? [], ...TaskTemplate } = spec.TaskTemplate;
+  if (!readStored(attachments, listed, ''))
+    return failure('BAD_SPEC', `service ${spec.Name}: Networks: expected at most 100, each with a Target`);
+  const wanted = attachmentsOf({ TaskTemplate, Networks: listed as unknown[] });
+  const Networks: object[] = [];
+  for (const { network, aliases, isInternal } of wanted) {
+    const found = findNetwork(state, network);
+    if (isFailure(found)) return found;
+    if (BUILT_IN.includes(found.Name)) {
+      if (wanted.length > 1)
+        return failure('BAD_SPEC', `service ${spec.Name}: network ${found.Name} must be its only network`);
+      const Labels = { ...TaskTemplate.ContainerSpec.Labels, [NETWORK_LABEL]: found.Name };
+      return {
+        ...spec,
+        TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Labels } },
+      };
+    }
+    Networks.push({
+      Target: found.Name,
+      ...(aliases.length > 0 && { Aliases: aliases }),
+      ...((isInternal || found.Internal) && { DriverOpts: { [INTERNAL_OPTION]: 'true' } }),
+    });
+  }
+  return { ...spec, TaskTemplate, ...(Networks.length > 0 && { Networks }) };
+}
+
+/** For each part of a specification, the form in which two of them are compared. */
+const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
+  TaskTemplate: (state, spec) => templateWithDefaults(state, shownTemplate(state, spec.TaskTemplate)),
+  Networks: shownAttachments,
+  EndpointSpec: (_, spec) => ({ ...shownEndpoint(withoutChosenPorts(spec)), isVip: saysVip(spec) }),
+  UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
+  RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
+};
+
+/**
+ * Keeps each stored part that the client has sent back with the same meaning. Otherwise scaling would replace all containers, and
+ * overwrite what another host has changed meanwhile. `api`: minor version that the client speaks.
+ */
+export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, api: number): ServiceSpec {
+  const ContainerSpec = withNewerKeys(given.TaskTemplate.ContainerSpec, held.TaskTemplate.ContainerSpec, api);
+  const { ForceUpdate } = held.TaskTemplate;
+  const TaskTemplate = { ...(ForceUpdate && { ForceUpdate }), ...given.TaskTemplate, ContainerSpec };
+  const EndpointSpec = editedEndpoint(held, given);
+  const spec = withVersions(
+    { ...withUnsaidLabels(held, given), TaskTemplate, ...(EndpointSpec && { EndpointSpec }) },
+    ({ kind, name }) => usesOf(held).find((use) => use.kind === kind && use.name === name)?.id ?? '',
+  );
+  const same = Object.entries(PARTS).filter(
+    ([key, form]) => meaningOf(form(state, spec), key) === meaningOf(form(state, held), key),
+  );
+  const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
+  const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
+  return chosen.length > 0 ? withPorts({ ...spec, ...kept }, portsOf(held), chosen) : { ...spec, ...kept };
+}
+
+/** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
+const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, SELINUX_LABEL, ENCRYPTED_LABEL];
+
+function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const isOfFile = given.Labels?.[IMAGE_LABEL] !== undefined && given.TaskTemplate['Runtime'] === undefined;
+  const kept = Object.entries(held.Labels ?? {}).filter(([key]) => UNSAID.includes(key));
+  return isOfFile ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
+}
+
+/**
+ * A service without an endpoint mode is shown as `vip`. A client that sends back what it has read does not ask for one address by that.
+ * Such a specification has the shown `Runtime`, which `docker stack deploy` does not send.
+ */
+function editedEndpoint(held: ServiceSpec, given: ServiceSpec): ServiceSpec['EndpointSpec'] {
+  const isEcho = saysVip(given) && !held.EndpointSpec?.Mode && given.TaskTemplate['Runtime'] !== undefined;
+  const { Mode: _shown, ...rest } = given.EndpointSpec ?? {};
+  return isEcho ? rest : given.EndpointSpec;
+}

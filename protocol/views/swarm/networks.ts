@@ -1,0 +1,91 @@
+/**
+ * Shows the networks of the mesh as Docker's overlay networks: networks that operators created, and networks
+ * that services name.
+ */
+
+import { rangeText } from '../../base/addresses/range.ts';
+import type { NetworkInput } from '../../base/contract/backup.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { State } from '../../base/state.ts';
+import { hlcWall, type Millis, stampedAt } from '../../base/time.ts';
+import { list } from '../../model/objects/store.ts';
+import { network as declared } from '../../model/objects/types/network.ts';
+import { attachableOf, attachmentsOf } from '../../model/services/attachments.ts';
+import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
+import type { Service } from '../../model/services/read.ts';
+import { networksOf } from '../../network/overlay/circles.ts';
+import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
+import { meshRange } from './cluster.ts';
+import { dateText, findObject, idFromName, type Labels } from './objects.ts';
+
+export interface SwarmNetwork {
+  Name: string;
+  Id: string;
+  Created: string;
+  Scope: string;
+  Driver: string;
+  IPAM: { Driver: string; Options: null; Config: { Subnet: string }[] };
+  Internal: boolean;
+  Attachable: boolean;
+  Labels: Labels;
+  Options: Labels;
+}
+
+const COMMON = {
+  Scope: 'swarm',
+  EnableIPv4: true,
+  EnableIPv6: false,
+  Ingress: false,
+  ConfigFrom: { Network: '' },
+  ConfigOnly: false,
+  Containers: {},
+};
+
+/** Networks of each engine that services may name. */
+export const BUILT_IN = ['host', 'bridge'];
+
+export const meshNetworksOf = (service: Service): string[] =>
+  isOnMeshNetwork(service.spec) ? networksOf(service) : [];
+
+export function swarmNetworks(state: State): SwarmNetwork[] {
+  const found = new Map<string, SwarmNetwork>();
+  const add = (network: Named, createdAt: Millis): void => {
+    if (!found.has(network.name)) found.set(network.name, networkOf(state, network, createdAt));
+  };
+  for (const { id, value } of list(state, declared)) if (value) add(value, hlcWall(stampedAt(id)));
+  const attachable = new Set([...state.services.values()].flatMap(({ spec }) => attachableOf(spec)));
+  const encrypted = new Set([...state.services.values()].flatMap(({ spec }) => encryptedOf(spec)));
+  for (const service of [...state.services.values()].sort((a, b) => a.createdAt - b.createdAt))
+    for (const name of meshNetworksOf(service)) {
+      const isInternal = attachmentsOf(service.spec).some((one) => one.network === name && one.isInternal);
+      const options: Labels = encrypted.has(name) ? { encrypted: '' } : {};
+      add({ name, isInternal, isAttachable: attachable.has(name), options }, service.createdAt);
+    }
+  return [...found.values()];
+}
+
+type Named = Partial<NetworkInput> & { name: string };
+
+function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwork {
+  const { name, labels = {}, isInternal = false, isAttachable = false, options = {} } = network;
+  const isBuiltIn = BUILT_IN.includes(name);
+  const range = !isBuiltIn && meshRange(state);
+  return {
+    Name: name,
+    Id: idFromName(state, 'network', name),
+    Created: dateText(createdAt),
+    Driver: isBuiltIn ? name : 'overlay',
+    IPAM: { Driver: 'default', Options: null, Config: range ? [{ Subnet: rangeText(range) }] : [] },
+    Internal: isInternal,
+    Attachable: isAttachable,
+    Labels: labels,
+    Options: options,
+    ...COMMON,
+  };
+}
+
+/** Finds a network that services can be on. */
+export function findNetwork(state: State, wanted: string): SwarmNetwork | Failure {
+  const all = [...swarmNetworks(state), ...BUILT_IN.map((name) => networkOf(state, { name }, 0))];
+  return findObject('network', wanted, all, ({ Id, Name }) => [Id, Name]);
+}

@@ -1,0 +1,88 @@
+/** Services as objects of a swarm. */
+
+import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
+import { serviceAddressIn } from '../../base/addresses/service-block.ts';
+import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { hlcWall, stampedAt } from '../../base/time.ts';
+import { saysDnsrr } from '../../model/services/addresses.ts';
+import { lastEdit } from '../../model/services/last-edit.ts';
+import { concurrencyOf, isJob, type Service } from '../../model/services/read.ts';
+import { networksOf } from '../../network/overlay/circles.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { jobInfo } from '../queries/jobs.ts';
+import { meshRange } from './cluster.ts';
+import { dateText, idFromName, type SwarmObject, swarmObject } from './objects.ts';
+import { shownEndpoint, shownSpec } from './shown-spec.ts';
+import { type UpdateStatus, updateStatus } from './update-status.ts';
+
+interface SwarmService extends SwarmObject {
+  Spec: ServiceSpec;
+  PreviousSpec: ServiceSpec | undefined;
+  Endpoint: {
+    Spec: ServiceSpec['EndpointSpec'];
+    Ports: PortConfig[] | undefined;
+    VirtualIPs: { NetworkID: string; Addr: string }[] | undefined;
+  };
+  UpdateStatus: UpdateStatus | undefined;
+  JobStatus?: { JobIteration: { Index: number }; LastExecution: string };
+  ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
+}
+
+/** Each generation of a job is one run of it. */
+export const iterationOf = (generation: string): { Index: number } => ({ Index: stampedAt(generation) });
+
+export function swarmService(state: State, service: Service, isCounted = false): SwarmService {
+  const { id, name, spec, version, createdAt, updatedAt, generation } = service;
+  const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
+  const Spec = shownSpec(state, { ...spec, Name: name });
+  const { before } = lastEdit(state.table, service);
+  const LastExecution = dateText(hlcWall(stampedAt(generation)));
+  return {
+    ...swarmObject(id, version, createdAt, updatedAt),
+    Spec,
+    PreviousSpec: before && shownSpec(state, before),
+    Endpoint: {
+      Spec: Spec.EndpointSpec,
+      Ports: shownEndpoint(spec).Ports,
+      VirtualIPs: virtualIps(state, service),
+    },
+    UpdateStatus: updateStatus(state, service, views),
+    ...(isJob(spec) && { JobStatus: { JobIteration: iterationOf(generation), LastExecution } }),
+    ...(isCounted && { ServiceStatus: { ...countTasks(spec, views), ...countRun(state, service) } }),
+  };
+}
+
+/** A service has the same address on all its networks. */
+function virtualIps(state: State, service: Service): SwarmService['Endpoint']['VirtualIPs'] {
+  if (service.block === null || saysDnsrr(service.spec) || meshRange(state) === null) return undefined;
+  const Addr = `${serviceAddressIn(service.block)}/32`;
+  return networksOf(service).map((name) => ({ NetworkID: idFromName(state, 'network', name), Addr }));
+}
+
+/** A scheduled job is counted like a job that has run once, by the tasks of its latest run. */
+function countRun(state: State, service: Service): { CompletedTasks: number; DesiredTasks?: number } | null {
+  const runs = jobInfo(state, service)?.runs ?? [];
+  const latest = runs.filter(({ scheduledAt }) => scheduledAt === runs[0]?.scheduledAt);
+  if (latest.length === 0) return null;
+  const CompletedTasks = latest.filter(({ result }) => result === 'succeeded').length;
+  return {
+    CompletedTasks,
+    ...(service.spec.Mode?.GlobalJob && { DesiredTasks: latest.length - CompletedTasks }),
+  };
+}
+
+function countTasks(
+  spec: ServiceSpec,
+  views: readonly SlotView[],
+): NonNullable<SwarmService['ServiceStatus']> {
+  const RunningTasks = views.filter(({ holder, older, leaving }) =>
+    [holder, ...older, ...leaving].some((claim) => claim?.body.run === RUN.healthy && !claim.body.finished),
+  ).length;
+  if (!isJob(spec)) return { RunningTasks, DesiredTasks: views.length, CompletedTasks: 0 };
+  const CompletedTasks = views.filter(
+    ({ holder }) => holder?.body.finished && holder.body.exitCode === 0,
+  ).length;
+  const DesiredTasks = spec.Mode?.ReplicatedJob ? concurrencyOf(spec) : views.length - CompletedTasks;
+  return { RunningTasks, DesiredTasks, CompletedTasks };
+}

@@ -1,0 +1,108 @@
+/**
+ * A stored specification as Docker's clients read it. Clients send it back whole, and clients written in Go
+ * send zero for absent values. So each value whose default is not zero is written out.
+ */
+
+import type { ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig } from '../../base/contract/spec.ts';
+import { INTERNAL_OPTION, MESH_SOCKET_LABEL, NETWORK_LABEL } from '../../base/formats/labels.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { READABLE, usesOf } from '../../model/files/uses.ts';
+import { attachmentsOf } from '../../model/services/attachments.ts';
+import { withoutChosenPorts } from '../../model/services/chosen-ports.ts';
+import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
+import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../../model/services/read.ts';
+import { networksOf } from '../../network/overlay/circles.ts';
+import { BUILT_IN } from './networks.ts';
+import { idFromName } from './objects.ts';
+
+/** Older clients look for networks beside the task template, newer ones in it. */
+export function shownSpec(state: State, stored: ServiceSpec): ServiceSpec {
+  const spec = withoutChosenPorts(stored);
+  const attachments = shownAttachments(state, spec);
+  const Networks = attachments.length > 0 ? attachments : undefined;
+  const task = shownTemplate(state, spec.TaskTemplate);
+  const { [NETWORK_LABEL]: mode = '', ...Labels } = task.ContainerSpec.Labels ?? {};
+  const ContainerSpec = { ...task.ContainerSpec, ...(BUILT_IN.includes(mode) && { Labels }) };
+  const { Networks: _stored, UpdateConfig, RollbackConfig, ...rest } = spec;
+  return {
+    ...rest,
+    TaskTemplate: { ...task, ContainerSpec, Networks },
+    Mode: shownMode(spec),
+    ...(UpdateConfig && { UpdateConfig: shownPolicy(UpdateConfig) }),
+    ...(RollbackConfig && { RollbackConfig: shownPolicy(RollbackConfig) }),
+    ...(Networks && { Networks }),
+    EndpointSpec: shownEndpoint(spec),
+  };
+}
+
+export function shownTemplate(state: State, task: TaskTemplate): TaskTemplate {
+  const files = (['Config', 'Secret'] as const).flatMap((Kind) => {
+    const uses = usesOf({ TaskTemplate: task }).filter(({ kind }) => kind === Kind.toLowerCase());
+    const shown = uses.map(({ kind, name, place: { Name, UID, GID, Mode = READABLE } }) => ({
+      File: { Name, UID: UID || '0', GID: GID || '0', Mode },
+      [`${Kind}ID`]: idFromName(state, kind, name),
+      [`${Kind}Name`]: name,
+    }));
+    return shown.length > 0 ? [[`${Kind}s`, shown]] : [];
+  });
+  // Each deploy writes this label anew, and Terraform would try to remove it again and again.
+  const { [MESH_SOCKET_LABEL]: socket, ...Labels } = task.ContainerSpec.Labels ?? {};
+  const ContainerSpec = {
+    Isolation: 'default',
+    ...task.ContainerSpec,
+    ...(socket && { Labels }),
+    ...Object.fromEntries(files),
+  };
+  return { Resources: {}, Placement: {}, ForceUpdate: 0, Runtime: 'container', ...task, ContainerSpec };
+}
+
+/** The network of a stack is listed even if the service names none. Otherwise `--network-add` would take the service off it. */
+export function shownAttachments(state: State, spec: ServiceSpec): object[] {
+  const attachment = (name: string): { Target: string } => ({ Target: idFromName(state, 'network', name) });
+  const mode = spec.TaskTemplate.ContainerSpec.Labels?.[NETWORK_LABEL] ?? '';
+  if (BUILT_IN.includes(mode)) return [attachment(mode)];
+  if (!isOnMeshNetwork(spec)) return [];
+  const stack = spec.Labels?.[STACK_LABEL];
+  const named = attachmentsOf(spec);
+  if (stack && named.length === 0) return networksOf({ spec, stack }).map(attachment);
+  return named.map(({ network, aliases, isInternal }) => ({
+    ...attachment(network),
+    ...(aliases.length > 0 && { Aliases: aliases }),
+    ...(isInternal && { DriverOpts: { [INTERNAL_OPTION]: 'true' } }),
+  }));
+}
+
+export function shownMode(spec: ServiceSpec): ServiceMode {
+  if (isGlobal(spec)) return isJob(spec) ? { GlobalJob: {} } : { Global: {} };
+  return isJob(spec)
+    ? { ReplicatedJob: { MaxConcurrent: concurrencyOf(spec), TotalCompletions: replicasOf(spec) } }
+    : { Replicated: { Replicas: replicasOf(spec) } };
+}
+
+export const shownPolicy = (config: UpdateConfig = {}): UpdateConfig => ({
+  Parallelism: 1,
+  FailureAction: 'pause',
+  MaxFailureRatio: 0,
+  Order: 'start-first',
+  ...config,
+});
+
+export function shownEndpoint(spec: ServiceSpec): NonNullable<ServiceSpec['EndpointSpec']> {
+  const Ports = portsOf(spec).map((port) => ({ Protocol: 'tcp', PublishMode: 'ingress', ...port }) as const);
+  return { Mode: spec.EndpointSpec?.Mode || 'vip', ...(Ports.length > 0 && { Ports }) };
+}
+
+/** Fills in the mesh's defaults for absent values, for `docker service inspect`. */
+export const withDefaults = (state: State, spec: ServiceSpec): ServiceSpec => ({
+  ...spec,
+  TaskTemplate: templateWithDefaults(state, spec.TaskTemplate),
+  UpdateConfig: shownPolicy(spec.UpdateConfig),
+  RollbackConfig: shownPolicy(spec.RollbackConfig),
+});
+
+export const templateWithDefaults = ({ config }: State, task: TaskTemplate): TaskTemplate => ({
+  ...task,
+  ContainerSpec: { StopGracePeriod: config.tunables.stopGraceMs * 1e6, ...task.ContainerSpec },
+  RestartPolicy: { Condition: 'any', MaxAttempts: 0, ...task.RestartPolicy },
+});

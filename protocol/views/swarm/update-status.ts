@@ -1,0 +1,108 @@
+/**
+ * The update status of a service in Swarm's terms. The docker command waits until this status says that the
+ * update is over.
+ */
+
+import { lastFailureText } from '../../auction/claims/texts.ts';
+import { versionBefore } from '../../auction/placement/return.ts';
+import { rollsBack, wantedClaims } from '../../auction/placement/rollout-rows.ts';
+import type { SlotView } from '../../auction/placement/slots.ts';
+import { awaitsTurn, viewsOf } from '../../auction/placement/watch.ts';
+import type { State } from '../../base/state.ts';
+import { type Millis, stampedAt } from '../../base/time.ts';
+import { changedAt } from '../../model/services/auto-release.ts';
+import { lastEdit } from '../../model/services/last-edit.ts';
+import { isJob, type Service } from '../../model/services/read.ts';
+import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { isComplete } from '../../rows/records/rollout.ts';
+import { ageOf, updateInfo } from '../queries/update.ts';
+import { dateText } from './objects.ts';
+
+export interface UpdateStatus {
+  State: string;
+  StartedAt: string;
+  CompletedAt?: string;
+  Message: string;
+}
+
+/** An update counts as complete this long after its last task. The docker command must see all tasks run before that. */
+const SETTLE_MS = 2_000;
+
+/** Undefined if the last change has replaced no container. With `completed`, the docker command would not wait for new replicas. */
+export function updateStatus(
+  state: State,
+  service: Service,
+  views: readonly SlotView[],
+): UpdateStatus | undefined {
+  if (isJob(service.spec)) return undefined;
+  const { stamp, isRollback, hasFailed } = lastEdit(state.table, service);
+  const { update, progress } = updateInfo(state, service, views);
+  const begun = stampedAt(service.generation);
+  const isOfLastEdit = isRollback || (begun >= stamp && begun > stampedAt(service.id));
+  if (update === null && !isOfLastEdit) return undefined;
+  const startedAt =
+    hasFailed && service.back
+      ? service.back.at
+      : changedAt(state.table, service.id, isRollback ? stamp : begun);
+  const [word, prefix] = isRollback ? ['rollback', 'rollback_'] : ['update', ''];
+  const status = (State: string, Message: string): UpdateStatus => ({
+    State,
+    StartedAt: dateText(startedAt),
+    Message,
+  });
+  const isDone =
+    update === null &&
+    (isComplete(state.table, service.id, service.generation) ||
+      views.every(({ holder }) => holder?.body.run === RUN.healthy));
+  const why = isDone ? null : whyPaused(state, service, views, update === 'paused');
+  // Until the steward has noted a failure, the progress only counts the replaced tasks.
+  if (why !== null) return status(`${prefix}paused`, update === 'paused' ? (progress ?? why) : why);
+  const completedAt = Math.max(startedAt, ...firstHealthyAt(views)) + SETTLE_MS;
+  if (!isDone || state.wall < completedAt)
+    return status(isRollback ? 'rollback_started' : 'updating', progress ?? `${word} in progress`);
+  return {
+    ...status(`${prefix}completed`, progress ?? `${word} completed`),
+    CompletedAt: dateText(completedAt),
+  };
+}
+
+/** The docker command verifies tasks for so long once all run, unless the service has a `monitor`. */
+const VERIFY_MS = 5_000;
+
+/**
+ * True while the docker command must not see the new tasks run, since its own verification would end before the
+ * watch of the first one (rule C28).
+ */
+export function isTooEarlyToVerify(state: State, service: Service): boolean {
+  const verifyMs = updatePolicyOf(service).monitorMs || VERIFY_MS;
+  const earlyMs = watchTimesOf(service, state.config.tunables).firstMs - verifyMs;
+  if (earlyMs <= 0 || isJob(service.spec)) return false;
+  const views = viewsOf(state, service);
+  const isYoung = ({ holder }: SlotView): boolean =>
+    holder?.row.group === service.generation && ageOf(state, holder) < earlyMs;
+  return views.every(isYoung) && updateInfo(state, service, views).update === 'updating';
+}
+
+/** By default an update waits for a failing task. That counts as paused, or the docker command would wait for ever. */
+function whyPaused(
+  state: State,
+  service: Service,
+  views: readonly SlotView[],
+  isStopped: boolean,
+): string | null {
+  const { onFailure } = updatePolicyOf(service);
+  // The service is about to roll back automatically, and clients should wait for that.
+  if (rollsBack(state, service) && versionBefore(state, service) !== null) return null;
+  if (!isStopped && onFailure !== 'wait') return null;
+  const [failed] = views
+    .filter(({ holder }) => holder?.body.run !== RUN.healthy)
+    .filter(({ slot }) => isStopped || !awaitsTurn(state, service, slot))
+    .flatMap(({ slot }) => wantedClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []));
+  if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;
+  return isStopped ? 'a new task has failed' : null;
+}
+
+/** Leaves out tasks that were restarted or taken over, since that may be long after the update. */
+const firstHealthyAt = (views: readonly SlotView[]): Millis[] =>
+  views.flatMap(({ holder }) => (holder?.body.term === 0 && !holder.body.attempts ? holder.body.since : []));

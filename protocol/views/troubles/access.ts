@@ -1,0 +1,36 @@
+/** An access rule is missing, can be got round, or is not applied by a proxy. */
+
+import { unconfirmedText } from '../../base/formats/domains.ts';
+import { consoleGuard, type Guard, guardOf, lockInfo } from '../../network/domains/access/guards.ts';
+import type { Domain } from '../../network/domains/routes.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+const accessFault: Check<Guard | undefined> = (state, guard) => {
+  if (!guard) return null;
+  const { name, fault, unconfirmed } = lockInfo(state, guard);
+  const common = { kind: 'access', command: shoal('access', 'ls'), done: null } as const;
+  if (fault !== null)
+    return {
+      ...common,
+      severity: 'critical',
+      text: `the access rule of ${name} does not work`,
+      cause: fault,
+    };
+  if (unconfirmed.length === 0) return null;
+  // A failed host serves nothing, unless it is only cut off.
+  const severity = unconfirmed.every((one) => one.state === 'failed') ? 'warning' : 'critical';
+  return {
+    ...common,
+    severity,
+    text: unconfirmedText({ name, unconfirmed }),
+    cause: null,
+    done: 'each host applies the rule once its agent hears of it',
+  };
+};
+
+export const serviceAccess: Check<ServiceReport> = (state, { service }) =>
+  accessFault(state, guardOf(state, service));
+
+export const consoleAccess: Check<Domain> = (state, { consoleRule }) =>
+  consoleRule === undefined ? null : accessFault(state, consoleGuard(state));

@@ -1,0 +1,32 @@
+/** The last good backup of a stack or volume is too old (rule G4), or its repository keeps growing. */
+
+import { isoText } from '../../base/time.ts';
+import type { BackupPlan } from '../backups/plans.ts';
+import { backupStanding } from '../backups/standing.ts';
+import { type Check, shoal } from './finding.ts';
+
+/** Another backup into the same repository may hold its lock once or twice. */
+const WARNINGS = 3;
+
+export const backupTrouble: Check<BackupPlan> = (state, plan) => {
+  const { memory, error, isRunning, isLate } = backupStanding(state, plan);
+  const common = { severity: 'warning', command: shoal('backups', 'ls', plan.name) } as const;
+  if (isLate)
+    return {
+      ...common,
+      kind: 'backup-late',
+      text: memory?.last
+        ? `${plan.name} has had no backup since ${isoText(memory.last.at).slice(0, 16).replace('T', ' ')} UTC`
+        : `${plan.name} has no backup yet`,
+      cause: error ?? (isRunning ? 'the backup still runs' : null),
+      done: memory ? 'shoal goes on trying' : 'no operator host has taken it up',
+    };
+  if (!memory?.last || memory.warnings < WARNINGS) return null;
+  return {
+    ...common,
+    kind: 'backups-pile-up',
+    text: `old backups of ${plan.name} are not deleted`,
+    cause: memory.last.warning,
+    done: 'shoal goes on making new ones',
+  };
+};

@@ -1,0 +1,32 @@
+/** Requests for a domain reach no task. */
+
+import type { State } from '../../base/state.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import type { Domain } from '../../network/domains/routes.ts';
+import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
+import { serviceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+import { isLate, missingTasks } from './late.ts';
+
+export const domainFault: Check<Domain> = (state, domain) => {
+  const dark = domain.routes.flatMap((route) => {
+    const faults = routeFaults(state, route);
+    return faults.length === 0 || isAtStop(route.service) || isStarting(state, route.service) ? [] : faults;
+  });
+  const faults = new Set([...dark, ...lostRouteFaults(domain)]);
+  if (faults.size === 0) return null;
+  return {
+    kind: 'domain-fault',
+    severity: dark.length > 0 ? 'critical' : 'warning',
+    text:
+      dark.length > 0 ? `requests for ${domain.name} reach no task` : `two services ask for ${domain.name}`,
+    cause: [...faults].join('; '),
+    done: null,
+    command: shoal('domains'),
+  };
+};
+
+function isStarting(state: State, service: Service): boolean {
+  const missing = missingTasks(serviceReport(state, service));
+  return missing.length > 0 && !missing.some((task) => isLate(state, service, task));
+}

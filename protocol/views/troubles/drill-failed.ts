@@ -1,0 +1,16 @@
+/** The last drill of a stack with a schedule has failed (rule Q6). */
+import { type DrillPlan, lastDrill } from '../clone/drills.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const drillFailed: Check<DrillPlan> = (state, { name }) => {
+  const cause = lastDrill(state, name)?.error ?? null;
+  if (cause === null) return null;
+  return {
+    kind: 'drill-failed',
+    severity: 'warning',
+    text: `the last drill of ${name} has failed`,
+    cause,
+    done: 'shoal tries again at the next tick',
+    command: shoal('drill', name),
+  };
+};

@@ -1,0 +1,19 @@
+/** The agent of a host runs, but its container engine does not answer. */
+import type { HostId } from '../../base/identity.ts';
+import { isEngineGone } from '../../membership/verdict/endpoints.ts';
+import { hostName, hostState } from '../../membership/verdict/view.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const engineDown: Check<HostId> = (state, host) => {
+  const cause = (host === state.self && state.local.engineDown) || null;
+  if (hostState(state, host) === 'failed' || (cause === null && !isEngineGone(state, host))) return null;
+  const name = hostName(state, host);
+  return {
+    kind: 'engine-down',
+    severity: 'critical',
+    text: `the container engine of ${name} does not answer`,
+    cause,
+    done: 'the host takes no new tasks, and other hosts take those that no longer answer',
+    command: shoal('ps', '--host', name),
+  };
+};

@@ -1,0 +1,152 @@
+/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `TroubleKind`. */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { Trouble } from '../../base/contract/troubles.ts';
+import { byKey } from '../../base/formats/state.ts';
+import type { State } from '../../base/state.ts';
+import { isDrillStack } from '../../base/words/clones.ts';
+import { hostName, presentHosts } from '../../membership/verdict/view.ts';
+import { mutesOf } from '../../model/objects/mutes.ts';
+import { list } from '../../model/objects/store.ts';
+import { target } from '../../model/objects/types/target.ts';
+import { isAtStop } from '../../model/services/read.ts';
+import { nameOfTakeover, openTakeovers } from '../../model/volumes/aside.ts';
+import { domainsOf } from '../../network/domains/routes.ts';
+import { zonesOf } from '../../network/domains/zones/zone.ts';
+import { backupPlans } from '../backups/plans.ts';
+import { scheduledDrills } from '../clone/drills.ts';
+import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { consoleAccess, serviceAccess } from './access.ts';
+import { backupTrouble } from './backups.ts';
+import { certificate } from './certificate.ts';
+import { crashing } from './crashing.ts';
+import { dataDiskFull, diskFull } from './disk-full.ts';
+import { domainFault } from './domain-fault.ts';
+import { drillFailed } from './drill-failed.ts';
+import { engineDown } from './engine-down.ts';
+import type { Check } from './finding.ts';
+import { frozen } from './frozen.ts';
+import { hostFailed } from './host-failed.ts';
+import { hostFault } from './host-fault.ts';
+import { hostSilent } from './host-silent.ts';
+import { hostTooOld } from './host-too-old.ts';
+import { imageCheck } from './image-check.ts';
+import { jobFailed } from './job-failed.ts';
+import { longPause } from './long-pause.ts';
+import { noRoom } from './no-room.ts';
+import { notListening } from './not-listening.ts';
+import { overlayFault } from './overlay-fault.ts';
+import { proxyFault } from './proxy-fault.ts';
+import { publicDnsFault } from './public-dns.ts';
+import { requestsFail } from './requests-fail.ts';
+import { dispute } from './revocation.ts';
+import { rolledBack } from './rolled-back.ts';
+import { runFailed, runStuck } from './run-failed.ts';
+import { serviceFault } from './service-fault.ts';
+import { outOfMemory, slowCrashes } from './slow-deaths.ts';
+import { stackExpires } from './stack-expires.ts';
+import { standbyLate } from './standby-late.ts';
+import { stoppedData } from './stopped-data.ts';
+import { takenOver } from './taken-over.ts';
+import { targetFails } from './targets.ts';
+import { tasksMissing } from './tasks-missing.ts';
+import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
+import { beganEmpty, unsavedData } from './unnamed-data.ts';
+import { updateStopped } from './update-stopped.ts';
+import { waitsForData } from './waits-for-data.ts';
+
+/**
+ * Checks by topic, of which the first finding counts. The topic is part of the key, so a silent host that then fails stays one
+ * trouble.
+ */
+type Topics<Subject> = Record<string, Check<Subject>[]>;
+
+const OF_HOSTS = {
+  host: [hostFailed, hostSilent],
+  engine: [engineDown],
+  disk: [diskFull],
+  data: [dataDiskFull],
+  encryption: [hostUnencrypted],
+  agent: [dispute, hostFault],
+  version: [hostTooOld],
+  proxy: [proxyFault],
+  overlay: [overlayFault],
+};
+const OF_SERVICES = {
+  access: [serviceAccess],
+  tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
+  listening: [notListening],
+  crashes: [slowCrashes],
+  memory: [outOfMemory],
+  update: [rolledBack, updateStopped],
+  service: [serviceFault],
+  standby: [standbyLate, longPause],
+  emptied: [beganEmpty],
+  unsaved: [unsavedData],
+  images: [imageCheck],
+  encryption: [serviceUnencrypted],
+  expiry: [stackExpires],
+};
+const OF_STOPPED = {
+  tasks: [stoppedData],
+  standby: [standbyLate],
+  emptied: [beganEmpty],
+  unsaved: [unsavedData],
+  expiry: [stackExpires],
+};
+const OF_DOMAINS = {
+  certificate: [certificate],
+  routes: [domainFault, requestsFail],
+  console: [consoleAccess],
+};
+const OF_ZONES = { zone: [publicDnsFault] };
+const OF_BACKUPS = { backup: [backupTrouble] };
+const OF_TAKEOVERS = { takeover: [takenOver] };
+const OF_DRILLS = { drill: [drillFailed] };
+const OF_TARGETS = { target: [targetFails] };
+
+export function listTroubles(
+  state: State,
+  reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
+): Trouble[] {
+  const mutes = mutesOf(state);
+  const find = <T>(topics: Topics<T>, about: T, id: string, subject: Trouble['subject']): Trouble[] =>
+    Object.entries(topics).flatMap(([topic, checks]) => {
+      for (const check of checks) {
+        const found = check(state, about);
+        if (!found) continue;
+        const mutedUntil = mutes.get(`${found.kind}:${subject.name}`);
+        return { key: `${topic}:${id}`, subject, ...found, ...(mutedUntil && { mutedUntil }) };
+      }
+      return [];
+    });
+  const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
+  return [
+    ...presentHosts(state).flatMap((host) =>
+      find(OF_HOSTS, host, host, { type: 'host', name: hostName(state, host) }),
+    ),
+    // `shoal run` tells its caller how the command has ended, and a drill has a result of its own.
+    ...reports
+      .filter(({ service }) => !isOneOff(service) && !isDrillStack(service.stack))
+      .flatMap((one) =>
+        find(isAtStop(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
+          type: 'service',
+          name: one.info.name,
+        }),
+      ),
+    ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
+    ...zonesOf(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),
+    ...backupPlans(state).flatMap((one) =>
+      find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
+    ),
+    ...openTakeovers(state).flatMap((one) =>
+      find(OF_TAKEOVERS, one, nameOfTakeover(one), { type: 'volume', name: one.volume }),
+    ),
+    ...scheduledDrills(state).flatMap((one) =>
+      find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),
+    ),
+    ...list(state, target).flatMap((one) =>
+      find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
+    ),
+  ].sort(byKey);
+}

@@ -1,0 +1,49 @@
+/** Tells tasks that are late from tasks that are only on their way, as after each deploy. */
+import { claimStatus } from '../../auction/claims/status.ts';
+import { awaitedInSlot } from '../../auction/placement/order.ts';
+import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { hasQueue } from '../../auction/placement/turns.ts';
+import type { TaskInfo } from '../../base/contract/services.ts';
+import { slotOf } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { Service } from '../../model/services/read.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { ageOf } from '../queries/update.ts';
+
+/** Each step of a first start, such as the pull, may take this long. */
+const START_MS = 60_000;
+
+const isUp = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
+
+/** Lists the tasks of wanted slots in which nothing runs. */
+export function missingTasks({ service, info, tasks, slots }: ServiceReport): TaskInfo[] {
+  if (info.running >= info.desired && !service.schedule) return [];
+  const served = new Set(tasks.filter(isUp).map(({ slot }) => slot));
+  return tasks.filter(({ slot }) => !served.has(slot) && slots.has(slotOf(info.id, slot)));
+}
+
+/** True if the task has failed, was lost, or finds no host. */
+export function isHindered(state: State, service: Service, task: TaskInfo): boolean {
+  if (isUp(task)) return false;
+  const slot = slotOf(service.id, task.slot);
+  const hasSuffered = entriesOf(state.table, 'claim', slot).some(
+    (claim) =>
+      (claim.body.lastFailure && isWantedIn(state, service, slot, claim.row.group)) ||
+      (claim.body.run >= RUN.started && !claimStatus(state, claim).counts),
+  );
+  if (hasSuffered || task.state === 'failed') return true;
+  const isRefused = task.state === 'pending' && task.message !== null;
+  return isRefused && !isQueued(state, service, task) && !awaitedInSlot(state, service, slot);
+}
+
+export function isLate(state: State, service: Service, task: TaskInfo): boolean {
+  if (isHindered(state, service, task)) return true;
+  const claims = entriesOf(state.table, 'claim', slotOf(service.id, task.slot));
+  const ages = [Math.abs(state.wall - service.updatedAt), ...claims.map((claim) => ageOf(state, claim))];
+  return !isQueued(state, service, task) && Math.min(...ages) > START_MS;
+}
+
+const isQueued = (state: State, service: Service, { slot, hostId }: TaskInfo): boolean =>
+  hostId === null && hasQueue(service) && !state.openSlots.has(slotOf(service.id, slot));

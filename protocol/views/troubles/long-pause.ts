@@ -1,0 +1,22 @@
+/** The pauses of a standby take half of their limit or more, so a growing volume will soon get no more copies. */
+
+import { askedVolumes } from '../../auction/standby/sets.ts';
+import { planOf } from '../../model/volumes/standbys.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const longPause: Check<ServiceReport> = (state, { service }) => {
+  for (const volume of askedVolumes(state, service)) {
+    const cause = planOf(state, volume)?.warning;
+    if (cause !== undefined)
+      return {
+        kind: 'long-pause',
+        severity: 'warning',
+        text: `the pauses for the standby of ${volume} are near their limit`,
+        cause,
+        done: 'shoal goes on copying, but gives up each copy whose pause reaches the limit',
+        command: shoal('volume', 'ls'),
+      };
+  }
+  return null;
+};

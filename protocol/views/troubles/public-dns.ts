@@ -1,0 +1,50 @@
+/** Public DNS leads to a host that does not serve, or shoal cannot use the zone. */
+
+import { fewOf } from '../../base/text/few-of.ts';
+import { sortedNames } from '../../membership/verdict/view.ts';
+import {
+  fitnessByAddress,
+  inStateMs,
+  proxyHosts,
+  publicAddressesOf,
+} from '../../network/domains/zones/hosts.ts';
+import { memoryOfZone, standingOfZone, type Zone } from '../../network/domains/zones/zone.ts';
+import { NO_ADDRESS } from '../queries/zones.ts';
+import { type Check, shoal } from './finding.ts';
+
+const DEAD_MS = 120_000;
+/** These tries take about a minute. */
+const TRIES = 6;
+
+export const publicDnsFault: Check<Zone> = (state, zone) => {
+  const memory = memoryOfZone(state, zone);
+  const { error = null, tries = 0 } = (memory && standingOfZone(state, zone)) ?? {};
+  const fitness = fitnessByAddress(state);
+  const stale = (memory?.addresses ?? [])
+    .filter(({ outSince, answers }) => outSince === null && (error !== null || !answers))
+    .flatMap(({ address }) => (fitness.get(address) === 'lost' ? address : []));
+  const dead = proxyHosts(state).filter(
+    (host) =>
+      inStateMs(state, host) >= DEAD_MS && publicAddressesOf(state, host).some((one) => stale.includes(one)),
+  );
+  const common = { kind: 'public-dns', command: shoal('domains', 'zone', 'ls') } as const;
+  if (dead.length > 0)
+    return {
+      ...common,
+      severity: 'critical',
+      text: `the zone ${zone.name} still leads visitors to the failed ${fewOf(sortedNames(state, dead), 5)}`,
+      cause:
+        error ??
+        memory?.refusal ??
+        'no other host can be named, or the other side of a partition has written the address again',
+      done: 'shoal keeps trying to remove the address',
+    };
+  if (fitness.size === 0 && memory?.names.some((one) => one.state === 'empty')) {
+    const text = `domains in the zone ${zone.name} have no records`;
+    return { ...common, severity: 'critical', text, cause: NO_ADDRESS, done: null };
+  }
+  const cause = tries >= TRIES ? error : (memory?.refusal ?? null);
+  if (cause === null) return null;
+  const done = `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`;
+  return { ...common, severity: 'warning', text: `shoal cannot use the zone ${zone.name}`, cause, done };
+};

@@ -1,0 +1,21 @@
+/** A proxy has seen the latest requests for a domain mostly fail (rule E11). */
+
+import { fewOf } from '../../base/text/few-of.ts';
+import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
+import { isAtStop } from '../../model/services/read.ts';
+import type { Domain } from '../../network/domains/routes.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const requestsFail: Check<Domain> = (state, { name, routes }) => {
+  const hosts = liveHosts(state).filter((host) => hostBody(state, host)?.failingDomains?.includes(name));
+  const service = routes.findLast(({ redirect }) => redirect === null)?.service;
+  if (hosts.length === 0 || !service || routes.some((route) => isAtStop(route.service))) return null;
+  return {
+    kind: 'requests-fail',
+    severity: 'critical',
+    text: `most requests for ${name} fail`,
+    cause: `they hang, or end with a status of 500 or more, at ${fewOf(sortedNames(state, hosts), 3)}`,
+    done: null,
+    command: shoal('logs', service.stack ?? service.name),
+  };
+};

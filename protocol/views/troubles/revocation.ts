@@ -1,0 +1,19 @@
+/** A removal does not hold everywhere: this host hears of two meshes. */
+
+import type { HostId } from '../../base/identity.ts';
+import { disputeTexts } from '../../gossip/removed.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const dispute: Check<HostId> = (state, host) => {
+  const texts = host === state.self ? disputeTexts(state) : [];
+  if (texts.length === 0) return null;
+  return {
+    kind: 'dispute',
+    severity: 'critical',
+    text: `${hostName(state, host)} is in one of two meshes that refuse each other`,
+    cause: texts.join('; '),
+    done: 'no container is stopped',
+    command: shoal('doctor'),
+  };
+};

@@ -1,0 +1,37 @@
+/** A stopped service could not start again, since its data is gone or its host is. */
+
+import { dataOf } from '../../auction/placement/stopped-data.ts';
+import type { State } from '../../base/state.ts';
+import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
+import { homeOf } from '../../model/volumes/home.ts';
+import { lostOn } from '../../model/volumes/lost.ts';
+import { isRemoteVolume } from '../../model/volumes/of-slot.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+function whyGone(state: State, volume: string): string | null {
+  if (lostOn(state, volume) !== null) return 'is lost, and waits for a restore';
+  const live = liveHosts(state);
+  const lacking = live.find((host) => hostBody(state, host)?.missingVolumes?.includes(volume));
+  if (lacking) return `is missing on ${hostName(state, lacking)}: was it pruned, or is its disk not mounted?`;
+  const home = homeOf(state, volume);
+  return home === null || live.includes(home) || isRemoteVolume(state, volume)
+    ? null
+    : `is on ${hostName(state, home)}, which is gone`;
+}
+
+export const stoppedData: Check<ServiceReport> = (state, { service }) => {
+  for (const volume of dataOf(state, service)) {
+    const why = whyGone(state, volume);
+    if (why === null) continue;
+    return {
+      kind: 'waits-for-data',
+      severity: 'critical',
+      text: `${service.name} is stopped, and could not start without its data`,
+      cause: `${volume} ${why}`,
+      done: null,
+      command: shoal('volume', 'ls'),
+    };
+  }
+  return null;
+};

@@ -1,0 +1,30 @@
+/** A takeover has given up writes, and no person has dealt with that (rule F10). */
+
+import { secondText } from '../../base/words/volume-info.ts';
+import type { Taken } from '../../model/volumes/aside.ts';
+import { type Check, shoal } from './finding.ts';
+
+/** The span is rounded outwards, to whole seconds. */
+const spanText = (since: number | null, until: number): string =>
+  `the writes from ${since === null ? 'its last standby copy' : secondText(since)} to ${secondText(until + 999)}`;
+
+export const takenOver: Check<Taken> = (_, { volume, from, to, since, until, aside }) => {
+  if (!aside)
+    return {
+      kind: 'taken-over',
+      severity: 'warning',
+      text: `${to} has taken over ${volume} from ${from}, without ${spanText(since, until ?? 0)}`,
+      cause: `if ${from} ran on after that, it has later writes too`,
+      done: `shoal sets the data of ${from} aside when that host is back; \`${shoal('volume', 'accept', volume)}\` ends this alert`,
+      command: shoal('volume', 'ls'),
+    };
+  const verb = (word: string): string => `\`${shoal('volume', word, aside.name)}\``;
+  return {
+    kind: 'set-aside',
+    severity: 'warning',
+    text: `${volume} lacks ${spanText(since, Math.max(aside.at, since ?? 0))}, which ${aside.name} has`,
+    cause: `${to} has taken over from ${from}`,
+    done: `shoal keeps that volume: ${verb('revert')} goes back to it, and ${verb('accept')} or ${verb('rm')} ends this alert`,
+    command: shoal('volume', 'ls'),
+  };
+};

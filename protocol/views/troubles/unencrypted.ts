@@ -1,0 +1,34 @@
+/** Encryption is on and a host does not follow, or it is off and the network of a service asks for it. */
+import type { HostId } from '../../base/identity.ts';
+import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
+import { encryptionFault, unmetText } from '../queries/encryption.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const hostUnencrypted: Check<HostId> = (state, host) => {
+  const fault = encryptionFault(state, host);
+  if (!fault) return null;
+  const { isCutOff, text, cause } = fault;
+  return {
+    kind: isCutOff ? 'cut-off' : 'unencrypted',
+    severity: isCutOff ? 'critical' : 'warning',
+    text,
+    cause,
+    done: isCutOff ? 'the other hosts send it no plain packets' : null,
+    command: shoal('doctor', '--network'),
+  };
+};
+
+export const serviceUnencrypted: Check<ServiceReport> = (state, { service }) => {
+  const cause = unmetText(state, encryptedOf(service.spec));
+  if (cause === null) return null;
+  const text = `the traffic of ${service.name} is not encrypted`;
+  return {
+    kind: 'unencrypted',
+    severity: 'warning',
+    text,
+    cause,
+    done: null,
+    command: shoal('network', 'ls'),
+  };
+};
