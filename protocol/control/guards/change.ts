@@ -82,31 +82,28 @@ export interface Fault extends Failure {
   service?: string;
 }
 
-/** Returns the faults that the services would have after the change. It need not leave out those that they have already. */
+/**
+ * Returns the faults that the services would have after the change. Those that they have already are recognized by their message
+ * and block nothing, so a guard that stops at an old fault hides a new one.
+ */
 export type Guard = (state: State, change: Change) => Fault[];
-
-const badSpec = ({ Name }: ServiceSpec, message: string): Fault => ({
-  ...failure('BAD_SPEC', message),
-  service: Name,
-});
 
 type Why = string | null | undefined;
 
-/** Asks `whyOf` about each service of a change, and puts the service's name before each answer. */
-export function faultsOfEach({ services }: Change, whyOf: (step: Step) => Why | Why[]): Fault[] {
+/** Asks `messagesOf` about each service of a change. The answers name their service themselves. */
+export function namedFaultsOfEach({ services }: Change, messagesOf: (step: Step) => Why | Why[]): Fault[] {
   return services.flatMap((step) => {
-    const whys = [whyOf(step)].flat();
-    return whys.flatMap((why) => (why ? badSpec(step.spec, `service ${step.spec.Name}: ${why}`) : []));
+    const messages = [messagesOf(step)].flat();
+    const service = step.spec.Name;
+    return messages.flatMap((message) => (message ? { ...failure('BAD_SPEC', message), service } : []));
   });
 }
 
-/** Like `faultsOfEach`, for answers that already name their service. */
-export function namedFaultsOfEach({ services }: Change, messageOf: (step: Step) => Why): Fault[] {
-  return services.flatMap((step) => {
-    const message = messageOf(step);
-    return message ? badSpec(step.spec, message) : [];
-  });
-}
+/** Like `namedFaultsOfEach`, but puts the service's name before each answer. */
+export const faultsOfEach = (change: Change, whyOf: (step: Step) => Why | Why[]): Fault[] =>
+  namedFaultsOfEach(change, (step) =>
+    [whyOf(step)].flat().map((why) => why && `service ${step.spec.Name}: ${why}`),
+  );
 
 /** Lists the services that a change neither gives a specification nor removes. */
 export function untouchedBy(state: State, { services, removed = [] }: Change): Service[] {

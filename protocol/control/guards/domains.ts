@@ -10,13 +10,14 @@ import { clash, consoleOf, routesOf, writtenLabels } from '../../network/domains
 import { type Change, type Fault, faultsOfEach, untouchedBy } from './change.ts';
 import { upcomingSpecs } from './upcoming.ts';
 
-export function domains(state: State, change: Change): Fault[] {
+/** Returns the faults of `checked`, which are some of the change's services. */
+export function domains(state: State, change: Change, checked = change.services): Fault[] {
   const others = untouchedBy(state, change).flatMap((service) => [
     service.spec,
     ...upcomingSpecs(state, service),
   ]);
   const all = [...others, ...change.services.map(({ spec }) => spec)];
-  return faultsOfEach(change, ({ spec }) => [
+  return faultsOfEach({ ...change, services: checked }, ({ spec }) => [
     labelFault(spec),
     ...takenNames(spec, all),
     takenPort(state, spec, all),

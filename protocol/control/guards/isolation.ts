@@ -6,12 +6,12 @@ import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
 import { routesOf } from '../../network/domains/routes.ts';
-import { breachOf } from '../../views/clone/isolation.ts';
+import { breachesOf } from '../../views/clone/isolation.ts';
 import type { Change, Fault } from './change.ts';
 import { namedFaultsOfEach } from './change.ts';
 
 export function isolation(state: State, change: Change): Fault[] {
-  if (change.origin !== 'label') return namedFaultsOfEach(change, ({ spec }) => isolationFault(state, spec));
+  if (change.origin !== 'label') return namedFaultsOfEach(change, ({ spec }) => faultsOf(state, spec));
   const exposed = change.services.filter(
     ({ spec }) => cloneOf(spec) !== undefined && routesOf(spec).length > 0,
   );
@@ -20,7 +20,7 @@ export function isolation(state: State, change: Change): Fault[] {
   );
 }
 
-function isolationFault(state: State, spec: ServiceSpec): string | null {
+function faultsOf(state: State, spec: ServiceSpec): string | string[] | null {
   const stack = spec.Labels?.[STACK_LABEL] ?? null;
   const held = [...state.services.values()].find(
     (one) => cloneOf(one.spec) !== undefined && (one.stack === stack || one.ownName === spec.Name),
@@ -30,8 +30,7 @@ function isolationFault(state: State, spec: ServiceSpec): string | null {
   if (clone === null) return `service ${spec.Name} is in no stack, so it can be no clone`;
   if (cloneOf(spec) === undefined || stack !== clone)
     return `${clone} is a clone of ${of}, and this would end its isolation: change its services with \`shoal update\`, or run \`shoal rm --stack ${clone}\` first`;
-  const breach = breachOf(spec, clone);
-  return breach
-    ? `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`
-    : null;
+  return breachesOf(spec, clone).map(
+    (breach) => `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`,
+  );
 }

@@ -15,14 +15,16 @@ const clash = (one: PortConfig, other: PortConfig): boolean =>
   (one.Protocol ?? 'tcp') === (other.Protocol ?? 'tcp') &&
   !(one.PublishMode === 'host' && other.PublishMode === 'host');
 
-export function ports(state: State, change: Change): Fault[] {
+/** Returns the faults of `checked`, which are some of the change's services. */
+export function ports(state: State, change: Change, checked = change.services): Fault[] {
   const publishing = change.services.filter(({ spec }) => portsOf(spec).length > 0);
-  if (publishing.length === 0) return [];
+  const services = publishing.filter((step) => checked.includes(step));
+  if (services.length === 0) return [];
   const others = untouchedBy(state, change).map((service) => ({
     service,
     upcoming: upcomingSpecs(state, service),
   }));
-  return faultsOfEach({ ...change, services: publishing }, (step) => {
+  return faultsOfEach({ ...change, services }, (step) => {
     const earlier = publishing.slice(0, publishing.indexOf(step));
     return portsOf(step.spec).flatMap((port) => {
       const hasPort = (spec: ServiceSpec): boolean => portsOf(spec).some((one) => clash(one, port));

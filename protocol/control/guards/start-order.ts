@@ -14,7 +14,7 @@ export function startOrder(state: State, change: Change): Fault[] {
   const specs = change.services.map(({ spec }) => spec);
   const present = [...state.services.values()].map(({ spec }) => spec);
   const all = new Map([...present, ...specs].map((spec) => [spec.Name, spec]));
-  const faults = namedFaultsOfEach(change, ({ spec }) => faultOf(spec, all));
+  const faults = namedFaultsOfEach(change, ({ spec }) => faultsOf(spec, all));
   const names = specs.map(({ Name }) => Name);
   const circle = findCircle(names, (name) => awaitedBy(all.get(name)));
   if (!circle) return faults;
@@ -24,13 +24,15 @@ export function startOrder(state: State, change: Change): Fault[] {
   ];
 }
 
-function faultOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string | null {
+function faultsOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string[] {
   const text = Labels?.[DEPENDS_ON_LABEL];
   const dependsOn = text === undefined ? [] : readDependsOn(text);
   if (!dependsOn)
-    return `service ${Name}: label ${DEPENDS_ON_LABEL}: expected a list such as db:service_healthy, found '${text}'`;
-  const unknown = dependsOn.find(({ service, required }) => required && !all.has(service));
-  return unknown ? `service ${Name} depends on ${unknown.service}, which does not exist` : null;
+    return [
+      `service ${Name}: label ${DEPENDS_ON_LABEL}: expected a list such as db:service_healthy, found '${text}'`,
+    ];
+  const unknown = dependsOn.filter(({ service, required }) => required && !all.has(service));
+  return unknown.map(({ service }) => `service ${Name} depends on ${service}, which does not exist`);
 }
 
 /**

@@ -9,12 +9,12 @@ import { specsAfterFailure } from './upcoming.ts';
 export function wayBack(state: State, change: Change): Fault[] {
   return change.services.flatMap((step) =>
     (step.held ? specsAfterFailure(state, step.held, step.spec) : []).flatMap((spec) => {
+      const back = { held: step.held, spec };
       // The step comes last, since `ports` compares each service with those before it.
-      const services = [...change.services.filter((other) => other !== step), { held: step.held, spec }];
+      const services = [...change.services.filter((other) => other !== step), back];
       const rolledBack: Change = { ...change, origin: 'rollback', services };
-      const faults = [...ports(state, rolledBack), ...domains(state, rolledBack)];
-      const own = faults.filter(({ service }) => service === spec.Name);
-      return own.map((fault) => ({
+      const faults = [...ports(state, rolledBack, [back]), ...domains(state, rolledBack, [back])];
+      return faults.map((fault) => ({
         ...fault,
         message: `${fault.message}. This matters only if the update fails and rolls back`,
       }));

@@ -64,8 +64,8 @@ const FOREIGN_LABELS = {
   [DRILL_LABEL]: 'drills',
 };
 
-/** Returns how a service of the clone `stack` would break its isolation, as the rest of a sentence about it. */
-export function breachOf(spec: ServiceSpec, stack: string): string | undefined {
+/** Lists how a service of the clone `stack` would break its isolation, each as the rest of a sentence about it. */
+export function breachesOf(spec: ServiceSpec, stack: string): string[] {
   const isForeign = (name: string): boolean => !name.startsWith(`${stack}_`);
   const isShared = (mount: Mount): boolean =>
     mount.Type === 'bind'
@@ -84,5 +84,5 @@ export function breachOf(spec: ServiceSpec, stack: string): string | undefined {
       'Source' in mount && isShared(mount) ? `mounts ${mount.Source}` : [],
     ),
     ...Object.entries(FOREIGN_LABELS).flatMap(([label, what]) => (label in labels ? `has ${what}` : [])),
-  ][0];
+  ];
 }

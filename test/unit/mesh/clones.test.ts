@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { drillStackOf, listDrills } from '../../../protocol/views/clone/drills.ts';
-import { breachOf } from '../../../protocol/views/clone/isolation.ts';
+import { breachesOf } from '../../../protocol/views/clone/isolation.ts';
 import { type ClonePlan, planClone } from '../../../protocol/views/clone/plan.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
@@ -77,7 +77,10 @@ describe('a clone', () => {
       'shop_mail is left out, since it has a schedule',
       '/etc/localtime of the host is mounted read-only',
     ]);
-    expect(specs.map((spec) => breachOf(spec, 'try'))).toEqual([undefined, undefined]);
+    expect(specs.map((spec) => breachesOf(spec, 'try'))).toEqual([[], []]);
+    // All are listed, since a breach that a clone has already would otherwise hide a new one.
+    const open = { ...specs[0]!, EndpointSpec: APP.EndpointSpec, Networks: [{ Target: 'shop_default' }] };
+    expect(breachesOf(open, 'try')).toEqual(['publishes a port', 'is on the network shop_default']);
     expect(JSON.stringify(specs)).not.toMatch(/traefik|shop\.test|8080|shoal\.backup/);
     const app = specs.find(({ Name }) => Name === 'try_app')!;
     expect(app.TaskTemplate.ContainerSpec.Labels?.['shoal.check']).toBe('3000/up');

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { command, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, releaseMesh, service } from './releases.ts';
@@ -96,6 +96,24 @@ describe.each([
     expect(deploy('front', [having(service('proxy:1'))], 1_000).refusal).toMatch(taken);
     runFor(mesh, 60_000);
     expect(deploy('front', [having(service('proxy:1'))])).toEqual(ACCEPTED);
+  });
+});
+
+describe('an old fault', () => {
+  it('does not hide a new unknown dependency', () => {
+    const { give, deploy } = operators();
+    const dependingOn = (...names: string[]): ServiceSpec => ({
+      ...service('app:1'),
+      Labels: { [DEPENDS_ON_LABEL]: names.map((name) => `${name}:service_started`).join() },
+    });
+    deploy('shop', [service('db:1'), dependingOn('db')]);
+    expect(give({ command: 'deploy', stack: 'shop', services: [dependingOn('db')], prune: true })).toEqual(
+      ACCEPTED,
+    );
+    expect(deploy('shop', [dependingOn('db')]).notes).toContain(
+      'service app depends on db, which does not exist',
+    );
+    expect(deploy('shop', [dependingOn('db', 'cache')]).refusal).toContain('depends on cache');
   });
 });
 
