@@ -16,17 +16,17 @@ import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
-import type { Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import { type Change, faultsOfEach, type Guard, type Step, untouchedBy } from './change.ts';
 
 export const accessRules: Guard = (state, change) =>
-  faultsOfEach(change, ({ spec }) => {
+  faultsOfEach(change, (step) => {
+    const { spec } = step;
     if (writtenLabel(spec, ONE_OFF_LABEL) !== undefined) return null;
     const text = lockText(spec);
     if (text !== undefined) return [labelFault(state, spec), lockFault(state, spec, text)];
     // `shoal expose` drops a rule only if it is asked to.
     const isMeant = change.origin === 'label' || accessOf(spec) !== undefined;
-    return [labelFault(state, spec), isMeant ? null : openingFault(state, spec)];
+    return [labelFault(state, spec), isMeant ? null : openingFault(state, change, step)];
   });
 
 function labelFault(state: State, spec: ServiceSpec): string | null {
@@ -51,13 +51,17 @@ function lockFault(state: State, spec: ServiceSpec, text: string): string | null
   return typeof rule === 'string' ? rule : accessRuleFault(rule, spec);
 }
 
-/** Finds a route that has a rule now, in this service or another, and would have none. */
-function openingFault(state: State, spec: ServiceSpec): string | null {
-  const locked = [...state.services.values()].filter((one) => lockText(one.spec) !== undefined);
-  const keys = locked.flatMap((one) => routesOf(one.spec).map(routeKey));
-  const route = routesOf(spec)
-    .map(routeKey)
-    .find((key) => keys.includes(key));
-  if (route === undefined && !locked.some(({ name }) => name === spec.Name)) return null;
+const lockedRoutes = (specs: readonly ServiceSpec[]): string[] =>
+  specs.filter((spec) => lockText(spec) !== undefined).flatMap((spec) => routesOf(spec).map(routeKey));
+
+/** Finds a route that has a rule now, in this service or another, and would have none after the change. */
+function openingFault(state: State, change: Change, { held, spec }: Step): string | null {
+  const own = routesOf(spec).map(routeKey);
+  const wasLocked = held !== undefined && lockText(held.spec) !== undefined;
+  if (own.length === 0 && !wasLocked) return null;
+  const before = lockedRoutes([...state.services.values()].map((one) => one.spec));
+  const after = lockedRoutes([...untouchedBy(state, change), ...change.services].map((one) => one.spec));
+  const route = own.find((key) => before.includes(key) && !after.includes(key));
+  if (route === undefined && !wasLocked) return null;
   return `${route ?? 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
 }

@@ -29,6 +29,7 @@ export const ORIGINS = [
   'secret',
   /** an automatic update of an image */
   'automatic',
+  /** `rm` and `unexpose`, which take services or domains away */
   'remove',
 ] as const;
 export type Origin = (typeof ORIGINS)[number];

@@ -49,6 +49,7 @@ type Line = [Guard, ...OneForEach<typeof ORIGINS>];
  * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
  *   It has a note of its own for another volume.
  * - `wayBack` only warns, because the update that it concerns may be the very repair.
+ * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFiles` concerns only earlier versions.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
@@ -78,9 +79,9 @@ export const GUARDS: readonly Line[] = [
   [folders,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [backups,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [processors,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [domains,           REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [domains,           REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [wayBack,           WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
-  [accessRules,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [accessRules,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [bypass,            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptedNetworks, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [lostFiles,         SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],

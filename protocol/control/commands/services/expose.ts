@@ -120,7 +120,7 @@ export function unexpose(state: State, named: Route[]): { removed: string[] } | 
   const isGone = (route: Route): boolean => named.some((one) => covers(one, route));
   const holders = services.filter(({ spec }) => exposedRoutes(spec).some(isGone));
   const applied = applyChange(state, {
-    origin: 'label',
+    origin: 'remove',
     services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
   });
   if (isFailure(applied)) return applied;
