@@ -11,6 +11,7 @@ import { currentGeneration, returnedGeneration } from '../../rows/records/genera
 import { updateSetsAfter } from '../guards/auto-updates.ts';
 import type { Change } from '../guards/change.ts';
 import { checkChange } from '../guards/index.ts';
+import { takenBlocks, withAddresses } from './addresses.ts';
 import { restartFollowers } from './followers.ts';
 import { renewalOf } from './renewal.ts';
 import { isWhole, writeStep } from './step.ts';
@@ -31,7 +32,11 @@ export function applyChange(state: State, change: Change): Applied | Failure {
   // Docker's clients give one service at a time, and a backup has no order.
   const renewal =
     change.origin === 'file' ? renewalOf(state, change.services, change.findings?.volumes?.found) : null;
-  const results = change.services.map((step) => writeStep(state, change, step, renewal));
+  const taken = isWhole(change) ? takenBlocks(state) : null;
+  const results = change.services.map((step) => {
+    const result = writeStep(state, change, step, renewal);
+    return taken ? withAddresses(state, result, step, change.origin, taken) : result;
+  });
   for (const { service, message } of checked.warnings) {
     const at = change.services.findIndex(({ spec }) => spec.Name === service);
     results[Math.max(0, at)]?.notes?.push(message);

@@ -12,7 +12,8 @@ import { faultsOfEach } from './change.ts';
 export const standbys: Guard = (_state, change) => faultsOfEach(change, ({ spec }) => faultOf(spec));
 
 function faultOf(spec: ServiceSpec): string | null {
-  const asked = readStandbyLabels(spec.Labels);
+  // Docker's clients may send null for no labels.
+  const asked = readStandbyLabels(spec.Labels ?? {});
   if (typeof asked === 'string') return asked;
   const [first] = asked.keys();
   if (first === undefined) return null;

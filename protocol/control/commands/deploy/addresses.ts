@@ -1,29 +1,12 @@
-/** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
+/** Says which clients still get the addresses of containers in place of virtual IPs (rules L3, L4). */
 
-import { chooseBlock } from '../../../base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { METRICS_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
 import { blockOf } from '../../../model/leases.ts';
-import {
-  ADDRESSES_GROUP,
-  canHaveAddresses,
-  saysDnsrr,
-  storedBlock,
-} from '../../../model/services/addresses.ts';
-import { liveServices, type Service } from '../../../model/services/read.ts';
-import { writeGroup } from '../../../model/services/write.ts';
-
-/** Returns the blocks that services have. `giveAddresses` adds to them, so that a deploy reads them only once. */
-export const takenBlocks = ({ table }: State): Set<number | null> =>
-  new Set(liveServices(table).map((id) => storedBlock(table, id)));
-
-export function giveAddresses(state: State, id: string, name: string, taken: Set<number | null>): void {
-  const block = chooseBlock(name, taken);
-  taken.add(block);
-  writeGroup(state, id, ADDRESSES_GROUP, block);
-}
+import { canHaveAddresses, saysDnsrr, storedBlock } from '../../../model/services/addresses.ts';
+import type { Service } from '../../../model/services/read.ts';
 
 /** One service of a deploy. `held`: the service before the deploy; undefined if it is new. */
 export interface Deployed {

@@ -3,7 +3,6 @@
 import type { State } from '../../../base/state.ts';
 import type { Content } from '../../../model/objects/files/content.ts';
 import { volumeNotes } from '../../../model/volumes/notes.ts';
-import { replicaNotes } from '../../../model/volumes/replicas.ts';
 import { silenceNotes } from '../../../model/volumes/search.ts';
 import type { Change, Step } from '../../guards/change.ts';
 import type { Prepared } from '../objects/new-files.ts';
@@ -41,7 +40,6 @@ export function notesBefore(
     ...serviceNotes(state, change, step),
     ...(byHand[at] ?? []),
     ...folderNotes(state, change, step),
-    ...replicaNotes(state, step.held?.spec, step.spec, specs),
   ]);
   return { ofEach, ofVolumes, ofAll: backupNotes(state, services) };
 }

@@ -10,24 +10,24 @@ import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { ADDRESSES_GROUP, saysVip, storedBlock } from '../../../model/services/addresses.ts';
 import { checkSpec, checkStored } from '../../../model/services/check.ts';
 import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { imageIn } from '../../../model/services/image.ts';
 import { withMeshSocket } from '../../../model/services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../../../model/services/read.ts';
+import { replicaNotes } from '../../../model/volumes/replicas.ts';
 import { noteShares } from '../../../model/volumes/strangers.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
 import { volumesLeftBy } from '../../../views/queries/volumes.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import { withExposed, withLockOf } from '../../change/labels.ts';
-import type { Change, Origin, Step } from '../../guards/change.ts';
+import type { Change, Step } from '../../guards/change.ts';
 import type { Source } from '../../guards/folders.ts';
 import { chooseVersions } from '../objects/files.ts';
 import { withoutDeclared } from '../objects/networks.ts';
 import { type Prepared, prepareFiles } from '../objects/new-files.ts';
 import { withLock } from '../services/locks.ts';
-import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
+import { addressNotes } from './addresses.ts';
 import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
 import { notesBefore } from './deploy-notes.ts';
@@ -70,12 +70,11 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   const since = state.meta.hlc;
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  const taken = takenBlocks(state);
   const results = applied.results.map((result, at) => {
     const step = services[at]!;
     const ofVolumes = result.result === 'unchanged' ? [] : (notes.ofVolumes[at] ?? []);
     const all = [...(result.notes ?? []), ...step.notes, ...(notes.ofEach[at] ?? []), ...ofVolumes];
-    return withAddresses(state, { ...result, notes: all }, step, source.origin, taken);
+    return { ...result, notes: all };
   });
   recordDeploy(state, command, change, results);
   results[0]?.notes?.push(...notes.ofAll, ...addressNotes(state, services));
@@ -130,27 +129,11 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: De
     restoreRefused(state, id, step.spec, command);
     if (stack !== null) noteSuccession(state, id, step.spec, step.held?.spec, left);
     const ofPlatforms = storePlatforms(state, id, step, platforms);
-    notes?.push(...ofPlatforms, ...writerNotes(state, id, volumes, removed));
+    // This needs the succession, since a renamed service shares no volume with its successor.
+    const ofReplicas =
+      change.origin === 'restore' ? [] : replicaNotes(state, step.held?.spec, step.spec, specs);
+    notes?.push(...ofReplicas, ...ofPlatforms, ...writerNotes(state, id, volumes, removed));
   }
-}
-
-/** Gives addresses to a new service, and to one of an older version that now asks for them (rule L4). */
-function withAddresses(
-  state: State,
-  result: DeployResult,
-  { spec, held }: Checked,
-  origin: Origin,
-  taken: Set<number | null>,
-): DeployResult {
-  if (storedBlock(state.table, result.id) !== null) return result;
-  // A backup, and a Docker client that scales a service, repeat the stored mode.
-  const isAsked =
-    saysVip(spec) && origin !== 'restore' && !(origin === 'docker' && held && saysVip(held.spec));
-  if (held && !isAsked) return result;
-  giveAddresses(state, result.id, spec.Name, taken);
-  if (!held) return result;
-  const changes = [...new Set([...(result.changes ?? []), 'endpoint mode'])];
-  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], changes };
 }
 
 const inStack = (spec: ServiceSpec, stack: string | null): ServiceSpec =>

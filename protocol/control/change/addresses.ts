@@ -1,0 +1,37 @@
+/** Gives services their virtual IPs. The row gets the stamp of the service's other rows, so that all make one event (rules L3, L4). */
+import { chooseBlock } from '../../base/addresses/service-block.ts';
+import type { DeployResult } from '../../base/contract/results.ts';
+import type { State } from '../../base/state.ts';
+import { ADDRESSES_GROUP, saysVip, storedBlock } from '../../model/services/addresses.ts';
+import { liveServices } from '../../model/services/read.ts';
+import { writeGroup } from '../../model/services/write.ts';
+import type { Origin, Step } from '../guards/change.ts';
+
+/** Returns the blocks that services have. `giveAddresses` adds to them, so that a deploy reads them only once. */
+export const takenBlocks = ({ table }: State): Set<number | null> =>
+  new Set(liveServices(table).map((id) => storedBlock(table, id)));
+
+function giveAddresses(state: State, id: string, name: string, taken: Set<number | null>): void {
+  const block = chooseBlock(name, taken);
+  taken.add(block);
+  writeGroup(state, id, ADDRESSES_GROUP, block);
+}
+
+/** Gives addresses to a new service, and to one of an older version that now asks for them (rule L4). */
+export function withAddresses(
+  state: State,
+  result: DeployResult,
+  { spec, held }: Step,
+  origin: Origin,
+  taken: Set<number | null>,
+): DeployResult {
+  if (storedBlock(state.table, result.id) !== null) return result;
+  // A backup, and a Docker client that scales a service, repeat the stored mode.
+  const isAsked =
+    saysVip(spec) && origin !== 'restore' && !(origin === 'docker' && held && saysVip(held.spec));
+  if (held && !isAsked) return result;
+  giveAddresses(state, result.id, spec.Name, taken);
+  if (!held) return result;
+  const changes = [...new Set([...(result.changes ?? []), 'endpoint mode'])];
+  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], changes };
+}
