@@ -46,7 +46,7 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} left the mesh`,
   },
   'host.removed': {
-    when: '`shoal host remove` has removed a host for good.',
+    when: '`shoal host rm` has removed a host for good.',
     words: (it) => `${it.host} was removed from the mesh`,
   },
   'host.changes-dropped': {
@@ -58,7 +58,7 @@ export const EVENT_KINDS = {
     words: (it) => `the invite ${it.detail} was made`,
   },
   'invite.removed': {
-    when: '`shoal invite rm` or `shoal host remove` has ended an invite.',
+    when: '`shoal invite rm` or `shoal host rm` has ended an invite.',
     words: (it) => `the invite ${it.detail} was removed`,
   },
   'user.added': {

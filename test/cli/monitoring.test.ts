@@ -8,7 +8,7 @@ import { createHost, deploy, endAgent, endAll, type Host, on, startAgent, until 
 
 const FOLDER = join(import.meta.dirname, '../../agent/serve/http');
 const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
-const MANUAL = read('../../../docs/operate/monitoring.md');
+const MANUAL = read('../../../docs/guides/monitoring.md');
 const QUERIES: string[] = JSON.parse(read('dashboard.json')).panels.flatMap(
   ({ targets }: { targets: { expr: string }[] }) => targets.map(({ expr }) => expr),
 );

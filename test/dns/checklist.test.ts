@@ -1,5 +1,5 @@
 /**
- * Checks row by row, with the real server, what resolvers and their users rely on. `docs/guides/service-discovery.md` lists what is
+ * Checks row by row, with the real server, what resolvers and their users rely on. `docs/reference/limits.md` lists what is
  * not supported.
  */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';

@@ -52,7 +52,7 @@ test.each(BLOCKS)('the compose file at %s deploys', async (_, text) => {
 
 test.each(FRAGMENTS)('the keys of a service at %s are accepted', async (_, text) => {
   const fault = await faultOfBlock(`services:\n  web:\n    image: nginx\n${text}`);
-  expect(fault).toMatch(/^$|no host takes it/);
+  expect(fault).toMatch(/^$|no host (takes it|has the label)/);
 });
 
 test.each(EXAMPLES)('%s deploys', async (path) => {

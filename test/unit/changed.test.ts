@@ -23,7 +23,7 @@ it.each([
   ['agent/drivers/notify/new.ts', ['duties']],
   ['test/long/machines/machines.test.ts', ['machines']],
   ['test/long/machines/new.sh', ['machines']],
-  ['docs/guides/docker-cli-and-traefik.md', ['docker-api']],
+  ['docs/from-swarm.md', ['docker-api']],
   ['README.md', [VM]],
 ])('%s picks %s', (file, topics) => {
   expect(picked(file)).toEqual(topics);

@@ -52,7 +52,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     setEngineSocket,
   ),
   allow_other_writers: flag(
-    '`true`: a task starts although a former task, a Compose project of the same name or a container of the same image ' +
+    '`true`: a task starts although a previous task, a Compose project of the same name or a container of the same image ' +
       'writes its volume or bind mount. By default it waits for that container to end.',
     (draft, isOn) => {
       draft.allowsOtherWriters = isOn;
@@ -60,7 +60,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   ),
   check: {
     about:
-      'A path such as `/healthz`, or with a port `8080/healthz`: the agent [asks it by HTTP](../guides/health-checks.md#a-check-by-the-agent), so the image needs no tool.',
+      'A path such as `/healthz`, or with a port `8080/healthz`: the agent [checks it over HTTP](../guides/updates.md#write-a-health-check), so the image needs no tool.',
     read: (value, draft, scope) => {
       const check = readCheck(checkText(value, scope));
       if (!check) return expected(value, scope, CHECK_FORMS);
@@ -79,7 +79,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     },
   },
   watch_requests: flag(
-    '`false`: [failed requests](../guides/rolling-updates.md#failed-requests) do not fail an update of this service. Crashes still do.',
+    '`false`: [failed requests](../guides/updates.md#failed-requests) do not fail an update of this service. Crashes still do.',
     (draft, isOn) => {
       draft.watchesRequests = isOn;
     },
@@ -116,7 +116,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
   socket: {
     about:
-      '`read-only`: `/var/run/docker.sock` in the containers [only reads](../guides/docker-cli-and-traefik.md#a-read-only-socket), ' +
+      '`read-only`: `/var/run/docker.sock` in the containers [only reads](../from-swarm.md#make-the-socket-read-only), ' +
       'and shows no values of environment variables. It is mounted there unless `volumes` mounts it.',
     read: (value, draft, scope) => {
       if (value.kind !== 'scalar' || readText(value, scope) !== 'read-only')
@@ -128,7 +128,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
   update: {
     about:
-      '`true`, or a map of `every`, `min_age` and `with_volumes`: the service [follows its tag](../guides/automatic-updates.md), ' +
+      '`true`, or a map of `every`, `min_age` and `with_volumes`: the service [follows its tag](../guides/images.md#update-images-automatically), ' +
       'with all services of its stack that have the same image. `false` keeps it out of that.',
     read: readAutoUpdate,
   },

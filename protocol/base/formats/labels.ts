@@ -16,19 +16,19 @@ export const CONFIRMED_PREFIX = 'shoal.confirmed.';
 
 /**
  * Domains that the proxies serve for this service, with HTTPS. Write it under `deploy.labels`, where a change replaces no
- * container, or under `labels`. [Domains and HTTPS](../guides/domains-and-https.md#options) has its forms.
+ * container, or under `labels`. [Domains and HTTPS](../guides/domains-and-https.md#choose-a-port-path-or-redirect) has its forms.
  */
 export const DOMAINS_LABEL = 'shoal.host';
-/** the [access rule](../guides/private-domains.md) for all domains of the service, such as `staff, except /api/health`; `public`: none */
+/** the [access rule](../guides/domains-and-https.md#restrict-access) for all domains of the service, such as `staff, except /api/health`; `public`: none */
 export const ACCESS_LABEL = 'shoal.access';
-/** [`sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#sessions-paths-and-https-tasks), with commas; `sticky=a.example.com/api` is for one route */
+/** [`sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options), with commas; `sticky=a.example.com/api` is for one route */
 export const OPTIONS_LABEL = 'shoal.proxy-options';
 
 // ## Set by users on hosts
 
 /** `false`: this host runs no proxy for domains. */
 export const INGRESS_LABEL = 'shoal.ingress';
-/** the addresses by which [public DNS](../guides/public-dns.md#the-addresses-of-hosts) names this host: IPv4, IPv6, or both with a comma */
+/** the addresses that [public DNS](../guides/dns-and-cdns.md#let-shoal-manage-your-records) lists for this host: IPv4, IPv6, or both with a comma */
 export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
 
 // ## In `Labels` of a ServiceSpec
@@ -47,7 +47,7 @@ export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 export const WATCH_REQUESTS_LABEL = 'shoal.watch-requests'; // rule C29
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
 export const UPDATE_LABEL = 'shoal.update'; // rule I1
-/** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](../guides/scheduled-backups.md#with-dockers-clients) */
+/** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](limits.md#back-up) */
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 /** `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`, separated by `;` */
 export const STANDBY_LABEL = 'shoal.copies'; // rule F1
@@ -73,11 +73,11 @@ export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 export const ATTACHABLE_LABEL = 'shoal.attachable';
 /** `driver_opts: {encrypted: ...}`: those of its networks that need encryption, separated by commas */
 export const ENCRYPTED_LABEL = 'shoal.encrypted';
-/** the routes of `shoal expose`; a deploy keeps them */
+/** the routes of `shoal domain add`; a deploy keeps them */
 export const EXPOSED_LABEL = 'shoal.exposed';
-/** the proxy options of `shoal expose`; a deploy keeps them */
+/** the proxy options of `shoal domain add`; a deploy keeps them */
 export const EXPOSED_OPTIONS_LABEL = 'shoal.exposed-options';
-/** the access rule in force, from `shoal.access` or `shoal expose --access` */
+/** the access rule in force, from `shoal.access` or `shoal domain add --access` */
 export const LOCK_LABEL = 'shoal.locked'; // rule E17
 /** written by `shoal stop`: the service runs no task. A deploy removes it. */
 export const STOPPED_LABEL = 'shoal.stopped'; // rule C50

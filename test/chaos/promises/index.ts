@@ -1,4 +1,4 @@
-// The eight promises of docs/operate/failures.md. Each checker returns one sentence for each breach.
+// The eight guarantees of docs/reference/limits.md. Each checker returns one sentence for each breach.
 import type { History } from '../history.ts';
 import { adviceEndsTrouble, adviceWorks } from './advice.ts';
 import { rightAnswers } from './answers.ts';

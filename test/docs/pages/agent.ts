@@ -21,7 +21,8 @@ const DETAILS: Partial<Record<Flag, string>> = {
   label:
     '`shoal host label` wins over it. Some [labels](labels.md#labels-of-hosts) have a meaning for shoal.',
   listen: 'Docker Swarm uses the default port too: choose another one on a host in a swarm.',
-  advertise: 'A numeric address without a port. See [NAT and VPNs](../operate/networks-between-hosts.md).',
+  advertise:
+    'A numeric address without a port. See [NAT and VPNs](../guides/firewalls-and-encryption.md#use-a-private-network-or-vpn).',
   seed: 'The default port is that of `--listen`.',
   engine:
     '`process:` runs commands as plain processes, without images; `none` runs no tasks. `tcp://` uses TLS if `DOCKER_CERT_PATH` names a folder with ca.pem, cert.pem and key.pem, or with `DOCKER_TLS_VERIFY` those of `~/.docker`.',
@@ -31,7 +32,7 @@ const DETAILS: Partial<Record<Flag, string>> = {
   network:
     '`host-gw` uses plain routes between hosts on one link. With `none`, names lead to published ports.',
   'network-range': `A private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}.`,
-  mtu: 'The overlay network takes 50 bytes of it. See [MTU](../guides/networks.md#mtu).',
+  mtu: 'The overlay network takes 50 bytes of it. See [MTU](../guides/connect-services.md#change-the-mtu-or-address-range).',
 };
 
 /** A test gives this file to the agent's reader. */
@@ -68,13 +69,13 @@ export const agent = (): Blocks => [
     'Values of a flag replace those of the variable, the file and the default; they are not added.',
   '## Config file',
   '`--config FILE` names a YAML file; without it the agent reads none. The keys are the flags without `--`, except `config`. ' +
-    'A repeatable flag takes a list.',
+    'A repeatable flag accepts a list.',
   fenced('yaml', ...CONFIG_EXAMPLE),
   '## On an installed host',
   'The systemd unit reads `/etc/default/shoal`. Write flags into `SHOAL_FLAGS`, or one variable a line:',
   fenced('sh', 'SHOAL_FLAGS="--advertise 10.0.0.5 --label disk=ssd"', 'SHOAL_LOG_LEVEL=debug'),
-  'Then run `systemctl restart shoal`. Containers run on while the agent restarts.',
+  'Then run `systemctl restart shoal`. Containers keep running while the agent restarts.',
   '## Exit codes and log',
-  'A wrong setting or an unknown key ends the agent with one line and exit code 2, and systemd does not start it again. ' +
-    'Other failures end it with 1. The log goes to standard output: JSON lines, or plain lines on a terminal.',
+  'After a wrong setting or an unknown key, the agent prints one line and exits with code 2, and systemd does not start it again. ' +
+    'After other failures it exits with code 1. The log goes to standard output: JSON lines, or plain lines on a terminal.',
 ];

@@ -96,7 +96,7 @@ const introduction = (): Blocks => [
   '# HTTP API',
   `Each agent serves this API under ${code(API_PREFIX)} on its unix socket, and the \`shoal\` command is a client of it. ` +
     'There is no password: only the user of the agent, usually root, can open the socket. ' +
-    'Paths outside of `/shoal/` are the [Docker Engine API](../guides/docker-cli-and-traefik.md).',
+    'Paths outside of `/shoal/` are the [Docker Engine API](../from-swarm.md#use-the-docker-command).',
   fenced(
     'sh',
     `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services`,
@@ -109,9 +109,9 @@ const introduction = (): Blocks => [
 
 const rights = (): Blocks => [
   '## Rights',
-  'Each route needs the right `read`, `deploy` or `admin`. A client of the socket has `admin`, and [a user](../guides/users.md) has its role, for its stacks. ' +
+  'Each route needs the right `read`, `deploy` or `admin`. A client of the socket has `admin`, and [a user](../guides/users-and-security.md) has its role, for its stacks. ' +
     'A caller with `read` changes nothing, and sees environment variables without values, as `NAME=`. ' +
-    '[Security](../operate/security.md#rights) says what else it sees. Two headers apply here and in the Docker Engine API:',
+    '[Users and security](../guides/users-and-security.md#add-a-user) says what else it sees. Two headers apply here and in the Docker Engine API:',
   table(
     ['header', 'effect'],
     [
@@ -125,7 +125,7 @@ const rights = (): Blocks => [
       ],
     ],
   ),
-  'A request with `x-shoal-at-work: yes` gets `102 Processing` every two seconds until its answer, for half a minute at most. So a client can tell a slow agent from one that hangs.',
+  'A request with `x-shoal-at-work: yes` gets `102 Processing` every two seconds until its answer, for half a minute at most. That way a client can tell a slow agent from one that hangs.',
   '',
   'Agents of 0.2 ignore these headers. A proxy that relies on the first must also refuse the routes that need `admin` itself.',
 ];

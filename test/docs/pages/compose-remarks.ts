@@ -2,18 +2,21 @@
 
 const see = (title: string, place: string): string => `See [${title}](../guides/${place}).`;
 
-const ALIASES = `Another name of the service in DNS. ${see('Aliases', 'service-discovery.md#aliases')}`;
-const TOGETHER = see('Tasks that run together', 'placement.md#tasks-that-run-together');
-const DEVICES = see('GPUs and devices', 'placement.md#gpus-and-devices');
+const ALIASES = `Another name of the service in DNS. ${see('Reach a service by name', 'connect-services.md#reach-a-service-by-name')}`;
+const TOGETHER = see('Keep containers together', 'placement.md#keep-containers-together');
+const DEVICES = see('Use GPUs and devices', 'placement.md#use-gpus-and-devices');
 const FILES = see('Secrets and configs', 'secrets-and-configs.md');
-const NETWORKS = see('Networks', 'networks.md');
-const VOLUMES = see('Volumes and bind mounts', 'volumes.md');
-const DRIVERS = see('NFS and volume drivers', 'share-volumes.md#nfs-and-volume-drivers');
-const VARIABLES = see('Environment variables', 'deploy.md#environment-variables');
-const WHICH_FILES = see('Which files are read', 'deploy.md#which-files-are-read');
+const NETWORKS = see('Connect services', 'connect-services.md');
+const VOLUMES = see('Volumes', 'volumes.md');
+const DRIVERS = see('Share files across hosts', 'volumes.md#share-files-across-hosts');
+const VARIABLES = see('Set environment variables', 'stacks.md#set-environment-variables');
+const WHICH_FILES = see('Use several files', 'stacks.md#use-several-files');
 const CGROUP_V1 = 'Only on hosts with cgroup v1. The deploy notes that.';
-const RESTARTS = see('Restart policies', 'health-checks.md#restart-policies');
-const PLACEMENT = see('Placement', 'placement.md#other-options');
+const RESTARTS = see('Restart crashed containers', 'updates.md#restart-crashed-containers');
+const PLACEMENT = see(
+  'Spread replicas and reserve capacity',
+  'placement.md#spread-replicas-and-reserve-capacity',
+);
 const LABELS = 'See [Labels](labels.md#labels-of-services).';
 
 /** By heading of the page, and path of the key. */
@@ -27,19 +30,19 @@ export const REMARKS: Record<string, Record<string, string>> = {
     volumes: VOLUMES,
   },
   Services: {
-    build: see('Build without a registry', 'images-and-registries.md#build-without-a-registry'),
+    build: see('Build without a registry', 'images.md#build-without-a-registry'),
     configs: FILES,
     container_name: ALIASES,
-    depends_on: `Orders the first start, and the updates of one deploy. ${see('Start order', 'deploy.md#start-order')}`,
+    depends_on: `Orders the first start, and the updates of one deploy. ${see('Start services in order', 'stacks.md#start-services-in-order')}`,
     devices: DEVICES,
-    dns: see('Names outside the mesh', 'service-discovery.md#names-outside-the-mesh'),
+    dns: see('Connect services', 'connect-services.md#good-to-know'),
     env_file: VARIABLES,
     environment: VARIABLES,
     extends: WHICH_FILES,
     gpus: DEVICES,
-    healthcheck: `An unhealthy container is replaced. ${see('Health checks', 'health-checks.md')}`,
-    'healthcheck.start_interval': 'Needs Docker 25 and `start_period`. The deploy names older hosts.',
-    image: see('Tags and digests', 'images-and-registries.md#tags-and-digests'),
+    healthcheck: `An unhealthy container is replaced. ${see('Write a health check', 'updates.md#write-a-health-check')}`,
+    'healthcheck.start_interval': 'Needs Docker 25 and `start_period`. The deploy lists older hosts.',
+    image: see('Pull from a registry', 'images.md#pull-from-a-registry'),
     ipc: TOGETHER,
     mem_swappiness: CGROUP_V1,
     oom_kill_disable: CGROUP_V1,
@@ -49,30 +52,30 @@ export const REMARKS: Record<string, Record<string, string>> = {
     network_mode: TOGETHER,
     networks: NETWORKS,
     pid: TOGETHER,
-    ports: `\`"8080:80"\` opens on every host. ${see('Kinds of ports', 'ports.md#kinds-of-ports')}`,
+    ports: `\`"8080:80"\` opens on every host. ${see('Publish a port', 'connect-services.md#publish-a-port')}`,
     profiles: WHICH_FILES,
-    pull_policy: see('Tags and digests', 'images-and-registries.md#tags-and-digests'),
-    restart: `Without this key a service restarts whenever it ends. ${RESTARTS}`,
+    pull_policy: see('Pull from a registry', 'images.md#pull-from-a-registry'),
+    restart: `Without this key a service restarts whenever it exits. ${RESTARTS}`,
     secrets: FILES,
-    stop_grace_period: see('Connection draining', 'rolling-updates.md#connection-draining'),
+    stop_grace_period: see('Let requests finish', 'updates.md#let-requests-finish'),
     volumes: `A volume lives on one host. ${VOLUMES}`,
     volumes_from: TOGETHER,
     'x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-service).',
   },
   'Services: build': { 'build.platforms': 'Only one platform, that of the hosts.' },
   'Services: deploy': {
-    'deploy.endpoint_mode': see('Service discovery', 'service-discovery.md'),
+    'deploy.endpoint_mode': see('Connect services', 'connect-services.md'),
     'deploy.labels': LABELS,
     'deploy.mode': `\`replicated\`, \`global\`, \`replicated-job\` or \`global-job\`. ${see('Jobs', 'jobs.md')}`,
     'deploy.placement.constraints': see('Constraints', 'placement.md#constraints'),
     'deploy.placement.max_replicas_per_node': PLACEMENT,
     'deploy.placement.preferences': PLACEMENT,
-    'deploy.replicas': see('Replicas and shared volumes', 'share-volumes.md#replicas-and-shared-volumes'),
+    'deploy.replicas': see('Share a volume between replicas', 'volumes.md#share-a-volume-between-replicas'),
     'deploy.resources.reservations': PLACEMENT,
     'deploy.resources.reservations.devices': DEVICES,
     'deploy.restart_policy': `Wins over \`restart\`. ${RESTARTS}`,
-    'deploy.rollback_config': see('Roll back', 'rolling-updates.md#roll-back'),
-    'deploy.update_config': see('Rolling updates', 'rolling-updates.md#options'),
+    'deploy.rollback_config': see('Roll back a service', 'updates.md#roll-back-a-service'),
+    'deploy.update_config': see('Control the rollout', 'updates.md#control-the-rollout'),
   },
   'Services: ports and networks': { 'networks.NAME.aliases': ALIASES },
   'Services: mounts': {
@@ -80,8 +83,8 @@ export const REMARKS: Record<string, Record<string, string>> = {
     'volumes[].x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-bind-mount).',
   },
   Networks: {
-    driver_opts: `Only \`encrypted\`. ${see('Encryption', 'encryption.md#encrypted-networks')}`,
-    external: see('Connect two stacks', 'networks.md#connect-two-stacks'),
+    driver_opts: `Only \`encrypted\`. ${see('Require encryption for a stack', 'firewalls-and-encryption.md#require-encryption-for-a-stack')}`,
+    external: see('Connect two stacks', 'connect-services.md#connect-two-stacks'),
   },
   Volumes: {
     driver: DRIVERS,
@@ -89,6 +92,9 @@ export const REMARKS: Record<string, Record<string, string>> = {
     'x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-volume).',
   },
   'Configs and secrets': {
-    external: see('Where the content comes from', 'secrets-and-configs.md#where-the-content-comes-from'),
+    external: see(
+      'Keep the content in your project',
+      'secrets-and-configs.md#keep-the-content-in-your-project',
+    ),
   },
 };

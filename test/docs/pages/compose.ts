@@ -99,7 +99,7 @@ export const compose = (): Blocks => [
         'yes',
         'The key takes effect. [Coming from Docker Compose](../from-compose.md) lists what behaves differently.',
       ],
-      ['**no**', '`deploy` refuses the file, names the line, and says what to write instead.'],
+      ['**no**', '`deploy` refuses the file, shows the line, and says what to write instead.'],
       ['**no effect**', '`deploy` accepts the file and prints a note about what differs from Docker.'],
       ['not needed', 'Services are the same with and without the key.'],
     ],

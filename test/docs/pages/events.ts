@@ -9,7 +9,7 @@ export function events(): Blocks {
   const groups = Map.groupBy(Object.entries(EVENT_KINDS), ([kind]) => kind.split('.')[0]!);
   return [
     '# Events',
-    'Events tell what happened in the mesh, and why. Each host keeps its own, and ' +
+    'Events show what happened in the mesh, and why. Each host keeps its own, and ' +
       '[`shoal events`](cli.md#shoal-events) gathers them from all hosts that answer.',
     fenced('sh', `shoal events -f --json | jq -r 'select(.kind == "host.failed") | .host'`),
     'The text of an event also has its cause and the host whose operator asked for it, if they are known. ' +
@@ -22,10 +22,10 @@ export function events(): Blocks {
       ),
     ]),
     '## Who asked',
-    'An event of a command ends like `by an operator on h1 (alice)`: `by` is the host that took the command, and `caller` is the name that ' +
+    'An event of a command ends like `by an operator on h1 (alice)`: `by` is the host that accepted the command, and `caller` is the name that ' +
       'the client gave. The `shoal` command gives `SUDO_USER`, `USER` or `LOGNAME`, and other clients [send a header](api.md#rights). ' +
       'A container that mounts the socket and gives no name is `a container`.',
-    'Nothing verifies that name, and only the host `by` records it. An event of [a user](../guides/users.md#who-did-what) ends like `by the user ci through h1`, and has the checked name in `user`.',
+    'Nothing verifies that name, and only the host `by` records it. An event of [a user](../guides/users-and-security.md#see-who-did-what) ends like `by the user ci through h1`, and has the checked name in `user`.',
     '## Keys',
     '`shoal events --json` and [`GET /events`](api.md#get-events) print one JSON document a line: an event, or a gap.',
     fenced('ts', declarationOf('EventInfo'), '', declarationOf('EventGap')),

@@ -52,37 +52,37 @@ export const labels = (): Blocks => [
   ),
   '## x-shoal at the top of a file',
   rows('setting', 'meaning', {
-    backup: 'A map: the whole stack gets [backups on a schedule](../guides/scheduled-backups.md).',
+    backup: 'A map: the whole stack gets [backups on a schedule](../guides/backups.md).',
     drill:
-      'A map: the checks and the schedule of [drills](../guides/clones-and-drills.md#drills-on-a-schedule).',
+      'A map: the checks and the schedule of [drills](../guides/clones-and-drills.md#run-drills-on-a-schedule).',
   }),
   '## x-shoal of a volume',
   rows('setting', 'meaning', {
-    backup: 'A map: this volume gets [backups on a schedule](../guides/scheduled-backups.md).',
+    backup: 'A map: this volume gets [backups on a schedule](../guides/backups.md).',
     same_host:
       '`true`: all replicas use this one volume, and so run on its host. By default each replica has its own.',
     shared:
-      '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin, and those that bind [a folder that all hosts share](../guides/share-volumes.md#a-folder-that-all-hosts-share).',
+      '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin, and those that bind [a folder that all hosts share](../guides/volumes.md#share-files-across-hosts).',
     copies: 'How many other hosts keep a [standby copy](../guides/standby-copies.md) of this volume: 0 to 3.',
-    every: 'The time between two standby copies. Default: `1m`.',
+    every: 'The time between two syncs of a standby copy. Default: `1m`.',
     max_pause:
-      'The [longest pause](../guides/large-volumes.md#the-pause) of its tasks for a standby copy. Default: `2s`.',
+      'The [longest pause](../guides/volumes.md#keep-pauses-short-on-large-volumes) of its tasks for a standby copy. Default: `2s`.',
     failover:
-      '`fenced`: a standby [takes over by itself](../guides/standby-copies.md#automatic-failover) when the host of the volume has failed, with never two writers. `auto`: the same without that promise. Default: `manual`.',
-    after: 'For `fenced` and `auto`: how long that host must have been failed. Default: `2m`.',
+      '`fenced`: shoal [fails over automatically](../guides/standby-copies.md#fail-over-automatically) when the primary has failed, and pauses a primary that is cut off. `auto`: the same without the pause, so both sides of a partition may accept writes. Default: `manual`.',
+    after: 'For `fenced` and `auto`: how long the primary must have been down. Default: `2m`.',
     max_age:
-      'For `fenced` and `auto`: an older standby does not take over. Default: `5m`, or three times `every` if that is more.',
+      'For `fenced` and `auto`: shoal does not fail over to a standby older than this. Default: `5m`, or three times `every` if that is more.',
   }),
   '## x-shoal of a bind mount',
   rows('setting', 'meaning', {
     shared:
-      '`true`: [all hosts share this folder](../guides/share-volumes.md#a-folder-that-all-hosts-share), so its tasks spread and move.',
+      '`true`: [all hosts share this folder](../guides/volumes.md#share-files-across-hosts), so its tasks spread and move.',
   }),
   '## Labels of services',
   rows('label', 'meaning', under('Set by users on services')),
   '## Labels of hosts',
   "Set them with [`shoal host label`](cli.md#shoal-host-label) or the agent's [`--label`](agent.md#flags-and-variables). " +
-    'Constraints can name any label, as `node.labels.NAME`.',
+    'Constraints can use any label, as `node.labels.NAME`.',
   rows('label', 'meaning', { ...under('Set by users on hosts'), ...COMMON }),
   '## Labels that stand for compose keys',
   "Docker's service specification lacks some keys of compose files, so shoal stores them as labels. `shoal inspect` shows them. " +

@@ -10,7 +10,7 @@ function row(metric: ReturnType<typeof registry.getMetricsAsArray>[number]): str
 export const metrics = (): Blocks => [
   '# Metrics',
   'Each agent serves Prometheus metrics at `/metrics`, on the address of [`--http`](agent.md#flags-and-variables). ' +
-    'Values are read at each scrape. [Monitoring](../operate/monitoring.md#prometheus-and-grafana) has the setup, alerts and a dashboard.',
+    'Values are read at each scrape. [Monitoring](../guides/monitoring.md#use-prometheus-and-grafana) has the setup, alerts and a dashboard.',
   fenced('sh', 'curl -s http://127.0.0.1:7080/metrics | grep ^shoal_'),
   table(['metric', 'type', 'labels', 'meaning'], registry.getMetricsAsArray().map(row)),
   'The agent also reports its own process, by the usual `process_*` and `nodejs_*` metrics of the Prometheus client for Node.js.',

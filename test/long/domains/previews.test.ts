@@ -1,4 +1,4 @@
-// The previews of docs/guides/previews.md on real hosts, with Debian's BIND and pebble.
+// The previews of docs/guides/ci-and-previews.md on real hosts, with Debian's BIND and pebble.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -32,10 +32,14 @@ if (!ready.ok) console.warn(`left out: virtual machines, because ${ready.why}`);
 
 const textOf = (file: string): string => readFileSync(join(REPO, file), 'utf8');
 const { version: VERSION } = JSON.parse(textOf('package.json'));
-const README =
-  /^## Run it on real hosts$.*?^```sh\n(.*?)\n```/ms.exec(textOf('README.md'))?.[1]?.split('\n') ?? [];
-/** The third host is added like the second, and two cores bear no third machine. */
-const [SET_UP = '', ADD_FIRST = '', ADD_SECOND = '', , DEPLOY = '', EXPOSE = ''] = README;
+/** Returns the README's first command that begins so, without its prompt. */
+const commandOf = (start: string): string =>
+  new RegExp(`^(?:\\$ )?(${start}.*)$`, 'm').exec(textOf('README.md'))?.[1] ?? '';
+const SET_UP = commandOf('npm ci');
+const ADD_FIRST = commandOf('shoal host add ubuntu@203.0.113.7');
+const ADD_SECOND = commandOf('shoal host add ubuntu@203.0.113.8');
+const DEPLOY = commandOf('shoal deploy -f');
+const EXPOSE = commandOf('shoal domain add');
 const DOMAIN = 'shop.example.com';
 
 const OWN_KEYS = String.raw`printf 'Match User shoal\nAuthorizedKeysFile .ssh/authorized_keys\n' >>/etc/ssh/sshd_config; systemctl reload ssh; sync`;
@@ -145,7 +149,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it("get the command by the README's first line, in a new clone", async () => {
-    expect(README).toHaveLength(6);
+    expect([SET_UP, ADD_FIRST, ADD_SECOND, DEPLOY, EXPOSE]).not.toContain('');
     const clone = join(bed.laptop.dir, 'shoal');
     const copy = 'mkdir "$1"; tar -c -C "$0" --exclude node_modules --exclude .build . | tar -x -C "$1"';
     await must(['sh', '-ec', copy, REPO, clone]);
@@ -218,7 +222,9 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it("encrypt their network with the kernel's WireGuard, under Ubuntu's AppArmor profile", async () => {
-    const install = /`(apt install .*wireguard-tools)`/.exec(textOf('docs/guides/encryption.md'))?.[1];
+    const install = /`(apt install .*wireguard-tools)`/.exec(
+      textOf('docs/guides/firewalls-and-encryption.md'),
+    )?.[1];
     const confine = `echo ${quote(await wgProfile())} >/etc/apparmor.d/wg; apparmor_parser --replace /etc/apparmor.d/wg`;
     await Promise.all(bed.hosts().map(({ index }) => inside(index, `${confine} && ${install} --yes`)));
     expect(

@@ -10,10 +10,16 @@ import { tell } from '../../hosts/mesh.ts';
 import { freeName } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
-const manual = readFileSync(join(REPO, 'docs/operate/backup-and-restore.md'), 'utf8');
-const [saving = [], restoring = []] = [
-  ...manual.split('## All hosts are lost')[1]!.matchAll(/```sh\n(.*?)```/gs),
-].map(([, block = '']) => block.match(/^[^#\n].*/gm) ?? []);
+/** Returns the commands of the first `sh` block under a heading of a guide. */
+function commandsOf(guide: string, heading: string): string[] {
+  const page = readFileSync(join(REPO, 'docs/guides', guide), 'utf8');
+  const section = page.split(`## ${heading}\n`)[1]!;
+  const block = /```sh\n(.*?)```/s.exec(section)![1]!;
+  return block.match(/^[^#\n].*/gm) ?? [];
+}
+
+const saving = commandsOf('backups.md', 'Back up by hand');
+const restoring = commandsOf('restore.md', 'Rebuild from manual backups');
 
 /** The database notes each start on an empty volume. */
 const DATABASE = ['sh', '-c', '[ -e /data/orders ] || echo empty >>/data/orders; exec sleep 1d'];
