@@ -1,9 +1,9 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
 
-import { Command, CommanderError } from 'commander';
+import { Command, CommanderError, Help } from 'commander';
 import { wordHint } from '../protocol/base/text/nearest.ts';
-import { firstHelp } from './arguments/first-help.ts';
-import { OTHER_WORDS, SYNONYMS, withGuess } from './arguments/other-words.ts';
+import { firstHelp, fullHelp } from './arguments/first-help.ts';
+import { addSynonyms, OTHER_WORDS, withGuess } from './arguments/other-words.ts';
 import { usageText } from './arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
@@ -45,6 +45,9 @@ const explainInOneLine = (command: Command): void => {
   });
 };
 
+/** Commander prints a command as `ls|list`, and the help teaches only one name. */
+const withoutAlias = (text: string, command: Command): string => text.replace(`|${command.alias()}`, '');
+
 const createProgram = (
   io: Io,
   globals: GlobalOptions,
@@ -52,6 +55,11 @@ const createProgram = (
 ): Command => {
   const program = new Command('shoal').enablePositionalOptions();
   program.helpInformation = firstHelp;
+  const usual = new Help();
+  program.configureHelp({
+    commandUsage: (command) => withoutAlias(usual.commandUsage(command), command),
+    subcommandTerm: (command) => withoutAlias(usual.subcommandTerm(command), command),
+  });
   program.showSuggestionAfterError(false).configureOutput({
     writeOut: (text) => io.stdout.write(text),
     writeErr: (text) => io.stderr.write(text),
@@ -71,10 +79,7 @@ const createProgram = (
       act(job, isPartHere ? 'machine' : isOfOneHost ? 'host' : 'mesh'),
     );
     if (module) command.addHelpText('after', exampleText(module.examples));
-    for (const each of command.commands)
-      each.aliases(
-        SYNONYMS.find((words) => words.includes(each.name()))?.filter((word) => word !== each.name()) ?? [],
-      );
+    addSynonyms(command);
     for (const each of withSubcommands(command)) {
       explainInOneLine(each);
       // `shoal agent` passes all flags on to the agent, which reads them itself.
@@ -104,6 +109,10 @@ const unknownCommand = (name: string): UsageError => {
 /** Runs one command line (without node and script) and returns its exit code. Throws only on a bug of this program. */
 export const run = async (given: readonly string[], io: Io): Promise<number> => {
   const args = withGuess(given);
+  if (args[0] === 'help' && args[1] === '--all') {
+    io.stdout.write(fullHelp());
+    return EXIT.done;
+  }
   const globals: GlobalOptions = {};
   let code: number = EXIT.done;
   const program = createProgram(io, globals, async (job, reach) => {

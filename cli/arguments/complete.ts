@@ -3,7 +3,7 @@
 import { Command, type Option } from 'commander';
 import { COMMANDS } from '../commands/index.ts';
 import type { Context } from '../context.ts';
-import { WITH_VALUE } from './other-words.ts';
+import { addSynonyms, subcommandNamed, WITH_VALUE } from './other-words.ts';
 
 /** timeout for fetching names; short, since the user has just pressed the Tab key */
 const NAMES_MS = 700;
@@ -83,12 +83,13 @@ const define = async (name: string): Promise<Command | undefined> => {
   const command = new Command(name);
   const module = await entry.load();
   module.define(command, async () => undefined);
+  addSynonyms(command);
   return command;
 };
 
 /** Finds the innermost command, such as `drain` of `host drain ...`, and the words after its name. */
 const descend = (outer: Command, words: string[]): { command: Command; words: string[] } => {
-  const sub = outer.commands.find((command) => command.name() === words[0]);
+  const sub = subcommandNamed(outer, words[0] ?? '');
   return sub ? descend(sub, words.slice(1)) : { command: outer, words };
 };
 

@@ -1,30 +1,41 @@
-/** The help of `shoal` itself: the everyday commands and the kinds of things, on one screen. */
+/** The help of `shoal` itself: the common commands on one screen, and the full list of `shoal help --all`. */
 import type { CommandEntry } from '../commands/command.ts';
-import { COMMANDS } from '../commands/index.ts';
+import { TAUGHT } from '../commands/index.ts';
 import { wrap } from '../output/table.ts';
 
 const WIDTH = 78;
+const USAGE = 'Usage: shoal [--json] [-H ssh://USER@HOST] [--socket PATH] COMMAND';
+
+const rowOf = ([name, { summary }]: [string, CommandEntry]): string => `  ${name.padEnd(12)}${summary}`;
+
+const shownAs = (place: CommandEntry['shown']) => TAUGHT.filter(([, { shown }]) => shown === place);
 
 export function firstHelp(): string {
-  const entries = Object.entries<CommandEntry>(COMMANDS).filter(([, { isHidden }]) => !isHidden);
-  const shownAs = (place: CommandEntry['shown']) => entries.filter(([, { shown }]) => shown === place);
-  const rows = (place: CommandEntry['shown']): string[] =>
-    shownAs(place).map(([name, { summary }]) => `  ${name.padEnd(10)}${summary}`);
-  const more = shownAs(undefined)
+  const more = shownAs('name')
     .map(([name]) => name)
     .sort();
   return [
-    'Usage: shoal [--json] [-H ssh://USER@HOST] [--socket PATH] COMMAND',
-    'Containers on many Docker hosts, and no master. A stack works as a service does.',
+    USAGE,
+    'shoal runs your Compose files on one server or several, without a master.',
     '',
-    'Every day:',
-    ...rows('everyday'),
+    'Everyday commands:',
+    ...shownAs('everyday').map(rowOf),
     '',
-    'Kinds of things, with ls, inspect and rm as in Docker:',
-    ...rows('kind'),
+    'Management commands, with subcommands such as ls and rm:',
+    ...shownAs('kind').map(rowOf),
     '',
-    'More; `shoal help COMMAND` explains each:',
+    'More commands:',
     ...wrap(more.join(' '), WIDTH).map((line) => `  ${line}`),
     '',
+    '`shoal help COMMAND` explains a command, and `shoal help --all` lists them all.',
+    '',
   ].join('\n');
+}
+
+export function fullHelp(): string {
+  const rows = TAUGHT.flatMap((entry) => {
+    const [, { heading }] = entry;
+    return heading === undefined ? [rowOf(entry)] : ['', heading, rowOf(entry)];
+  });
+  return [USAGE, ...rows, '', '`shoal help COMMAND` explains a command.', ''].join('\n');
 }

@@ -1,4 +1,5 @@
 /** Words that users of other tools guess. */
+import type { Command } from 'commander';
 
 /** Guesses that only read, and have one clear meaning. They run as these words. */
 export const GUESSES: Readonly<Record<string, string>> = {
@@ -28,7 +29,7 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
   compose: 'shoal deploy',
   create: 'shoal deploy',
-  delete: 'shoal rm',
+  delete: 'shoal service rm',
   down: 'shoal stack rm STACK',
   drain: 'shoal host drain HOST',
   export: 'shoal stack config STACK',
@@ -36,19 +37,31 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   kill: 'shoal stop',
   pause: 'shoal stop',
   port: 'shoal ps',
-  remove: 'shoal rm',
+  remove: 'shoal service rm',
   shell: 'shoal exec -it TASK sh',
   ssh: 'shoal exec -it TASK sh',
   up: 'shoal deploy',
   upgrade: 'shoal update',
 };
 
-/** Names of subcommands that mean the same. */
+/** Names of subcommands that mean the same. The help teaches the first of each list. */
 export const SYNONYMS = [
   ['ls', 'list'],
   ['rm', 'remove'],
   ['inspect', 'show', 'describe'],
 ];
+
+/** Lets the subcommands of a command answer to their synonyms. */
+export function addSynonyms({ commands }: Command): void {
+  for (const command of commands) {
+    const words = SYNONYMS.find((synonyms) => synonyms.includes(command.name())) ?? [];
+    command.aliases(words.filter((word) => word !== command.name()));
+  }
+}
+
+/** Finds a subcommand by its name or by a synonym. */
+export const subcommandNamed = ({ commands }: Command, word: string): Command | undefined =>
+  commands.find((command) => command.name() === word || command.aliases().includes(word));
 
 /** The global flags that take a value. */
 export const WITH_VALUE = ['--socket', '-H'];

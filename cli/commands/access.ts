@@ -68,7 +68,7 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal access set office --allow 198.51.100.0/24', 'admit only these addresses'],
+  ['shoal access set office --allow 198.51.100.0/24', 'allow only these addresses'],
   ['shoal access set testers --user qa', 'ask visitors for a password'],
   ['shoal access set staff --ask auth_proxy:4180', 'let your own service sign visitors in'],
 ];
@@ -77,7 +77,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   command
     .command('ls', { isDefault: true })
-    .description('list the rules, and what they lock')
+    .description('list the access rules, and the domains they protect')
     .action(() =>
       act(async (context) =>
         show(context, await context.call('GET /access', {}), (info) => ruleTable(info, context.style)),
@@ -85,11 +85,11 @@ export const define: CommandModule['define'] = (command, act) => {
     );
   command
     .command('set')
-    .description('make a rule or change parts of it, and wait until all proxies have it')
+    .description('create or change an access rule, and wait until all proxies apply it')
     .argument('<rule>', 'name of the rule')
     .option(
       '--allow <ranges>',
-      "addresses and CIDR ranges, which replace the present ones; '' for any (repeatable)",
+      "addresses and CIDR ranges, which replace the current ones; '' for any (repeatable)",
       collect,
     )
     .option('--user <name>', 'add a user, or change its password', collect)
@@ -100,7 +100,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((name: string, flags: Flags) => act((context) => set(context, name, flags)));
   command
     .command('rm')
-    .description('remove a rule that nothing uses')
+    .description('remove an access rule that is no longer used')
     .argument('<rule>', 'name of the rule')
     .action((name: string) =>
       act(async (context) =>

@@ -27,8 +27,8 @@ async function mute(context: Context, name: string, forMs: number): Promise<void
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal alerts', 'show each trouble with its cause'],
-  ['shoal alerts mute shop_web --for 3d', 'tell no target of its present troubles for three days'],
+  ['shoal alerts', 'show each problem with its cause'],
+  ['shoal alerts mute shop_web --for 3d', 'send no alerts about its current problems for three days'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -37,12 +37,14 @@ export const define: CommandModule['define'] = (command, act) => {
       .command(name)
       .description(description)
       .argument('<name>', 'the host, service, domain or kind of a trouble');
-  named('mute', 'tell no target of a known trouble for a while')
+  named('mute', 'stop sending alerts about a known problem for a while')
     .option('--for <duration>', 'how long; by default 1d', duration(MAX_PAUSE_MS, '30d'))
     .action((name: string, options: { for?: number }) =>
       act((context) => mute(context, name, options.for ?? MUTE_MS)),
     );
-  named('unmute', 'end a mute').action((name: string) => act((context) => mute(context, name, 0)));
+  named('unmute', 'send alerts about a muted problem again').action((name: string) =>
+    act((context) => mute(context, name, 0)),
+  );
   command.action(() =>
     act(async (context) =>
       show(context, await context.call('GET /alerts', {}), (all) =>

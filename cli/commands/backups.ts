@@ -79,7 +79,7 @@ async function run(context: Context, name: string, init: boolean): Promise<void>
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal backups', 'list the stacks and volumes that have backups, with the age of the last one'],
+  ['shoal backups ls', 'list the stacks and volumes that have backups, with the age of the last one'],
   ['shoal backups ls shop', 'list the backups of one stack or volume'],
   ['shoal backups run shop', 'make a backup now'],
 ];
@@ -88,12 +88,12 @@ export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   command
     .command('ls', { isDefault: true })
-    .description('list the backups on a schedule')
+    .description('list the scheduled backups')
     .argument('[stack|volume]', 'only this stack or volume, with each of its backups')
     .action((name: string | undefined) => act((context) => list(context, name)));
   command
     .command('run')
-    .description('make a backup now, and wait for it; it deletes no old one')
+    .description('run a backup now and wait for it, without deleting older backups')
     .argument('<stack|volume>', 'a stack or volume with backup in its compose file')
     .option('--init', 'create the repository again if it is gone')
     .action((name: string, { init = false }: { init?: boolean }) =>

@@ -36,7 +36,7 @@ export const withCloneOptions = (command: Command): Command =>
     .option('--empty <volume>', 'start this volume or bind mount without data; repeatable', collect);
 
 export const examples: CommandModule['examples'] = [
-  ['shoal clone shop staging', 'start a copy of shop with its present data'],
+  ['shoal clone shop staging', 'start a copy of shop with its current data'],
   ['shoal clone shop old --from backup --without proxy', 'look into the last backup'],
 ];
 

@@ -20,10 +20,11 @@ export interface CommandModule {
 }
 
 export interface CommandEntry {
-  /** heading in the manual, above this command */
+  /** heading above this command, in the manual and in `shoal help --all` */
   heading?: string;
-  /** its place in the first help; absent: only its name is shown */
-  shown?: 'everyday' | 'kind' | 'not';
+  /** its place in `shoal help`, where `name` shows no summary; absent: only `shoal help --all` lists it */
+  shown?: 'everyday' | 'kind' | 'name';
+  /** what the command does; `sameAs(...)` if it is another spelling, which no help lists */
   summary: string;
   /** the command is for programs only: neither the help nor hints name it */
   isHidden?: boolean;
@@ -53,9 +54,32 @@ export async function stackNamed(context: Context, name: string): Promise<string
   return answer?.data[0]?.kind === 'stack' ? name.replace(/^stack:/, '') : null;
 }
 
-export const SAME_AS = 'the same as';
+const SAME_AS = 'the same as ';
 
-/** Adds a subcommand that is another spelling of the command `of`. `prefix` comes before each name that it is given. */
+/** Describes a command or flag that is another spelling of `taught`, the one that the help teaches. */
+export const sameAs = (taught: string): string => `${SAME_AS}\`${taught}\``;
+
+/** Returns the spelling that a description made by `sameAs` refers to. Undefined for any other description. */
+export const taughtIn = (description: string): string | undefined =>
+  description.startsWith(SAME_AS) ? description.slice(SAME_AS.length).replaceAll('`', '') : undefined;
+
+/** Adds a subcommand that has a module of its own. */
+export function subcommand(
+  parent: Command,
+  name: string,
+  summary: string,
+  module: CommandModule,
+  act: Act,
+): void {
+  const command = parent.command(name).description(summary);
+  module.define(command, act);
+  command.addHelpText('after', exampleText(module.examples));
+}
+
+/**
+ * Adds a subcommand that is another spelling of the command `of`, and that the help does not list. `prefix` comes before
+ * each name that it is given.
+ */
 export function spelling(
   parent: Command,
   name: string,
@@ -64,7 +88,7 @@ export function spelling(
   act: Act,
   prefix?: string,
 ): void {
-  const command = parent.command(name).description(`${SAME_AS} \`shoal ${of}\``);
+  const command = parent.command(name, { hidden: true }).description(sameAs(`shoal ${of}`));
   module.define(command, act);
   const [names] = command.registeredArguments;
   if (prefix === undefined || !names) return;

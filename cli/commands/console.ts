@@ -66,7 +66,7 @@ const unpublish = async (context: Context): Promise<void> =>
 
 export const examples: CommandModule['examples'] = [
   ['shoal console', 'use the agent of this host, or the hosts of the context'],
-  ['shoal console -H ssh://root@h1 -H ssh://root@h2', 'change to h2 if h1 fails'],
+  ['shoal console -H ssh://root@h1 -H ssh://root@h2', 'switch to h2 if h1 fails'],
   ['shoal console --read-only', 'refuse changes and shells'],
   ['shoal console publish ops.example.com --access staff', 'serve it read-only under a domain'],
 ];
@@ -95,6 +95,6 @@ export const define: CommandModule['define'] = (command, act) => {
     );
   command
     .command('unpublish')
-    .description('take the console off its domain')
+    .description('stop serving the console on its domain')
     .action(() => act(unpublish));
 };

@@ -94,7 +94,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action(() => act(async (context) => list(context)));
   command
     .command('add')
-    .description('remember hosts of a mesh, and send later commands there')
+    .description('save the hosts of a mesh as a context, and send later commands there')
     .argument('<address...>', 'ssh://USER@HOST')
     .action((addresses: string[]) => act((context) => add(context, addresses)));
   command
@@ -104,7 +104,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((name: string) => act(async (context) => use(context, name)));
   command
     .command('rm')
-    .description('forget a context; its mesh is not touched')
+    .description('remove a context from this machine, without changing its mesh')
     .argument('<name>', 'name of the context')
     .action((name: string) => act(async (context) => remove(context, name)));
 };

@@ -28,7 +28,7 @@ import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
-import { type CommandModule, collect } from './command.ts';
+import { type CommandModule, collect, sameAs } from './command.ts';
 
 type Options = {
   file?: string[];
@@ -181,18 +181,20 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('[stack]', "name of the stack (default: `name:` in the file, else the folder's name)")
     .option('-f, --file <file>', 'compose file, - for standard input; later files win (repeatable)', collect)
     // The flag of `docker stack deploy`.
-    .addOption(new Option('-c, --compose-file <file>').argParser(collect).hideHelp())
+    .addOption(
+      new Option('-c, --compose-file <file>', sameAs('shoal deploy --file')).argParser(collect).hideHelp(),
+    )
     .option('--profile <name>', 'also deploy services of this profile, * for all (repeatable)', collect)
     .option('--env-file <file>', 'variables for the compose files instead of .env (repeatable)', collect)
     .option('--prune', 'remove services of this stack that the files no longer have')
     .option('--build', 'build all images, also those that this machine has')
-    .option('--no-build', 'build no image, and keep the present ones')
+    .option('--no-build', 'build no images, and use the existing ones')
     .addOption(pullOption())
     .option('--replace-compose', 'stop the Compose project of this name; it returns if the tasks fail')
     .addOption(
       new Option(
         '--expires <duration>',
-        'delete this new stack and its volumes so long after its last deploy, such as 7d; never ends that',
+        'delete this new stack and its volumes this long after its last deploy, such as 7d; never cancels the expiry',
       )
         .argParser((text) => (text === 'never' ? text : parseExpiry(text)))
         .conflicts('replaceCompose'),

@@ -73,7 +73,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('setup')
     .description(
-      "let this host's own programs use names of the mesh; changes systemd-resolved, NetworkManager's dnsmasq or /etc/resolv.conf",
+      "let programs on this host resolve the mesh's names; this changes systemd-resolved, NetworkManager's dnsmasq or /etc/resolv.conf",
     )
     .option('--remove', 'undo this change')
     .option('--dry-run', 'show what would change, but change nothing')

@@ -109,12 +109,12 @@ const retry = async (context: Context, name: string, waitOptions: WaitOptions): 
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal domains', 'show each domain: where it leads, its certificate, what is wrong'],
-  ['shoal domains set --authority staging', "practise with Let's Encrypt's test server"],
-  ['shoal domains cert example.com chain.pem key.pem', 'use a certificate of your own'],
-  ['shoal domains retry example.com', 'order or renew the certificate now'],
-  ['shoal domains zone add example.com --cloudflare token.txt', 'let shoal keep the DNS records'],
-  ['shoal domains set --trusted-proxies cloudflare', "give tasks the client's address behind Cloudflare"],
+  ['shoal domain ls', 'list each domain with its service, its certificate and any problems'],
+  ['shoal domain set --authority staging', "practise with Let's Encrypt's test server"],
+  ['shoal domain cert example.com chain.pem key.pem', 'use a certificate of your own'],
+  ['shoal domain retry example.com', 'order or renew the certificate now'],
+  ['shoal domain zone add example.com --cloudflare token.txt', 'let shoal manage the DNS records'],
+  ['shoal domain set --trusted-proxies cloudflare', "give tasks the client's address behind Cloudflare"],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -56,7 +56,7 @@ function addCheck(text: string, earlier: Record<string, string> = {}): Record<st
 
 export const examples: CommandModule['examples'] = [
   ['shoal drill shop', 'recover shop in a clone, check it, and remove the clone'],
-  ["shoal drill shop --from standby --check db='./verify'", 'prove the standby with this command'],
+  ["shoal drill shop --from standby --check db='./verify'", 'test the standby with this command'],
   ['shoal drill', 'list the last drill of each stack'],
 ];
 

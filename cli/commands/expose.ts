@@ -75,10 +75,10 @@ const expose = async (
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal expose shop_web shop.example.com', 'serve the domain with HTTPS on every host'],
-  ['shoal expose shop_web example.com --www', 'also send visitors of www.example.com there'],
-  ['shoal expose shop_api example.com:3000/api', 'lead one path to port 3000 of the containers'],
-  ['shoal expose wiki_web http://wiki.lan', 'serve a domain without HTTPS'],
+  ['shoal domain add shop_web shop.example.com', 'serve the domain with HTTPS on every host'],
+  ['shoal domain add shop_web example.com --www', 'also redirect www.example.com to it'],
+  ['shoal domain add shop_api example.com:3000/api', 'route one path to port 3000 of the containers'],
+  ['shoal domain add wiki_web http://wiki.lan', 'serve a domain without HTTPS'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -95,7 +95,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--access <rule>', 'the access rule for all domains of the service; public for none')
     .option('--except <path>', 'leave this path open; /hooks/* for all below it (repeatable)', collect)
     .option('--sticky', 'keep each visitor with one replica, by a cookie')
-    .option('--strip-path', 'take the path away before a task gets the request')
+    .option('--strip-path', 'remove the path before passing the request to a task')
     .option('--https-task', 'speak HTTPS to the tasks, whatever their certificate')
     .action((service: string, words: string[], options: Options) =>
       act((context) => expose(context, service, words, options)),

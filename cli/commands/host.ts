@@ -10,7 +10,7 @@ import type { UpgradeOptions } from '../provision/upgrade.ts';
 import type { VolumesOptions } from '../provision/volumes.ts';
 import { type DrainOptions, drain } from '../wait/drain.ts';
 import { parseTimeout, withWaitOptions } from '../wait/settle.ts';
-import { type Act, type CommandModule, collect, spelling } from './command.ts';
+import { type Act, type CommandModule, collect, spelling, subcommand } from './command.ts';
 import { tellResults } from './deploy.ts';
 import * as hosts from './hosts.ts';
 import * as ps from './ps.ts';
@@ -79,7 +79,7 @@ const onHost = (command: Command, name: string, summary: string): Command =>
   command.command(name).description(summary).argument('<host>', 'name or id of the host');
 
 const defineLabel = (command: Command, act: Act): void => {
-  onHost(command, 'label', 'set or remove labels for the constraints of services')
+  onHost(command, 'label', 'set or remove the host labels that placement constraints use')
     .argument('[labels...]', 'KEY=VALUE')
     .option('--rm <key>', 'remove a label (repeatable)', collect)
     .action((name: string, labels: string[], { rm }: { rm?: string[] }) =>
@@ -101,7 +101,9 @@ const withInstallOptions = (command: Command): Command =>
 
 const defineAdd = (command: Command, act: Act): void => {
   withInstallOptions(command.command('add'))
-    .description('install shoal on a machine by ssh, and make it the first or a further host of the mesh')
+    .description(
+      'install shoal on a machine over ssh and add it to the mesh; the first host creates the mesh',
+    )
     .argument('<address>', 'USER@HOST or USER@HOST:PORT; the user is root or may use sudo')
     .argument('[flags...]', 'further flags of the agent, behind --')
     .option(
@@ -127,7 +129,7 @@ const defineAdd = (command: Command, act: Act): void => {
 
 const defineUpgrade = (command: Command, act: Act): void => {
   withInstallOptions(command.command('upgrade'))
-    .description('upgrade hosts by ssh one after the other, and stop at the first that does not come back')
+    .description('upgrade hosts over ssh one at a time, and stop if one does not come back')
     .argument('[hosts...]', 'names of hosts, or USER@HOST')
     .option('--all', 'upgrade all hosts of the mesh')
     .option(...USER)
@@ -141,7 +143,7 @@ const defineVolumes = (command: Command, act: Act): void => {
   command
     .command('volumes')
     .description(
-      "move Docker's volumes on a host to xfs, where copies hardly pause their tasks, or give them more room",
+      "move a host's Docker volumes to xfs, so that copying them barely pauses their tasks, or give them more disk space",
     )
     .argument('<host>', 'name of the host, or USER@HOST')
     .argument('<size|disk>', 'size of a file for them, such as 50G, or an empty disk, such as /dev/sdb')
@@ -157,39 +159,41 @@ const defineVolumes = (command: Command, act: Act): void => {
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal host add ubuntu@203.0.113.7', 'install shoal there, and make the mesh or join it'],
-  ['shoal host upgrade --all', 'give all hosts the version of this program'],
+  ['shoal host add ubuntu@203.0.113.7', 'install shoal there, and create or join the mesh'],
+  ['shoal host upgrade --all', 'upgrade all hosts to the version of this program'],
   ['shoal host volumes h2 50G', 'keep its volumes on xfs, so that large ones can have a standby'],
   ['shoal host inspect h2', 'show all details of a host'],
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
-  ['shoal host remove h4', 'remove a dead host for good'],
-  ['shoal host remove h4 --force', 'put a live host out, and revoke its key'],
+  ['shoal host rm h4', 'remove a dead host for good'],
+  ['shoal host rm h4 --force', 'remove a host that is still running, and revoke its key'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
-  spelling(command, 'ls', 'hosts', hosts, act);
+  subcommand(command, 'ls', 'list the hosts of the mesh', hosts, act);
   spelling(command, 'ps', 'ps HOST', ps, act, 'host:');
   defineAdd(command, act);
   defineUpgrade(command, act);
   defineVolumes(command, act);
-  onHost(command, 'inspect', 'show all details of a host, and how other hosts judge it').action(
-    (name: string) => act((context) => inspect(context, name)),
-  );
-  withWaitOptions(onHost(command, 'drain', 'move the tasks of a host away and give it no new ones'))
+  onHost(
+    command,
+    'inspect',
+    'show all details of a host, including whether the other hosts can reach it',
+  ).action((name: string) => act((context) => inspect(context, name)));
+  withWaitOptions(onHost(command, 'drain', 'move all tasks off a host, and stop placing new ones on it'))
     .option('--with-data', 'first move the volumes of its tasks to other hosts')
     .addOption(bandwidthOption())
     .action((name: string, options: DrainOptions) => act((context) => drain(context, name, options)));
-  onHost(command, 'pause', 'let a host keep its tasks but take no new ones').action((name: string) =>
-    act((context) => setAvailability(context, name, 'pause')),
+  onHost(command, 'pause', 'stop placing new tasks on a host, but keep its current ones running').action(
+    (name: string) => act((context) => setAvailability(context, name, 'pause')),
   );
-  onHost(command, 'activate', 'let a drained or paused host take tasks again').action((name: string) =>
+  onHost(command, 'activate', 'let a drained or paused host accept tasks again').action((name: string) =>
     act((context) => setAvailability(context, name, 'active')),
   );
   defineLabel(command, act);
   command
-    .command('remove')
+    .command('rm')
     .description('remove hosts from the mesh for good, and revoke their keys')
     .argument('<hosts...>', 'names or ids of the hosts')
     .option('--force', 'also remove a live host')

@@ -74,11 +74,8 @@ const row = (host: HostInfo, all: readonly HostInfo[], { style }: Context): Cell
 };
 
 export const examples: CommandModule['examples'] = [
-  [
-    'shoal hosts',
-    'show state and load of each host, and when it was last heard; * marks the one that answers',
-  ],
-  ['shoal hosts --json', 'print JSON for programs'],
+  ['shoal host ls', 'show the state and load of each host; * marks the host that answered'],
+  ['shoal host ls --json', 'print JSON for programs'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -95,11 +95,13 @@ export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   command
     .command('ls')
-    .description('list the images that shoal brought or that services name, on all hosts')
+    .description('list the images on all hosts that services use or that shoal pulled or copied there')
     .action(() => act(list));
   command
     .command('prune')
-    .description('remove the images that shoal brought and that no version needs, on all hosts')
+    .description(
+      'remove the images that shoal pulled or copied and that no version needs any more, on all hosts',
+    )
     // This command never asks. Scripts may give the flag of `volume prune` all the same.
     .addOption(new Option('--yes').hideHelp())
     .action(() => act(prune));

@@ -62,8 +62,8 @@ export const examples: CommandModule['examples'] = [
   ['shoal invite', 'invite one more host; valid for a day'],
   ['shoal invite --role worker --expires 7d', 'invite a host that cannot change anything in the mesh'],
   ['shoal invite --uses 1 --expires 10m', 'invite exactly one host'],
-  ['shoal invite ls', 'list the invites, and the hosts that have joined by them'],
-  ['shoal invite rm 3kq8x0v2m7ha', 'end an invite that has leaked'],
+  ['shoal invite ls', 'list the invites, and the hosts that joined with them'],
+  ['shoal invite rm 3kq8x0v2m7ha', 'revoke an invite that has leaked'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -79,14 +79,14 @@ export const define: CommandModule['define'] = (command, act) => {
   );
   command
     .command('ls')
-    .description('list the invites that have neither expired nor been removed')
+    .description('list the invites that are still valid')
     .action(() => act(list));
   command
     .command('rm')
-    .description('end invites; hosts that have joined by them stay')
+    .description('revoke invites; hosts that already joined with them stay in the mesh')
     .argument(
       '<invite...>',
-      'an id of `shoal invite ls`, the whole text of an invite, or - for standard input',
+      'an id of `shoal invite ls`, the full text of an invite, or - for standard input',
     )
     .action((given: string[]) => act((context) => remove(context, given)));
 };

@@ -94,7 +94,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withInspect(command, act, 'job', (context) => context.call('GET /jobs', {}));
   command
     .command('run')
-    .description('run a scheduled job now, show its output, and end with its exit code')
+    .description('run a scheduled job now, show its output, and exit with its exit code')
     .argument('<service>', 'the job; refused while it runs')
     .option('-d, --detach', 'do not wait')
     .action((service: string, { detach = false }: { detach?: boolean }) =>

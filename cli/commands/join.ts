@@ -19,7 +19,7 @@ interface Options {
 
 export const examples: CommandModule['examples'] = [
   ['shoal join shoal1:...', 'join with the line that `shoal invite` printed'],
-  ['shoal join - < invite.txt', 'read the invite from standard input, so that no list of processes shows it'],
+  ['shoal join - < invite.txt', 'read the invite from standard input, to keep it out of the process list'],
 ];
 
 const readInvite = async ({ io: { stdin } }: Context, given: string): Promise<string> => {

@@ -75,7 +75,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal logs shop_web.2 shop_db', 'show one task and another service'],
   ['shoal logs shop', 'show a whole stack'],
   ['shoal logs --previous shop_web', 'show tasks that have ended, such as after a crash'],
-  ['shoal logs --grep timeout shop', 'search a stack, also its former releases'],
+  ['shoal logs --grep timeout shop', 'search a stack, including its previous releases'],
   ['shoal logs --host h2', 'show all tasks on a host'],
   ['shoal logs --since 10m -n 100 shop_web', 'show at most 100 lines of each task, from the last 10 minutes'],
 ];

@@ -68,7 +68,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action(() => act(list));
   withInspect(command, act, 'network', (context) => context.call('GET /networks', {}));
   withWaitOptions(command.command('encrypt'))
-    .description('turn encryption between hosts on or off, and wait until every pair has changed over')
+    .description('turn encryption between hosts on or off, and wait until all hosts have switched')
     .addArgument(new Argument('<setting>', 'on or off').choices(['on', 'off']))
     .action((setting: string, options: WaitOptions) =>
       act((context) => encrypt(context, setting === 'on', options)),

@@ -128,7 +128,7 @@ async function pause(context: Context, names: string[], forMs: number): Promise<
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal notify add https://ntfy.sh/TOPIC', 'tell a phone when something is wrong'],
+  ['shoal notify add https://ntfy.sh/TOPIC', 'notify a phone when something is wrong'],
   ['shoal notify add --name team - < slack-url', "keep the address out of the shell's history"],
   ['shoal notify add smtp://USER:PASSWORD@SERVER --to ops@example.com', 'send mail'],
   ['shoal notify add --kind watcher https://hc-ping.com/ID', 'let a watcher notice the loss of all hosts'],
@@ -139,7 +139,7 @@ export const examples: CommandModule['examples'] = [
 function defineAdd(command: Command, act: Act): void {
   command
     .command('add')
-    .description('add a webhook, ntfy, Slack, Discord, mail or a watcher')
+    .description('add a target for alerts: a webhook, ntfy, Slack, Discord, email or a watcher')
     .argument('[url]', 'the address; - reads it from standard input; without it you are asked')
     .allowExcessArguments()
     .option('--name <label>', 'its name, by default its kind; replaces the target of that name')
@@ -164,7 +164,7 @@ export const define: CommandModule['define'] = (command, act) => {
   defineAdd(command, act);
   command
     .command('ls')
-    .description('list the targets, and whether they take their messages')
+    .description('list the targets, and whether messages reach them')
     .action(() => act(list));
   command
     .command('rm')
@@ -184,7 +184,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((names: string[], options: { for?: number }) =>
       act((context) => pause(context, names, options.for ?? PAUSE_MS)),
     );
-  ofSome('resume', 'end a pause, and tell what is still wrong').action((names: string[]) =>
+  ofSome('resume', 'resume alerts, and report the problems that remain').action((names: string[]) =>
     act((context) => pause(context, names, 0)),
   );
 };

@@ -93,7 +93,7 @@ const restore = async (context: Context, file: string, options: Options): Promis
 
 export const examples: CommandModule['examples'] = [
   ['shoal restore --dry-run mesh.json', 'show what would change'],
-  ['shoal restore mesh.json', 'bring back what is missing'],
+  ['shoal restore mesh.json', 'restore what is missing'],
   ['shoal restore --overwrite mesh.json', 'also undo changes that were made after the backup'],
   ['shoal restore --host h1=n1 --host h2=n2 mesh.json', 'restore on hosts with other names'],
 ];

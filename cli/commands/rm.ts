@@ -1,9 +1,10 @@
 /** `shoal rm SERVICE...` and `shoal rm --stack STACK`: remove services. */
+import { Option } from 'commander';
 import type { Envelope } from '../../protocol/base/contract/api.ts';
 import { isFolder } from '../../protocol/base/formats/folder.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, sameAs } from './command.ts';
 
 interface Removed {
   removed: string[];
@@ -59,14 +60,13 @@ const removeServices = async (context: Context, services: readonly string[]): Pr
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal rm shop_web shop_db', 'remove two services'],
-  ['shoal rm --stack shop', 'remove a whole stack'],
+  ['shoal service rm shop_web shop_db', 'remove two services'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[services...]', 'services to remove')
-    .option('--stack <stack>', 'remove all services of this stack')
+    .addOption(new Option('--stack <stack>', sameAs('shoal stack rm STACK')).hideHelp())
     .action((services: string[], { stack }: { stack?: string }) =>
       act((context) => {
         if (stack !== undefined && services.length > 0)

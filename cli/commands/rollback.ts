@@ -56,7 +56,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal rollback shop', 'take back the last deploy of a stack'],
+  ['shoal rollback shop', 'undo the last deploy of a stack'],
   ['shoal rollback shop_web', 'return to the image, environment and ports before the last change'],
   ['shoal rollback shop_web --to 3', 'return to a version that `shoal history shop_web` lists'],
 ];

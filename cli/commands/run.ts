@@ -34,8 +34,8 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   command
     .description(
-      'Runs one command with the image, environment and names of a service, but without its ports, health check ' +
-        'and replicas. Removes its container at the end. The command gets no input; use `shoal exec -it` for shells.',
+      'Run a one-off command with the image, environment and DNS names of a service, but without its ports, health check ' +
+        'and replicas. Its container is removed afterwards. The command gets no input; use `shoal exec -it` for shells.',
     )
     .usage('[options] <service> -- <command...>')
     .argument('<service>', 'service whose image and settings to use')

@@ -64,7 +64,7 @@ const scale = async (
 export const examples: CommandModule['examples'] = [
   ['shoal scale shop_web=5', 'run five tasks'],
   ['shoal scale shop_web=5 shop_db=1', 'scale two services'],
-  ['shoal scale -d shop_web=0', 'run no task, and do not wait until they have ended'],
+  ['shoal scale -d shop_web=0', 'stop all tasks, without waiting for them'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -1,5 +1,5 @@
-/** `shoal service`: the spellings of `docker service`. */
-import { type CommandModule, spelling } from './command.ts';
+/** `shoal service`: lists and removes services, and accepts the other spellings of `docker service`. */
+import { type CommandModule, spelling, subcommand } from './command.ts';
 import * as history from './history.ts';
 import * as inspect from './inspect.ts';
 import * as logs from './logs.ts';
@@ -13,14 +13,17 @@ import * as start from './start.ts';
 import * as stop from './stop.ts';
 import * as update from './update.ts';
 
-export const examples: CommandModule['examples'] = [
-  ['shoal service ls', 'list all services'],
-  ['shoal service scale shop_web=3', 'run three tasks'],
-];
+export const examples: CommandModule['examples'] = [...services.examples, ...rm.examples];
+
+const OTHER_TASKS = `
+Everyday tasks have commands of their own, such as \`shoal ps\`, \`shoal logs\`,
+\`shoal scale\` and \`shoal update\`. \`shoal help\` lists them.`;
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
-  spelling(command, 'ls', 'services', services, act);
-  const others = { ps, logs, inspect, scale, update, restart, stop, start, history, rollback, rm };
+  command.addHelpText('after', OTHER_TASKS);
+  subcommand(command, 'ls', 'list the services', services, act);
+  subcommand(command, 'rm', 'remove services, and keep the data in their volumes', rm, act);
+  const others = { ps, logs, inspect, scale, update, restart, stop, start, history, rollback };
   for (const [name, module] of Object.entries(others)) spelling(command, name, name, module, act);
 };

@@ -46,8 +46,8 @@ const row = (service: ServiceInfo, context: Context): Cell[] => [
 ];
 
 export const examples: CommandModule['examples'] = [
-  ['shoal services', 'list all services'],
-  ['shoal services --stack shop', 'list the services of one stack'],
+  ['shoal service ls', 'list all services'],
+  ['shoal service ls --stack shop', 'list the services of one stack'],
 ];
 
 export async function listServices(context: Context, stack: string | undefined): Promise<void> {

@@ -8,7 +8,7 @@ import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { type ChoiceOptions, readChoice, withChoiceOptions } from '../recover/choice.ts';
 import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
-import { type CommandModule, collect, spelling } from './command.ts';
+import { type CommandModule, collect, sameAs, spelling, subcommand } from './command.ts';
 import * as deploy from './deploy.ts';
 import * as history from './history.ts';
 import * as inspect from './inspect.ts';
@@ -78,9 +78,10 @@ const ofStack = (command: Command, name: string, summary: string): Command =>
   command.command(name).description(summary).argument('<stack>', 'name of the stack');
 
 export const examples: CommandModule['examples'] = [
-  ['shoal stack ls', 'list the stacks'],
+  ...stacks.examples,
+  ['shoal stack rm shop', 'remove a stack, and keep the data in its volumes'],
   ['shoal stack config shop', 'print the compose file as it was deployed'],
-  ['shoal stack restore shop --from /mnt/backups', 'bring a stack back; asks for the password'],
+  ['shoal stack restore shop --from /mnt/backups', 'restore a stack; shoal asks for the password'],
   [
     'shoal stack restore shop --keep-data',
     'after the loss of a host, restore only the volumes that are gone',
@@ -88,23 +89,32 @@ export const examples: CommandModule['examples'] = [
   ['shoal stack restore shop --at 2d --dry-run', 'show what the backup of two days ago holds'],
 ];
 
+const OTHER_TASKS = `
+\`shoal deploy\` creates or updates a stack. Everyday commands such as \`shoal ps\`,
+\`shoal logs\` and \`shoal rollback\` accept its name. \`shoal help\` lists them.`;
+
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
-  spelling(command, 'ls', 'stacks', stacks, act);
+  command.addHelpText('after', OTHER_TASKS);
+  subcommand(command, 'ls', 'list the stacks', stacks, act);
   spelling(command, 'deploy', 'deploy', deploy, act);
   for (const [name, module] of Object.entries({ ps, logs, inspect, history, rollback, stop, start }))
     spelling(command, name, `${name} STACK`, module, act, 'stack:');
-  ofStack(command, 'services', 'list the services of a stack').action((stack: string) =>
-    act((context) => listServices(context, stack)),
-  );
+  command
+    .command('services', { hidden: true })
+    .description(sameAs('shoal service ls --stack STACK'))
+    .argument('<stack>', 'name of the stack')
+    .action((stack: string) => act((context) => listServices(context, stack)));
   ofStack(
     command,
     'config',
-    'print the compose file of the last deploy, merged and with its variables filled in',
+    'print the Compose file of the last deploy, merged and with its variables filled in',
   ).action((stack: string) => act((context) => config(context, stack)));
   command
     .command('rm')
-    .description('remove stacks; the data of their volumes stays, until the date of a stack with --expires')
+    .description(
+      'remove stacks and keep their volumes; the volumes of a stack deployed with --expires are still deleted when it expires',
+    )
     .argument('<stack...>', 'names of the stacks')
     .action((names: string[]) =>
       act(async (context) => {
@@ -113,12 +123,12 @@ export const define: CommandModule['define'] = (command, act) => {
         for (const stack of names) await removeStack(context, stack);
       }),
     );
-  const restoring = ofStack(command, 'restore', 'bring a stack back from a scheduled backup, with its data');
+  const restoring = ofStack(command, 'restore', 'restore a stack and its data from a scheduled backup');
   withScaleOptions(withChoiceOptions(restoring))
     .option('--keep-data', 'use the volumes that have data as they are, and restore the rest')
     .option(
       '--host <old=new>',
-      'give a new host the volumes and constraints of a former one; repeatable',
+      'give a new host the volumes and constraints of an old one; repeatable',
       collect,
     )
     .option('--dry-run', 'show what would be restored, but change nothing')

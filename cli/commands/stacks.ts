@@ -62,7 +62,7 @@ const jobsText = ({ jobs }: Stack): string =>
   jobs ? `${jobs.scheduled} scheduled${jobs.failed > 0 ? `, ${jobs.failed} failed` : ''}` : '';
 
 export const examples: CommandModule['examples'] = [
-  ['shoal stacks', 'list each stack with its number of tasks'],
+  ['shoal stack ls', 'list each stack with its number of tasks'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

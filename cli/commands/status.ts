@@ -73,7 +73,7 @@ async function status(
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal status', 'end with 1 if something is wrong; risks do not count'],
+  ['shoal status', 'exit with code 1 if something is wrong; risks do not count'],
   ['shoal status shop', 'show only what concerns one stack'],
   ['shoal status --dismiss no-backup:shop_cache', 'accept one risk'],
 ];

@@ -35,7 +35,7 @@ async function stop(context: Context, names: string[], { timeout, detach }: Rele
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal stop shop', 'stop a stack: a service ends after those that depend on it'],
+  ['shoal stop shop', 'stop a stack; each service stops after those that depend on it'],
   ['shoal stop shop_worker', 'stop one service; its replicas, domains and volumes stay'],
 ];
 

@@ -14,7 +14,7 @@ import { freshnessLine, mille, oneLine } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { enterRawMode } from '../process/raw-mode.ts';
 import { parseMoment } from '../text/moment.ts';
-import { type CommandModule, NAMES } from './command.ts';
+import { type CommandModule, NAMES, sameAs } from './command.ts';
 
 const EVERY_MS = 2_000;
 /** moves the cursor to the top left and clears the screen below. Clearing the whole screen first would flicker. */
@@ -139,13 +139,13 @@ export const examples: CommandModule['examples'] = [
   ['shoal top', 'refresh every 2 seconds; q quits'],
   ['shoal top shop', 'show only the tasks and domains of a stack'],
   ['shoal top --once --json', 'print once as JSON for programs'],
-  ['shoal top --since 1h', 'show means, peaks and restarts of the last hour'],
+  ['shoal top --since 1h', 'show the averages, peaks and restarts of the last hour'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[names...]', NAMES)
-    .addOption(new Option('--no-stream').hideHelp())
+    .addOption(new Option('--no-stream', sameAs('shoal top --once')).hideHelp())
     .option('--once', 'print once and exit (the default without a terminal)')
     .option(
       '--since <when>',

@@ -3,8 +3,8 @@ import { show } from '../context.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [
-  ['shoal unexpose example.com', 'remove the domain, its paths and the redirects to it'],
-  ['shoal unexpose example.com/api', 'remove one path'],
+  ['shoal domain rm example.com', 'remove the domain, its paths and the redirects to it'],
+  ['shoal domain rm example.com/api', 'remove one path'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -3,7 +3,7 @@
  * the old one stops.
  */
 
-import { InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../protocol/base/contract/spec.ts';
@@ -11,7 +11,7 @@ import { pullOption } from '../arguments/pull-option.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
-import { type CommandModule, collect } from './command.ts';
+import { type CommandModule, collect, sameAs } from './command.ts';
 import { resultTable, tellResults } from './deploy.ts';
 
 interface Options extends ReleaseOptions {
@@ -145,7 +145,9 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--image <image>', 'run this image')
     .addOption(pullOption())
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)
-    .option('--env-add <NAME=value>', 'the same as --env, in the spelling of Docker', parseVariable)
+    .addOption(
+      new Option('--env-add <NAME=value>', sameAs('shoal update --env')).argParser(parseVariable).hideHelp(),
+    )
     .option('--env-rm <NAME>', 'remove an environment variable (repeatable)', collect)
     .option('--replicas <n>', 'run this many tasks', parseReplicas)
     .option('--force', 'replace every task even if nothing else changes')

@@ -115,18 +115,18 @@ export const examples: CommandModule['examples'] = [
     'shoal user add support support.pub --role read --stack shop',
     'let somebody see the mesh, and the logs of a stack',
   ],
-  ['shoal user rm ci', 'end its access on all hosts'],
+  ['shoal user rm ci', 'revoke its access on all hosts'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   command
     .command('ls', { isDefault: true })
-    .description('list the users, and the hosts that admit them')
+    .description('list the users, and the hosts they can log in to')
     .action(() => act(list));
   command
     .command('add')
-    .description('add a user, or replace all its keys and rights')
+    .description('add a user, or replace all the keys and rights of an existing one')
     .argument('<name>', 'name of the user, for events')
     .argument('<file>', 'its public ssh keys, one a line; - is standard input')
     .addOption(
@@ -150,7 +150,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((name: string, file: string, flags: Flags) => act((context) => add(context, name, file, flags)));
   command
     .command('rm')
-    .description('remove a user, and end its open logs and shells')
+    .description('remove a user, and close their open logs and shells')
     .argument('<name>', 'name of the user')
     .action((name: string) => act((context) => remove(context, name)));
 };

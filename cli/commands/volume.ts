@@ -201,15 +201,15 @@ const revert = async (context: Context, volume: string): Promise<void> => {
 export const examples: CommandModule['examples'] = [
   ['shoal volume ls', 'list volumes, and the hosts that have their data'],
   ['shoal volume rm shop_data', 'delete the data of a removed service'],
-  ['shoal volume use shop_data h2', 'choose the copy on h2, or let its standby take over'],
+  ['shoal volume use shop_data h2', 'use the copy on h2, or fail over to the standby there'],
   [
     'shoal volume backup shop_data | gzip > data.tgz',
     'save the files of a volume; its tasks pause for a moment',
   ],
   ['shoal volume move shop_data --to h3', 'move a volume, and the tasks that need it, to another host'],
-  ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume by saved ones'],
+  ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume with saved ones'],
   ['shoal volume restore shop_data --at 2h --as before', 'restore a scheduled backup beside the volume'],
-  ['shoal volume forget shop_data --host h4', 'begin anew, since h4 is lost for good'],
+  ['shoal volume forget shop_data --host h4', 'start over, because h4 is lost for good'],
 ];
 
 const onVolume = (command: Command, name: string, summary: string): Command =>
@@ -218,7 +218,7 @@ const onVolume = (command: Command, name: string, summary: string): Command =>
 const defineDeletion = (command: Command, act: Act): void => {
   command
     .command('rm')
-    .description('delete volumes with their data, on all hosts; the files of a bind mount stay')
+    .description('delete volumes and their data on all hosts; the files of a bind mount are kept')
     .argument('<volumes...>', 'names of volumes')
     .option('--host <host>', 'delete only the copy on this host')
     .action((volumes: string[], { host }: { host?: string }) =>
@@ -226,7 +226,7 @@ const defineDeletion = (command: Command, act: Act): void => {
     );
   command
     .command('prune')
-    .description('delete all volumes that no service uses; data that is set aside stays')
+    .description('delete all volumes that no service uses; data that was set aside is kept')
     .option('--yes', 'do not ask')
     .action(({ yes = false }: { yes?: boolean }) => act((context) => prune(context, yes)));
 };
@@ -239,7 +239,8 @@ const defineSaving = (command: Command, act: Act): void => {
     .action((volume: string, options: { host?: string; before?: string; after?: string }) =>
       act((context) => backupVolume(context, volume, options)),
     );
-  const summary = 'replace the files of a volume by a tar (plain, gzip or zstd), or by a scheduled backup';
+  const summary =
+    'replace the files of a volume with those from a tar (plain, gzip or zstd) or a scheduled backup';
   withBackupOptions(withWaitOptions(onVolume(command, 'restore', summary)))
     .option('--host <host>', 'write them on this host, where its tasks then run')
     .action((volume: string, options: RestoreOptions) =>
@@ -265,22 +266,26 @@ export const define: CommandModule['define'] = (command, act) => {
   );
   defineDeletion(command, act);
   defineSaving(command, act);
-  onVolume(command, 'use', 'choose which copy counts, or take over with a standby copy')
+  onVolume(command, 'use', 'choose which copy of a volume to use, or fail over to a standby copy')
     .argument('<host>', 'host that has it')
     .action((volume: string, host: string) => act((context) => use(context, volume, host)));
   onVolume(
     command,
     'accept',
-    'end the alert about a takeover or a set-aside volume, or take the new folder of a bind mount; deletes nothing',
+    'clear the alert about a failover or a set-aside volume, or accept the new folder of a bind mount; this deletes nothing',
   )
     .option('--host <host>', 'for a bind mount: only on this host')
     .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));
   onVolume(
     command,
     'revert',
-    'go back to the data of a set-aside volume; the present data is set aside',
+    'go back to the data of a set-aside volume, and set the current data aside',
   ).action((volume: string) => act((context) => revert(context, volume)));
-  onVolume(command, 'forget', 'give up the copy of a lost host, and begin with another one')
+  onVolume(
+    command,
+    'forget',
+    'abandon the data on a lost host, and continue with another copy, or start empty',
+  )
     .option('--host <host>', 'the lost host; not needed for a volume that `shoal restore` has not found')
     .action((volume: string, { host }: { host?: string }) => act((context) => forget(context, volume, host)));
 };

@@ -6,7 +6,7 @@ import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [
   ['shoal whatif', 'try the loss of each host; the exit code is 1 if a task would find no host'],
-  ['shoal whatif --lose h2', 'show where the tasks of h2 would run, and what would be dark'],
+  ['shoal whatif --lose h2', 'show where the tasks of h2 would run, and what would be unavailable'],
   ['shoal whatif --drain h1 --lose h2,h3', 'lose two hosts while another one is drained'],
 ];
 

@@ -57,7 +57,7 @@ const explain = (info: WhyInfo, context: Context): string =>
 
 export const examples: CommandModule['examples'] = [
   ['shoal why shop_web', 'explain where the tasks of a service run'],
-  ['shoal why shop_web.2', 'explain one task: which hosts bid, and which could not'],
+  ['shoal why shop_web.2', 'explain one task: which hosts could run it, and which could not'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -111,7 +111,7 @@ async function remove(context: Context, zone: string): Promise<void> {
 }
 
 export function defineZone(zone: Command, act: Parameters<CommandModule['define']>[1]): void {
-  zone.description('let shoal keep the DNS records of domains, and order wildcard certificates');
+  zone.description('let shoal manage the DNS records of domains, and order wildcard certificates');
   zone.helpCommand('help [command]', 'show the help of a command');
   zone
     .command('ls', { isDefault: true })
@@ -119,7 +119,7 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     .action(() => act(list));
   zone
     .command('add')
-    .description('try the key of a zone and store it, or replace its key and settings')
+    .description('check and store the key for a DNS zone, or replace its key and settings')
     .argument('<zone>', 'name of the zone, such as example.com')
     .option('--cloudflare <file>', 'file with an API token of Cloudflare; - for standard input')
     .option('--rfc2136 <server>', 'HOST[:PORT] of the primary name server: BIND, Knot or PowerDNS')
@@ -131,7 +131,7 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     .action((name: string, flags: Flags) => act((context) => add(context, cleanName(name), flags)));
   zone
     .command('take')
-    .description("replace the records that a domain had before with shoal's")
+    .description("replace a domain's existing DNS records with records that shoal manages")
     .argument('<domain>', 'a domain that a service has')
     .option('-y, --yes', 'do not ask')
     .action((name: string, { yes = false }: { yes?: boolean }) =>
@@ -139,7 +139,7 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     );
   zone
     .command('rm')
-    .description('forget the key of a zone; all records stay')
+    .description('remove the key for a DNS zone, and leave its records in place')
     .argument('<zone>', 'name of the zone')
     .action((name: string) => act((context) => remove(context, name)));
 }

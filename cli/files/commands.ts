@@ -98,10 +98,10 @@ export const fileCommands = (kind: Kind): CommandModule => ({
   define(command, act) {
     command.helpCommand('help [command]', 'show the help of a command');
     withReleaseOptions(command.command('set'))
-      .description(`store a ${kind}; services that use it get the new content, one task after the other`)
+      .description(`store a ${kind}; services that use it are updated one task at a time`)
       .argument('<name>', `name of the ${kind}, in the mesh or in its compose file`)
       .argument('[file]', 'file with the content; - is standard input (default: ask for it)')
-      .option('--standalone', `take the name as it is, even if a stack has a ${kind} of that short name`)
+      .option('--standalone', `use the name as it is, even if a stack has a ${kind} of that short name`)
       .action((name: string, file: string | undefined, waitOptions: SetOptions) =>
         act((context) => set(context, { kind, name, file }, waitOptions)),
       );
@@ -114,7 +114,7 @@ export const fileCommands = (kind: Kind): CommandModule => ({
       command
         .command('get')
         .alias('cat')
-        .description('print the content of a config; of a folder, each file below its path')
+        .description('print the content of a config; for a folder, print each file below its path')
         .argument('<config>', 'its name')
         .action((name: string) => act((context) => get(context, name)));
     command

@@ -18,7 +18,7 @@ export interface RestoreOptions extends ChoiceOptions, WaitOptions {
 export const withBackupOptions = (command: Command): Command =>
   withChoiceOptions(command)
     .option('--as <volume>', 'fill this volume from the backup, and leave the original alone')
-    .option('--overwrite', "let a scheduled backup replace the volume's present files, which are set aside");
+    .option('--overwrite', "let a scheduled backup replace the volume's current files, which are set aside");
 
 /** Reads a tar from standard input unless a flag chooses a backup. */
 export async function restoreAnyVolume(

@@ -57,7 +57,7 @@ export const withReleaseOptions = (command: Command): Command =>
   withPatientTimeout(command)
     .option(
       '--monitor <duration>',
-      'how long to watch new tasks (default: 10s the first, 5s the others)',
+      'how long to monitor new tasks (default: 10s for the first, 5s for the others)',
       parseTimeout,
     )
     .option('-d, --detach', 'do not wait');

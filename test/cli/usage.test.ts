@@ -7,8 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createClient } from '../../cli/client/client.ts';
-import type { CommandEntry } from '../../cli/commands/command.ts';
-import { COMMANDS } from '../../cli/commands/index.ts';
+import { COMMANDS, TAUGHT } from '../../cli/commands/index.ts';
 import { type FakeAgent, SILENCE, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -23,7 +22,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
     [
       ['host', 'eat', 'a'],
-      'host has no command eat; it has ls, ps, add, upgrade, volumes, inspect, drain, pause, activate, label, remove',
+      'host has no command eat; it has ls, ps, add, upgrade, volumes, inspect, drain, pause, activate, label, rm',
     ],
     [['ps', '--jsno'], 'ps has no flag --jsno; did you mean --json?'],
     [['update', 'a', '--env-set=A=secret'], 'update has no flag --env-set; did you mean --env-add?'],
@@ -95,7 +94,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
 });
 
 describe('help', () => {
-  const shown = Object.keys(COMMANDS).filter((name) => name !== 'agent' && !name.startsWith('__'));
+  const shown = TAUGHT.map(([name]) => name).filter((name) => name !== 'agent');
   it.each(shown)('of %s has an example of that command', async (name) => {
     const { code, out } = await shoal([name, '--help']);
     expect(code).toBe(0);
@@ -104,12 +103,47 @@ describe('help', () => {
     for (const line of lines) expect(line).toMatch(new RegExp(`^  .*\\bshoal ${name}\\b.* {2}\\S`));
   });
 
-  it('names each command that is no other spelling, in at most 40 lines of 80 characters', async () => {
-    const { code, out } = await shoal(['--help']);
+  /** Returns the first word of each indented line, and all words of a line that has no summary. */
+  const namesIn = (help: string): string[] =>
+    (help.match(/(?<=^ {2})\w.*$/gm) ?? []).flatMap((line) => line.split('  ', 1)[0]!.split(' '));
+  const OTHER_SPELLINGS = ['hosts', 'stacks', 'services', 'rm', 'expose', 'unexpose', 'domains'];
+
+  it('lists at most 40 commands, in at most 40 lines of 80 characters', async () => {
+    const { code, out } = await shoal(['help']);
     const lines = out.trimEnd().split('\n');
     expect([code, lines.length <= 40, lines.filter(({ length }) => length > 80)]).toEqual([0, true, []]);
-    for (const [name, { shown, isHidden }] of Object.entries<CommandEntry>(COMMANDS))
-      if (!isHidden && shown !== 'not') expect(out).toMatch(new RegExp(`^  (.* )?${name}( |$)`, 'm'));
+    const names = namesIn(out);
+    expect(names).toEqual(expect.arrayContaining(['deploy', 'domain', 'why']));
+    expect(names.length).toBeLessThanOrEqual(40);
+    expect(names.filter((name) => OTHER_SPELLINGS.includes(name))).toEqual([]);
+    expect(out).toContain('shoal help --all');
+  });
+
+  it('with --all lists every command that is no other spelling', async () => {
+    const { code, out } = await shoal(['help', '--all']);
+    const wanted = Object.keys(COMMANDS).filter(
+      (name) => !name.startsWith('__') && !OTHER_SPELLINGS.includes(name),
+    );
+    expect([code, namesIn(out)]).toEqual([0, wanted]);
+    expect(out.split('\n').filter(({ length }) => length > 80)).toEqual([]);
+  });
+
+  it.each([...shown, 'domain add', 'domain ls', 'stack ls', 'service rm', 'host ls', 'host rm'])(
+    'of %s teaches no other spelling',
+    async (words) => {
+      const { out } = await shoal(['help', ...words.split(' ')]);
+      expect(out).toContain(`Usage: shoal ${words}`);
+      expect(out).not.toMatch(/the same as|\|(list|remove|show)\b|shoal host remove/);
+      expect(out).not.toMatch(new RegExp(`shoal (${OTHER_SPELLINGS.join('|')})\\b`));
+    },
+  );
+
+  it.each([
+    ['expose', 'shoal domain add'],
+    ['stacks', 'shoal stack ls'],
+    ['service scale', 'shoal scale'],
+  ])('of %s refers to %s', async (words, taught) => {
+    expect((await shoal(['help', ...words.split(' ')])).out).toContain(`the same as \`${taught}\``);
   });
 
   it.each(Object.keys(COMMANDS).filter((name) => name !== 'agent'))(

@@ -1,7 +1,7 @@
 /** Each `shoal` line in a code block of the manual names a real command, and only flags that this command has. */
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { SYNONYMS } from '../../cli/arguments/other-words.ts';
+import { addSynonyms, subcommandNamed } from '../../cli/arguments/other-words.ts';
 import { COMMANDS } from '../../cli/commands/index.ts';
 import { addGlobals } from '../../cli/main.ts';
 import { readTree } from '../style/tree.ts';
@@ -11,19 +11,13 @@ const program = new Command('shoal').enablePositionalOptions();
 addGlobals(program, {});
 for (const [name, { load }] of Object.entries(COMMANDS))
   (await load()).define(program.command(name), async () => {});
+program.commands.forEach(addSynonyms);
 
 /** A call ends at a comment, a pipe, a redirection or `--`. */
 const CALL = /(?:^ *(?:\$ )?(?:\w+=\S+ )?|\| |&& )shoal ((?:(?! [#|<>&]| -- ).)*)/gm;
 const QUOTED = /'[^'\n]*'|"[^"\n]*"/g;
 /** The other words of these commands belong to another program. */
 const PASSING_ON = ['agent', 'exec'];
-
-/** The command line gives synonyms, such as `rm` for `remove`, to the direct subcommands of each command. */
-function namesOf(command: Command): string[] {
-  const hasSynonyms = command.parent?.parent === program;
-  const synonyms = hasSynonyms ? SYNONYMS.find((words) => words.includes(command.name())) : undefined;
-  return synonyms ?? [command.name(), ...command.aliases()];
-}
 
 function faultOf(call: string): string | undefined {
   let command = program;
@@ -37,7 +31,7 @@ function faultOf(call: string): string | undefined {
       if (option?.required) words.next();
       continue;
     }
-    const next = command.commands.find((one) => namesOf(one).includes(word));
+    const next = subcommandNamed(command, word);
     if (next === undefined && word !== '' && command.registeredArguments.length === 0)
       return `${call}: ${command.name()} takes no ${word}`;
     command = next ?? command;
@@ -64,13 +58,8 @@ test('the manual shows only real commands and flags', () => {
 
 test.each([
   ['an unknown command', 'shoal volumes', 'shoal takes no volumes'],
-  ['an unknown subcommand', '$ shoal volume lists', 'volume takes no lists'],
+  ['an unknown subcommand', '$ shoal volume create', 'volume takes no create'],
   ['the flag of another command', 'cat a | shoal -H ssh://h1 volume rm a --to h2  # x', 'there is no --to'],
 ])('the check finds %s', (_, line, fault) => {
   expect(callsIn(line).map(faultOf)).toEqual([expect.stringContaining(fault)]);
-});
-
-test('the check accepts an alias, and checks its flags', () => {
-  const faults = callsIn('shoal host rm h3\nshoal host remove h3\nshoal host rm --to h2').map(faultOf);
-  expect(faults).toEqual([undefined, undefined, expect.stringContaining('there is no --to')]);
 });

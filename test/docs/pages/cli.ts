@@ -1,20 +1,22 @@
 /** The page of commands, from the same definitions as `shoal --help`. */
 import { Command, Help } from 'commander';
 import { GUESSES, OTHER_WORDS, SYNONYMS } from '../../../cli/arguments/other-words.ts';
-import { type CommandEntry, type CommandModule, SAME_AS } from '../../../cli/commands/command.ts';
-import { COMMANDS } from '../../../cli/commands/index.ts';
+import { type CommandEntry, type CommandModule, taughtIn } from '../../../cli/commands/command.ts';
+import { COMMANDS, TAUGHT } from '../../../cli/commands/index.ts';
 import { addGlobals } from '../../../cli/main.ts';
 import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';
 
 const help = new Help();
 
 const optionRows = ({ options }: Command): string[][] =>
-  options.map((option) => [
-    code(option.flags),
-    plain(`${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
-  ]);
+  options
+    .filter(({ hidden }) => !hidden)
+    .map((option) => [
+      code(option.flags),
+      plain(`${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
+    ]);
 
-const isSpelling = (command: Command): boolean => command.description().startsWith(SAME_AS);
+const isSpelling = (command: Command): boolean => taughtIn(command.description()) !== undefined;
 
 /** Leaves out the characters that zsh would act on in a pasted comment. `../comments.test.ts` explains why. */
 function commentOf(purpose: string): string {
@@ -36,25 +38,22 @@ function section(command: Command, words: string, examples: CommandModule['examp
     code(`${words} ${usage.trim()}`.trim()),
     table(['argument or option', 'meaning'], rows),
     lines.length > 0 ? fenced('sh', ...lines) : '',
-    table(
-      ['spelling', 'meaning'],
-      command.commands
-        .filter(isSpelling)
-        .map((sub) => [code(`${words} ${sub.name()}`), sub.description().replace(/:.*/, '')]),
-    ),
     ...command.commands
       .filter((sub) => !isSpelling(sub))
       .flatMap((sub) => section(sub, `${words} ${sub.name()}`, [])),
   ];
 }
 
-async function commandBlocks(
-  name: string,
-  { heading, summary, isHere, load }: CommandEntry,
-): Promise<Blocks> {
-  const { define, examples } = await load();
+async function defined(name: string, { summary, load }: CommandEntry): Promise<Command> {
   const command = new Command(name).description(summary);
-  define(command, async () => {});
+  (await load()).define(command, async () => {});
+  return command;
+}
+
+async function commandBlocks(name: string, entry: CommandEntry): Promise<Blocks> {
+  const { heading, isHere, load } = entry;
+  const { examples } = await load();
+  const command = await defined(name, entry);
   return [
     heading === undefined ? '' : `## ${heading.replace(/:$/, '')}`,
     ...section(command, `shoal ${name}`, examples),
@@ -63,33 +62,61 @@ async function commandBlocks(
   ];
 }
 
-function wordTable(head: string[], meanings: Readonly<Record<string, string>>, start = ''): string {
-  const byCommand = Map.groupBy(Object.keys(meanings), (word) => start + meanings[word]);
-  return table(
-    head,
-    [...byCommand].map(([command, words]) => [words.map(code).join(', '), code(command)]),
-  );
+type Spelling = [other: string, taught: string];
+
+/** Lists the other spellings among a command, its flags and its subcommands. */
+function spellingsOf(command: Command, words: string): Spelling[] {
+  const taught = taughtIn(command.description());
+  const ofFlags = command.options.flatMap(({ short, long, description }): Spelling[] => {
+    const meant = taughtIn(description);
+    return meant === undefined
+      ? []
+      : [short, long].filter(Boolean).map((flag) => [`${words} ${flag}`, meant]);
+  });
+  if (taught !== undefined) return [[words, taught], ...(command.parent ? [] : ofFlags)];
+  return [...ofFlags, ...command.commands.flatMap((sub) => spellingsOf(sub, `${words} ${sub.name()}`))];
+}
+
+async function allSpellings(): Promise<Spelling[]> {
+  const entries = Object.entries<CommandEntry>(COMMANDS);
+  const commands = await Promise.all(entries.map(([name, entry]) => defined(name, entry)));
+  return [
+    ...commands.flatMap((command) => spellingsOf(command, `shoal ${command.name()}`)),
+    ...Object.entries(GUESSES).map(([word, meant]): Spelling => [`shoal ${word}`, `shoal ${meant}`]),
+    ...SYNONYMS.flatMap(([taught, ...others]) =>
+      others.map((other): Spelling => [`shoal COMMAND ${other}`, `shoal COMMAND ${taught}`]),
+    ),
+  ];
+}
+
+/** Makes a table with one row for each taught spelling, in alphabetical order. */
+function spellingTable(head: string[], spellings: readonly Spelling[]): string {
+  const byTaught = Map.groupBy(spellings, ([, taught]) => taught);
+  const rows = [...byTaught]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([taught, alike]) => [alike.map(([other]) => code(other)).join(', '), code(taught)]);
+  return table(head, rows);
 }
 
 export async function cli(): Promise<Blocks> {
-  const entries = Object.entries<CommandEntry>(COMMANDS).filter(([, { isHidden }]) => !isHidden);
   const program = new Command();
   addGlobals(program, {});
   return [
     '# Commands',
-    '`shoal` talks to the agent of one host, and any host of the mesh will do. `shoal COMMAND --help` prints what this page says.',
+    '`shoal` talks to the agent of one host, and any host of the mesh will do. `shoal COMMAND --help` prints what this page says, and `shoal help --all` lists every command.',
     table(
       ['command', 'purpose'],
-      entries.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
+      TAUGHT.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
     ),
     '## Global options',
     'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) has the documents and the exit codes.',
     table(['option', 'meaning'], optionRows(program)),
-    ...(await Promise.all(entries.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
+    ...(await Promise.all(TAUGHT.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
+    '## Other spellings',
+    'The help and the manual teach one spelling for each task. The spellings on the left work too, so you can keep your scripts and your habits from Docker.',
+    spellingTable(['other spelling', 'the same as'], await allSpellings()),
     '## Commands of other tools',
-    `These subcommands mean the same: ${SYNONYMS.map((words) => words.map(code).join(', ')).join('; ')}. These words run too:`,
-    wordTable(['word', 'runs'], GUESSES, 'shoal '),
-    'For these, shoal only names its command:',
-    wordTable(['if you look for', 'use'], OTHER_WORDS),
+    "These words don't run anything, but shoal answers with the command to use:",
+    spellingTable(['if you look for', 'use'], Object.entries(OTHER_WORDS)),
   ];
 }
