@@ -8,14 +8,14 @@ import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { pullOption } from '../arguments/pull-option.ts';
-import { placeOf } from '../compose/read/position.ts';
-import { ComposeError, type Remark } from '../compose/report.ts';
+import { ComposeError } from '../compose/report.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import { type Context, show } from '../context.ts';
 import { storeFile, wayBack } from '../deploy/after-deploy.ts';
 import { withClientProxies } from '../deploy/client-proxies.ts';
 import { showPlan } from '../deploy/dry-run.ts';
 import { checkExternalNetworks } from '../deploy/external-networks.ts';
+import { tellFileNotes } from '../deploy/file-notes.ts';
 import { foldNotes } from '../deploy/fold-notes.ts';
 import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
@@ -25,6 +25,7 @@ import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
 import { untilLocked } from '../domains/locks.ts';
 import { recordNotes } from '../domains/records.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
+import { createDetails, type Details } from '../output/details.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
@@ -37,6 +38,7 @@ type Options = {
   prune?: boolean;
   pull?: PullChoice;
   dryRun?: boolean;
+  verbose?: boolean;
   expires?: number | 'never';
   replaceCompose?: boolean;
   /** false: `--no-build` */
@@ -65,26 +67,18 @@ const load = async ({ io }: Context, stack: string | undefined, { file, envFile,
   }
 };
 
-/** Prints each kind of note once, at its first place and with all its services. */
-const tellNotes = (context: Context, notes: readonly Remark[]): void => {
-  const serviceOf = ({ key }: Remark): string | undefined => /^services\.([^.]+)\./.exec(key)?.[1];
-  const kinds = Map.groupBy(
-    notes,
-    ({ key, message }) => `${key.replace(/^services\.[^.]+\./, '.')} ${message}`,
-  );
-  for (const alike of kinds.values()) {
-    const { at, key, message } = alike[0]!;
-    const others = [...new Set(alike.flatMap((one) => serviceOf(one) ?? []))].slice(1);
-    context.tell(
-      `note: ${placeOf(at)}: ${key}: ${message}${others.length > 0 ? ` (also ${others.join(', ')})` : ''}`,
-    );
-  }
-};
-
 /** Prints the agent's notes on its results. With `--json` they are in the document. */
 export const tellResults = (context: Context, results: readonly Pick<DeployResult, 'notes'>[]): void => {
   for (const note of foldNotes(results.flatMap(({ notes = [] }) => notes)))
     context.tell(`note: ${oneLine(note)}`);
+};
+
+/** Holds back only the notes that the agent has marked as information. An agent of 0.4 marks none. */
+const tellDeployed = (context: Context, details: Details, results: readonly DeployResult[]): void => {
+  const info = results.flatMap(({ infoNotes = [] }) => infoNotes);
+  const all = results.flatMap(({ notes = [] }) => notes);
+  tellResults(context, [{ notes: all.filter((note) => !info.includes(note)) }]);
+  for (const note of foldNotes(info)) details.tell(`note: ${oneLine(note)}`);
 };
 
 export const resultTable = (context: Context, results: readonly DeployResult[]): string => {
@@ -118,10 +112,15 @@ const withBuilt = async (
   return buildImages(context, services, builds, dryRun ? 'dry' : mode);
 };
 
-const deploy = async (context: Context, stackName: string | undefined, options: Options): Promise<number> => {
+const carryOut = async (
+  context: Context,
+  details: Details,
+  stackName: string | undefined,
+  options: Options,
+): Promise<number> => {
   const loaded = await load(context, stackName, options);
   const { stack, services: written, files, builds, binds, externalNetworks, notes } = loaded;
-  tellNotes(context, notes);
+  tellFileNotes(context, details, notes);
   await refuseOldAgent(context);
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
@@ -151,20 +150,32 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   if (options.dryRun) return showPlan(context, body);
   const unnamed = options.detach ? null : await listUnnamed(context);
   const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
-  if (!context.json) tellResults(context, envelope.data);
+  if (!context.json) tellDeployed(context, details, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? []);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
   await store();
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
   const code = options.detach
     ? EXIT.done
-    : await settle(context, wantedOf(services, envelope.data), options, envelope, () =>
+    : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, () =>
         wayBack(context, stack, envelope.data),
       );
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);
   return (await confirm()) || code;
+};
+
+const deploy = async (context: Context, stack: string | undefined, options: Options): Promise<number> => {
+  const details = createDetails(context, Boolean(options.verbose || options.dryRun));
+  try {
+    const code = await carryOut(context, details, stack, options);
+    if (code !== EXIT.done) details.release();
+    return code;
+  } catch (error) {
+    details.release();
+    throw error;
+  }
 };
 
 export const examples: CommandModule['examples'] = [
@@ -200,6 +211,7 @@ export const define: CommandModule['define'] = (command, act) => {
         .conflicts('replaceCompose'),
     )
     .option('--dry-run', 'show what would happen, and change nothing')
+    .option('--verbose', 'also print the notes that need no action, and every step of the progress')
     .action(
       (stack: string | undefined, { composeFile, ...options }: Options & { composeFile?: string[] }) => {
         const file = composeFile ? [...composeFile, ...(options.file ?? [])] : options.file;

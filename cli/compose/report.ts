@@ -9,6 +9,10 @@ export interface Remark {
   message: string;
   /** correct in Compose, but not supported by shoal */
   isUnsupported?: boolean;
+  /** the note needs no action, so a successful deploy prints it only with `--verbose` */
+  isInfo?: boolean;
+  /** the unset variable that the note is about */
+  variable?: string;
 }
 
 export interface Report {
@@ -42,6 +46,15 @@ export const unsupported = (report: Report, at: Position, key: string, message: 
 
 export const note = (report: Report, at: Position, key: string, message: string): void => {
   report.notes.push({ at, key, message });
+};
+
+/** Adds a note that is only information. Use `note` if data could be lost, a secret exposed or the application broken. */
+export const inform = (report: Report, at: Position, key: string, message: string): void => {
+  report.notes.push({ at, key, message, isInfo: true });
+};
+
+export const noteUnset = (report: Report, at: Position, key: string, variable: string): void => {
+  report.notes.push({ at, key, message: `the variable ${variable} is not set: left empty`, variable });
 };
 
 /**

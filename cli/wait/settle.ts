@@ -8,6 +8,7 @@ import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { taskTable } from '../commands/ps.ts';
 import { type Context, sayJson } from '../context.ts';
 import { EXIT } from '../failure.ts';
+import type { Details } from '../output/details.ts';
 import { oneLine, span } from '../output/output.ts';
 import { parseMillis } from '../text/duration.ts';
 import { doneText, shortfallOf } from '../words/end-words.ts';
@@ -26,6 +27,11 @@ export interface ReleaseOptions {
   timeout?: number;
   monitor?: number;
   detach?: boolean;
+}
+
+interface SettleOptions extends ReleaseOptions {
+  /** holds back the progress lines of a wait that goes well */
+  details?: Details;
 }
 
 export const parseTimeout = (text: string): number => {
@@ -87,13 +93,14 @@ const sayEnd = (
   if (advice) context.tell(advice);
 };
 
-const wait = async (context: Context, wanted: Wanted[], { timeout, monitor }: ReleaseOptions) => {
+const wait = async (context: Context, wanted: Wanted[], { timeout, monitor, details }: SettleOptions) => {
   const limits = { timeoutMs: timeout, monitorMs: monitor };
   const start = performance.now();
   const standings = await detachable(context, (progress) =>
-    waitForServices(context, wanted, limits, createWaitDisplay(context, progress)),
+    waitForServices(context, wanted, limits, createWaitDisplay(context, progress, details)),
   );
   const isDone = standings.every((standing) => standing.isDone);
+  if (!isDone) details?.release();
   return { standings, isDone, waitedMs: performance.now() - start };
 };
 
@@ -104,7 +111,7 @@ const wait = async (context: Context, wanted: Wanted[], { timeout, monitor }: Re
 export const settle = async (
   context: Context,
   wanted: Wanted[],
-  waitOptions: ReleaseOptions,
+  waitOptions: SettleOptions,
   envelope: Envelope<unknown>,
   wayBack?: () => Promise<{ name: string; line: string } | null>,
 ): Promise<number> => {

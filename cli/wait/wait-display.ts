@@ -1,6 +1,7 @@
 /** Shows a wait on standard error: as one live table on a terminal, and as plain lines anywhere else. */
 import type { WaitRow } from '../../protocol/base/contract/operations.ts';
 import type { Context } from '../context.ts';
+import type { Details } from '../output/details.ts';
 import { createStyle, oneLine } from '../output/output.ts';
 import { isLive, type Progress } from '../output/progress.ts';
 import { table } from '../output/table.ts';
@@ -15,6 +16,8 @@ export interface WaitDisplay {
 const QUIET_MS = 5_000;
 /** Shortest time between two plain lines of a row that differ only in their detail. */
 const DETAIL_MS = 5_000;
+/** Time between two lines that show that a wait is still going on, while its plain lines are held back. */
+const REMINDER_MS = 30_000;
 
 const textOf = ({ message, detail }: WaitRow): string => [message, detail].filter((text) => text).join(', ');
 
@@ -57,12 +60,33 @@ const tableLines = (rows: readonly WaitRow[]): string[] => {
   return table(['name', 'host', 'state', 'message'], cells, createStyle({}, {})).split('\n');
 };
 
-export function createWaitDisplay(context: Context, progress: Progress): WaitDisplay {
+/** Returns a function that takes the rows of each moment, and now and then returns a line about one that is not done. */
+export function reminders(): (now: number, rows: readonly WaitRow[]) => string[] {
+  let dueAt: number | undefined;
+  return (now, rows) => {
+    const waiting = rows.filter(({ kind }) => kind !== 'done');
+    const row = waiting.find(({ host }) => host !== null) ?? waiting[0];
+    dueAt ??= now + REMINDER_MS;
+    if (!row || now < dueAt) return [];
+    dueAt = now + REMINDER_MS;
+    return [`still waiting for ${lineOf(row)}`];
+  };
+}
+
+/** With `details`, the plain lines are held back until a task fails. */
+export function createWaitDisplay(context: Context, progress: Progress, details?: Details): WaitDisplay {
   const due = plainLines();
+  const dueReminders = reminders();
+  const showPlain = (rows: readonly WaitRow[]): void => {
+    const now = performance.now();
+    if (rows.some(({ kind }) => kind === 'failure')) details?.release();
+    for (const line of due(now, rows)) (details ?? context).tell(line);
+    if (details?.isHolding()) for (const line of dueReminders(now, rows)) context.tell(line);
+  };
   return {
     show(rows) {
       if (isLive(context.io)) progress.show(tableLines(rows));
-      else for (const line of due(performance.now(), rows)) context.tell(line);
+      else showPlain(rows);
     },
     print(line) {
       progress.clear();

@@ -16,10 +16,10 @@ const running = (script: string, more: object = {}) => ({
   ...more,
 });
 
-function deploy(stack: string, compose: object) {
+function deploy(stack: string, compose: object, ...flags: string[]) {
   const file = join(host.dir, `${stack}.yml`);
   writeFileSync(file, JSON.stringify(compose));
-  return on(host, 'deploy', '-f', file, stack);
+  return on(host, 'deploy', '-f', file, ...flags, stack);
 }
 
 beforeAll(async () => {
@@ -107,11 +107,12 @@ it('a config is printed by `config get`, and left out of the file of its stack',
 it('a scheduled job shows its next run, and how its last one has ended', async () => {
   const own = { schedule: '30 2 29 2 *', timezone: 'Europe/Berlin' };
   const bad = running('echo no >&2; exit 7', { 'x-shoal': own });
-  expect(await deploy('odd', { services: { bad } })).toMatchObject({
+  expect(await deploy('odd', { services: { bad } }, '--verbose')).toMatchObject({
     code: 0,
     out: expect.stringContaining('1 job has a schedule'),
     err: expect.stringMatching(/odd_bad: next run at \d+-02-29 02:30 Europe\/Berlin\n/),
   });
+  expect(await deploy('odd', { services: { bad } })).toMatchObject({ code: 0, err: '' });
   expect((await shoal('services')).out).toMatch(/odd_bad +odd +scheduled-job +0\/0 .*next run in/);
   expect((await shoal('whatif --lose h1')).out).toContain('the scheduled job odd_bad could not run');
   expect(await shoal('job run odd_bad')).toMatchObject({

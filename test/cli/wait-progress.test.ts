@@ -1,6 +1,6 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
 import { expect, it } from 'vitest';
-import { plainLines } from '../../cli/wait/wait-display.ts';
+import { plainLines, reminders } from '../../cli/wait/wait-display.ts';
 import type { WaitRow } from '../../protocol/base/contract/operations.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { createWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
@@ -32,6 +32,19 @@ it('prints each change once, and bytes every five seconds while they move', () =
     'web.1 on h1: pulling, web:2, 10 MiB',
     'web.1 on h1: pulling, web:2, 12 MiB',
     'web.1 on h1: starting',
+  ]);
+});
+
+it('reminds of a long wait every 30 seconds, with a task that is not done', () => {
+  const due = reminders();
+  const rowsAt = (second: number) => [
+    row({ name: 'db', host: null, kind: 'done' }),
+    row({ name: 'web', host: null, state: '0 of 1 run' }),
+    row({ detail: `${second} MiB` }),
+  ];
+  expect(Array.from({ length: 70 }, (_, second) => due(second * 1000, rowsAt(second))).flat()).toEqual([
+    'still waiting for web.1 on h1: pulling, web:2, 30 MiB',
+    'still waiting for web.1 on h1: pulling, web:2, 60 MiB',
   ]);
 });
 

@@ -1,5 +1,5 @@
 /** Reads files with variables, such as the `.env` beside a compose file, with the same syntax as Docker Compose. */
-import { note, problem, type Report } from '../report.ts';
+import { noteUnset, problem, type Report } from '../report.ts';
 import { type Filled, InterpolationError, interpolate, type Lookup } from './interpolate.ts';
 
 interface Reader {
@@ -102,7 +102,7 @@ export const parseDotenv = (
     try {
       const { text: value, missing } = readValue(reader, lookup);
       values.set(name, value);
-      for (const other of missing) note(report, at(), name, `the variable ${other} is not set: left empty`);
+      for (const other of missing) noteUnset(report, at(), name, other);
     } catch (error) {
       if (!(error instanceof InterpolationError)) throw error;
       problem(report, at(), name, error.message);

@@ -2,7 +2,7 @@
 import { hint } from '../../../protocol/base/text/nearest.ts';
 import { parseNanos } from '../../text/duration.ts';
 import { lostLetters } from '../../text/text-file.ts';
-import { note, problem, type Report, unsupported } from '../report.ts';
+import { note, noteUnset, problem, type Report, unsupported } from '../report.ts';
 import { parseBytes, parseNanoCpus } from './amount.ts';
 import { InterpolationError, interpolate, type Lookup } from './interpolate.ts';
 import { numberText } from './number.ts';
@@ -68,8 +68,7 @@ const fill = (value: ScalarValue, scope: Scope): string | undefined => {
     const { text, missing } = interpolate(value.text, scope.lookup);
     const lost = lostLetters(text);
     if (lost !== undefined) return reject(value, scope, lost);
-    for (const name of missing)
-      note(scope.report, value.at, scope.key, `the variable ${name} is not set: left empty`);
+    for (const name of missing) noteUnset(scope.report, value.at, scope.key, name);
     return text;
   } catch (error) {
     if (!(error instanceof InterpolationError)) throw error;

@@ -8,7 +8,7 @@ import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/base/formats/files.
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
-import { note, type Report } from '../report.ts';
+import { inform, note, type Report } from '../report.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;
@@ -35,7 +35,7 @@ export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
     draft?.files?.push({ at: mount.at, kind, source, target, ...packed.place });
     const key = `services.${service}.volumes`;
     const form = packed.isPrivate ? ' as a secret' : '';
-    note(
+    inform(
       report,
       mount.at,
       key,

@@ -2,7 +2,7 @@
 
 import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
-import { note, problem, type Report } from '../report.ts';
+import { inform, note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
 
 /** Adds the names to every network of the service. A service that lists none is on `default`. */
@@ -32,7 +32,7 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     else if (services.has(name)) note(report, at, key, `no effect here: ${name} is another service`);
     else {
       addAliases(draft, [name]);
-      note(report, at, key, 'containers have names of their own; this one leads to the service in DNS');
+      inform(report, at, key, 'containers have names of their own; this one leads to the service in DNS');
     }
   }
 };

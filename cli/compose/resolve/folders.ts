@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { MountDraft, ProjectDraft } from '../draft.ts';
-import { note, problem, type Report } from '../report.ts';
+import { inform, note, problem, type Report } from '../report.ts';
 
 interface Use {
   service: string;
@@ -83,14 +83,18 @@ const isRelative = ({ written }: Use): boolean => written.startsWith('.');
 
 /** Notes, once for all services, which bind mounts tie them to hosts. */
 const noteFolders = (uses: readonly Use[], report: Report): void => {
-  const add = (about: readonly Use[], message: (services: string, paths: string) => string): void => {
+  const add = (
+    about: readonly Use[],
+    message: (services: string, paths: string) => string,
+    record = note,
+  ): void => {
     const [first] = about;
     if (!first) return;
     const text = message(
       listed(about.map(({ service }) => service)),
       listed(about.map(({ written }) => written)),
     );
-    note(report, first.mount.at, 'volumes', text);
+    record(report, first.mount.at, 'volumes', text);
   };
   const own = uses.filter(({ mount }) => !isSystemPath(mount.source) && !mount.isShared);
   const written = own.filter(({ mount }) => !mount.readOnly);
@@ -102,6 +106,7 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
     written,
     (services) =>
       `bind mounts that ${services} may write to stay with the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones travel`}${sharing}`,
+    relative === '' && sharing === '' ? inform : note,
   );
   add(
     own.filter(({ mount }) => mount.readOnly),

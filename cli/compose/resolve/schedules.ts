@@ -9,7 +9,7 @@ import {
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { addOption } from '../keys/key.ts';
 import type { Position } from '../read/position.ts';
-import { note, problem, type Report } from '../report.ts';
+import { inform, problem, type Report } from '../report.ts';
 import { sharesOf } from './shares.ts';
 
 const LABELS = { schedule: SCHEDULE_LABEL, timezone: TIMEZONE_LABEL, timeout: TIMEOUT_LABEL } as const;
@@ -79,7 +79,7 @@ export const resolveSchedules = (project: ProjectDraft, report: Report): void =>
     checkKeys(draft, at, refuse);
     const { Test, disable } = draft.healthcheck ?? {};
     if (Test && Test[0] !== 'NONE' && !disable)
-      note(
+      inform(
         report,
         at,
         `services.${service}.healthcheck`,

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { isOnServer } from '../../../protocol/base/formats/folder.ts';
 import { standbyFault } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
-import { note, problem, type Report } from '../report.ts';
+import { inform, note, problem, type Report } from '../report.ts';
 
 const wordsOf = ({ options }: VolumeDraft): string[] => (options?.get('o') ?? '').split(',').filter(Boolean);
 
@@ -39,7 +39,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   if (!first) return;
   const names = made.map(([name]) => name).join(', ');
   const message = `tasks with ${names} stay with the host that uses them first`;
-  note(report, first[1].at, 'volumes', message);
+  inform(report, first[1].at, 'volumes', message);
 };
 
 function checkStandby(name: string, { standby, options }: VolumeDraft, report: Report): void {

@@ -14,6 +14,8 @@ export interface DeployResult {
   changed: string[];
   /** notes for the operator, one line each, such as that a registry did not answer; absent from older agents */
   notes?: string[];
+  /** those of `notes` that are only information and need no action; absent if there are none, and from agents before 0.5 */
+  infoNotes?: string[];
   /** changes in words: `image web:1 -> web:2`; absent from agents of 0.1.0 */
   changes?: string[];
   /** the release that the command has asked for, as in `ServiceInfo`; absent from older agents */

@@ -324,6 +324,20 @@ test("a deploy names the next run in the job's time zone", () => {
   ]);
 });
 
+test.each([
+  ['is only information if a host can take the run', [], 1],
+  ['is a warning if no host can take the run', ['node.hostname==nowhere'], 0],
+])('the note on the next run %s', (_, Constraints, infos) => {
+  const mesh = jobMesh(1);
+  const spec = jobSpec('30 2 * * *', 'job:1');
+  spec.TaskTemplate.Placement = { Constraints };
+  const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
+  const [deployed] = (result?.ok ? result.data : []) as DeployResult[];
+  const { notes, infoNotes = [] } = withRunNote(stateOf(hostOf(mesh, 1)), deployed!);
+  expect(notes?.at(-1)).toContain('next run at');
+  expect(infoNotes).toHaveLength(infos);
+});
+
 test('a wrong schedule is refused in one line', () => {
   const mesh = jobMesh(1);
   const labelled = (Labels: object): ServiceSpec => ({
