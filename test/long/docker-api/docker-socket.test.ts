@@ -30,7 +30,9 @@ services:
 /** The stack of the manual, with images that a bed has. Traefik runs on h1, and a task of `web` on each host. */
 function traefikStack(version: number): string {
   const manual = readFileSync(join(REPO, 'docs/from-swarm.md'), 'utf8');
-  const { traefik, web } = parse(/```yaml\n(services:\n {2}traefik:.*?)```/s.exec(manual)?.[1] ?? '').services;
+  const { traefik, web } = parse(
+    /```yaml\n(services:\n {2}traefik:.*?)```/s.exec(manual)?.[1] ?? '',
+  ).services;
   const services = {
     traefik: {
       ...traefik,
