@@ -12,7 +12,7 @@ import {
   wholeMirror,
 } from '../../../agent/data/mirror/copies.ts';
 import { NoMirror, openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
-import { serveMirror } from '../../../agent/data/mirror/serve.ts';
+import { serveMirror, UNABLE } from '../../../agent/data/mirror/serve.ts';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { HOST, MESH } from '../beds.ts';
 import { H1, H2, hostAround } from './hosts.ts';
@@ -114,9 +114,9 @@ it('neither creates nor copies a missing volume (rule M7)', async () => {
   expect(await h1.engine.volumes(['gone'], false)).toEqual([]);
 });
 
-it('tells a host that is too old from other failures', async () => {
+it('tells a host that cannot copy by blocks from other failures', async () => {
   const caller = hostAround(engineOf('h1'), dir, H1, (_, stream) =>
-    refuse(stream, 'BAD_REQUEST', 'this agent does not know the call mirror: update it'),
+    refuse(stream, 'BAD_REQUEST', `h2 ${UNABLE}`),
   );
   await write(['db'], 'rows');
   await expect(openMirror(caller, { volumes: ['db'], host: H2, purpose: 'move' })).rejects.toThrow(NoMirror);
