@@ -33,7 +33,7 @@ export const hasIdentity = (dataDir: string): boolean => existsSync(identityPath
 export function loadIdentity(dataDir: string): Identity {
   const path = identityPath(dataDir);
   if (!existsSync(path)) {
-    throw new Error(`this host belongs to no mesh (no ${path}): run shoal init or shoal join INVITE`);
+    throw new Error(`this host does not belong to a mesh (no ${path}): run shoal init or shoal join INVITE`);
   }
   try {
     return readIdentity(readFileSync(path, 'utf8'));

@@ -23,14 +23,14 @@ export const calendar: Calendar = {
     return tryOr(null, () => parse(expression, zone).nextRun(new Date(after))?.getTime() ?? null);
   },
   fault(expression, zone) {
-    if (!isZone(zone)) return `'${zone}' is no time zone: write one such as Europe/Berlin or UTC`;
+    if (!isZone(zone)) return `'${zone}' is not a time zone: use one such as Europe/Berlin or UTC`;
     const advice = 'write minute, hour, day, month and weekday, as in "30 2 * * *"';
     try {
       const first = parse(expression, zone).nextRun(new Date(0));
-      return first ? null : `the schedule '${expression}' names a day that never comes: ${advice}`;
+      return first ? null : `the schedule '${expression}' specifies a day that never comes: ${advice}`;
     } catch (error) {
       const why = String(error instanceof Error ? error.message : error).replace(/^CronPattern: |\.$/g, '');
-      return `'${expression}' is no cron expression (${why}): ${advice}`;
+      return `'${expression}' is not a cron expression (${why}): ${advice}`;
     }
   },
   localTime(at, timeZone) {

@@ -30,8 +30,8 @@ async function takenBy(protocol: Protocol, port: number): Promise<string> {
   const who = await holderText(protocol, port);
   const name = `${protocol.toUpperCase()} port ${port}`;
   if (who.startsWith('dockerd ') && port === SWARM_PORT)
-    return `${name} is taken by Docker's Swarm mode: give another port, such as 0.0.0.0:7950, or end it by \`docker swarm leave\``;
-  return `${name} is taken by ${who}: stop it, or give another port`;
+    return `${name} is taken by Docker's Swarm mode: use another port, such as 0.0.0.0:7950, or stop it with \`docker swarm leave\``;
+  return `${name} is taken by ${who}: stop it, or use another port`;
 }
 
 function bindTcp({ address, port }: Address): Promise<string | null> {

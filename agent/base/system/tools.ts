@@ -49,8 +49,8 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
     if (code === 0) resolve(printed.out);
     else if (child.killed) {
       timeouts += 1;
-      reject(new TimedOut(`${command} did not end within ${timeout / 1000} s: this host may be very busy`));
-    } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `ended with ${signal ?? code}`}`));
+      reject(new TimedOut(`${command} did not finish within ${timeout / 1000} s: this host may be very busy`));
+    } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `exited with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.
   child.stdin?.on('error', () => undefined).end(input);
@@ -74,7 +74,7 @@ export function reasonIn(said: string): string | undefined {
     .find((one) => one.trim() !== '' && !/^(?:# )?Warning: /.test(one))
     ?.trim();
   return /missing kernel module|Couldn't load match/.test(said)
-    ? `${line ?? said.trim()} (the kernel lacks a module: on Red Hat's systems install kernel-modules-extra)`
+    ? `${line ?? said.trim()} (the kernel is missing a module: on Red Hat systems install kernel-modules-extra)`
     : line;
 }
 
@@ -87,7 +87,7 @@ export async function checkTools(): Promise<void> {
     run('nft', ['list', 'tables']).catch((error: Error) => {
       const isForbidden = /not permitted/i.test(error.message);
       throw isForbidden
-        ? new Error('not allowed to change the networks of the kernel: run as root (with NET_ADMIN)')
+        ? new Error("not allowed to change the kernel's network settings: run as root (with NET_ADMIN)")
         : error;
     }),
   ]);

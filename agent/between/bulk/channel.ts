@@ -20,7 +20,7 @@ export interface Channel<T> {
   ended: Promise<void>;
 }
 
-const CLOSED = 'the copy was ended';
+const CLOSED = 'the copy was stopped';
 const LOST = 'the connection broke';
 
 /**

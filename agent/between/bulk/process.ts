@@ -51,7 +51,7 @@ export function startChild<T>(program: URL, agent: object, { socket, secret, cli
   socket?.destroy();
   const { pid } = unspared(child);
   if (pid === undefined)
-    throw new Error('cannot start a process for the copy: check the limits of the agent');
+    throw new Error("cannot start a process for the copy: check the agent's resource limits");
   const send = (message: Message | Start): void => void child.send(message, () => undefined);
   const calls = connectCalls<T>(send, Promise.resolve(agent));
   child.on('message', calls.receive);
@@ -84,7 +84,7 @@ function exitOf(child: ChildProcess): Promise<() => string> {
       resolve(
         () =>
           (code && said.trim().split('\n').at(-1)) ||
-          `the process of the copy ended ${signal ? `by ${signal}` : `with code ${code}`}`,
+          `the copy process exited ${signal ? `on ${signal}` : `with code ${code}`}`,
       ),
     ),
   );

@@ -18,7 +18,7 @@ export function secure(socket: Socket, { key, isServer }: Secret): Promise<TLSSo
   const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
   const refuse = (why: string): void => {
     socket.destroy();
-    reject(new Error(`the connection for the data could not be secured: ${why}`));
+    reject(new Error(`the data connection could not be secured: ${why}`));
   };
   const failed = (error: NodeJS.ErrnoException): void => refuse(error.code ?? error.message);
   function check(link: TLSSocket): void {

@@ -76,13 +76,13 @@ export const remoteOperation =
   };
 
 async function nextLine(stream: CallStream, { name }: Peer): Promise<string> {
-  const late = setTimeout(() => stream.abort('it is silent'), SILENCE_MS);
+  const late = setTimeout(() => stream.abort('it stopped responding'), SILENCE_MS);
   try {
     const bytes = await stream.read();
-    if (!bytes) throw new Error('it has ended the call');
+    if (!bytes) throw new Error('it closed the connection');
     return Buffer.from(bytes).toString();
   } catch (error) {
-    throw new Unsure('UNREACHABLE', `lost the agent of ${name}: ${firstLineOf(error)}`);
+    throw new Unsure('UNREACHABLE', `lost contact with the agent of ${name}: ${firstLineOf(error)}`);
   } finally {
     clearTimeout(late);
   }

@@ -62,7 +62,7 @@ export function openOperations(log: Log): Operations {
     if (found) return found;
     throw new ApiError(
       'NOT_FOUND',
-      `no such operation: ${id}; only the agent that began it knows it, and only until that agent restarts`,
+      `no such operation: ${id}; only the agent that started it knows it, and only until that agent restarts`,
     );
   }
 
@@ -77,7 +77,7 @@ export function openOperations(log: Log): Operations {
     if (running!.length >= MAX_RUNNING)
       throw new ApiError(
         'BUSY',
-        `this host already runs ${MAX_RUNNING} operations: wait until some have ended`,
+        `this host is already running ${MAX_RUNNING} operations: wait until some have finished`,
       );
     for (const { info } of ended!.slice(0, -MAX_ENDED)) entries.delete(info.id);
     const id = randomBytes(6).toString('hex');
@@ -126,13 +126,13 @@ export function openOperations(log: Log): Operations {
       const { title, isCancellable } = entry.info;
       if (!isRunning(entry)) return entry.info;
       if (!isCancellable)
-        throw new ApiError('BAD_REQUEST', `'${title}' cannot be cancelled: wait for its end`);
+        throw new ApiError('BAD_REQUEST', `'${title}' cannot be cancelled: wait for it to finish`);
       entry.cancel.abort(new ApiError('CANCELLED', 'a client has cancelled it'));
       return entry.info;
     },
     close() {
       for (const { cancel } of entries.values())
-        cancel.abort(new ApiError('UNREACHABLE', 'the agent is ending'));
+        cancel.abort(new ApiError('UNREACHABLE', 'the agent is shutting down'));
     },
   };
 }

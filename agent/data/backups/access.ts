@@ -35,7 +35,7 @@ function forS3(credentials: string | null): Access {
   const env = Object.fromEntries(pairs.flatMap((pair) => (pair ? [[pair[1], pair[3]]] : [])));
   if (pairs.includes(null) || !env.AWS_ACCESS_KEY_ID || !env.AWS_SECRET_ACCESS_KEY)
     throw new Error(
-      'the credentials for S3 must be lines such as AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..., and have both',
+      'the credentials for S3 must be lines such as AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..., and include both',
     );
   // Amazon's own tools prefer the first name, and restic reads only the second.
   if (env.AWS_REGION) env.AWS_DEFAULT_REGION ??= env.AWS_REGION;
@@ -47,7 +47,7 @@ function forS3(credentials: string | null): Access {
 function forSftp(credentials: string | null): Access {
   const { blocks, lines } = split(credentials);
   const key = blocks.find((block) => block.includes('PRIVATE KEY'));
-  if (!key) throw new Error('the credentials for SFTP must have a private key of ssh without a passphrase');
+  if (!key) throw new Error('the credentials for SFTP must contain an SSH private key without a passphrase');
   const options = {
     IdentityFile: `${SECRETS}/key`,
     UserKnownHostsFile: `${SECRETS}/known_hosts`,

@@ -47,7 +47,7 @@ function open({ member, common, signal, opened }: Try, host: HostId, mayInit = f
   const [first] = opened.keys();
   const advice =
     first === undefined
-      ? `is gone: bring it back, or begin a new one with \`shoal backups run --init ${run.name}\``
+      ? `is gone: bring it back, or create a new one with \`shoal backups run --init ${run.name}\``
       : `is missing, though ${peerOf(member, first).name} has it: mount the same share on both`;
   const missing = `on ${peerOf(member, host).name}: the repository at ${repository.to} ${advice}`;
   const answer =
@@ -93,7 +93,7 @@ async function backUp(
 ): Promise<BackupResult> {
   const { read } = member.loop;
   const plan = orThrow(
-    read(backupPlans).find((one) => one.name === name) ?? `${name} has no backups any more`,
+    read(backupPlans).find((one) => one.name === name) ?? `${name} is no longer set up for backups`,
   );
   const repository = orThrow(read((state) => repositoryOf(state, plan)));
   const parts = orThrow(read((state) => partsOf(state, plan)));

@@ -17,7 +17,7 @@ export interface Copier extends Omit<Snapshot, 'take'> {
 export function isSingleFile(volume: string): boolean {
   const found = isFolder(volume) ? statSync(volume, { throwIfNoEntry: false }) : undefined;
   if (!found || found.isDirectory() || found.isFile()) return found?.isFile() === true;
-  throw new Error(`${volume} is neither a folder nor a file: name it under exclude`);
+  throw new Error(`${volume} is neither a folder nor a file: list it under exclude`);
 }
 
 export async function folderCopier(
@@ -57,7 +57,7 @@ export function fileCopier({ engine }: BackingUp, files: string[]): Copier {
       await remove();
       for (const { source } of copies) mkdirSync(dirname(source), { mode: 0o700 });
       const advice = () =>
-        `without reflinks each file is read whole, so put ${files.join(', ')} on xfs or btrfs`;
+        `without reflinks each file is read in full, so put ${files.join(', ')} on xfs or btrfs`;
       const pause = { volumes: files, limitMs: MAX_PAUSE_MS, advice };
       const { takenAtMs: takenAt, pauseMs } = await whileFrozen(engine, pause, async () => {
         for (const { real, source } of copies) await runTool('cp', '-a', '--reflink=auto', real, source);

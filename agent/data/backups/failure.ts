@@ -37,14 +37,14 @@ function plain(line: string): string {
 
 export function reasonIn(errors: string, code: number, { to }: Repository): string {
   if (code === NO_REPOSITORY) return `there is no repository at ${to}`;
-  if (code === WRONG_PASSWORD) return `the password does not open the repository at ${to}`;
+  if (code === WRONG_PASSWORD) return `wrong password for the repository at ${to}`;
   if (code === LOCKED)
-    return `another restic has locked the repository at ${to}; if that one was killed, its lock ends after 30 minutes`;
+    return `another restic process has locked the repository at ${to}; if that one was killed, its lock expires after 30 minutes`;
   const lines = errors.split('\n').flatMap((line) => plain(line).split('\n'));
   const ofSsh = lines.flatMap((line) => /^subprocess ssh: (.*)/.exec(line)?.[1] ?? []);
   if (ofSsh.length > 0 && errors.includes('sftp session'))
     return `the SFTP server cannot be used: ${oneLine(ofSsh.join(' '))}`;
   const hint = lines.findIndex((line) => line.startsWith('Is there a repository'));
   const said = oneLine(lines.slice(0, hint < 0 ? undefined : hint).join(' '));
-  return `restic ended with code ${code}${said && `: ${said}`}`;
+  return `restic exited with code ${code}${said && `: ${said}`}`;
 }

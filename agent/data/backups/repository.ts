@@ -71,7 +71,7 @@ export async function finishBackup(
   if (absent) {
     const advice = kindOfAddress(repository.to) === 'folder' ? ': mount the same share on both' : '';
     throw new Error(
-      `${absent.host} has saved ${absent.name} into another repository than this host has${advice}`,
+      `${absent.host} has saved ${absent.name} to a different repository than the one this host uses${advice}`,
     );
   }
   const manifest: Manifest = {
@@ -132,7 +132,7 @@ async function deleteOld(
     if (failure) throw failure;
     if (ids.some((id) => !gone.has(id)))
       throw new Error(
-        'the repository has kept what restic was to delete: give its credentials the right to delete, or remove `keep`',
+        'the repository still has the data that restic should have deleted: give its credentials permission to delete, or remove `keep`',
       );
   }
   try {

@@ -29,7 +29,7 @@ const common = {
   repository: repositoryBody,
 };
 
-const volumes = z.array(z.string().refine(isVolumeName, 'this is no name of a volume'));
+const volumes = z.array(z.string().refine(isVolumeName, 'this is not a valid volume name'));
 const command = z.string().optional();
 
 export const stepBody = z.discriminatedUnion('step', [

@@ -100,7 +100,7 @@ function bodyOf({ to, image }: Repository, access: Access, args: string[], optio
 
 function dockerOf({ docker }: ResticHost): Connection {
   if (docker) return docker;
-  throw new Error('restic needs Docker, and the engine of this host is another one');
+  throw new Error('restic needs Docker, but this host uses a different engine');
 }
 
 const stop = (docker: Connection, id: string): Promise<unknown> =>

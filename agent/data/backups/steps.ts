@@ -25,7 +25,7 @@ interface Running {
 
 /** The backups that have steps on this host, by their names. */
 const running = new WeakMap<BackingUp, Map<string, Running>>();
-const REPLACED = 'a later backup of this name has begun';
+const REPLACED = 'a newer backup with this name has started';
 
 function perform(member: BackingUp, request: Step, options: StepOptions): Promise<object> {
   switch (request.step) {

@@ -31,7 +31,7 @@ const STOP_NANOS = 1_000_000_000;
 
 const failed = (message: string): ApiError => new ApiError('NOT_RUNNING', message);
 const busy = (stack: string, host: string): ApiError =>
-  new ApiError('BUSY', `${host} runs a drill of ${stack} now, or removes one: wait for its end`);
+  new ApiError('BUSY', `${host} is running or removing a drill of ${stack}: wait for it to finish`);
 
 /** The caller has entered its own drill first, so two drills that begin together cannot both go on. */
 async function expectNoOther(member: Cloning, stack: string): Promise<void> {
@@ -60,7 +60,7 @@ function checksOf(
     if (spec && !isJob(spec)) return { name, service: spec.Name, command };
     throw new ApiError(
       'BAD_REQUEST',
-      `the check for ${name} needs a service of that name in the drill, which is no job`,
+      `the check for ${name} needs a service of that name in the drill, and it must not be a job`,
     );
   });
 }
@@ -80,13 +80,13 @@ async function runCheck(
   report({ step: `running the check in ${name}` });
   for (const claim of claims.length > 0 ? claims : [undefined]) {
     const container = claim?.body.container;
-    if (!container) throw failed(`the check cannot run, since a task of ${name} does not`);
+    if (!container) throw failed(`the check cannot run, because a task of ${name} is not running`);
     const stop = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     const late = () =>
-      signal.reason ?? failed(`the check in ${name} has not ended within ${timeoutMs / 1_000} s`);
+      signal.reason ?? failed(`the check in ${name} did not finish within ${timeoutMs / 1_000} s`);
     const asked = askStep(member, claim.row.origin, { step: 'check', container, command }, report, stop);
     const { code, output } = await within(asked, stop, late);
-    if (code !== 0) throw failed(`the check in ${name} ended with code ${code}${output && `: ${output}`}`);
+    if (code !== 0) throw failed(`the check in ${name} exited with code ${code}${output && `: ${output}`}`);
     if (output !== '') report({ output: `${name} | ${output}` });
   }
   return claims.length;
@@ -142,7 +142,7 @@ const drillOnce = (work: Work, stack: string, choice: DrillChoice): Promise<Dril
   alone(work.member, stack, async (as) => {
     const { member, report } = work;
     const [left] = await removeDrill(member, as);
-    if (left) throw failed(`an earlier drill has left data: ${left}`);
+    if (left) throw failed(`an earlier drill left data behind: ${left}`);
     try {
       return await prove(work, stack, as, choice);
     } finally {

@@ -68,7 +68,7 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
     let backup = found.find(({ manifest }) => manifest.volumes.some(isOwn));
     if (!backup) {
       const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
-      for (const why of unread) report({ note: `another backup of ${volume} is not proved: ${why}` });
+      for (const why of unread) report({ note: `another backup of ${volume} was not verified: ${why}` });
       backup = newest;
       found.push(backup);
     }
@@ -133,7 +133,7 @@ export async function makeClone(
     const { name } = peerOf(member, stray.host);
     throw new ApiError(
       'NAME_TAKEN',
-      `the clone needs new volumes, and Docker on ${name} has a volume ${stray.name}: give it another name, or remove that volume`,
+      `the clone needs new volumes, but Docker on ${name} already has a volume ${stray.name}: give the clone another name, or remove that volume`,
     );
   }
   const volumes: ClonedVolume[] = [];
@@ -147,16 +147,16 @@ export async function makeClone(
     const isApart = new Set(live.map(({ host }) => host)).size > 1;
     const notes = [
       ...plan.notes,
-      ...(isApart ? ['the volumes of different hosts are of different moments'] : []),
+      ...(isApart ? ['the volumes on different hosts were copied at different times'] : []),
     ];
     return { ...answer, data: { stack, of, volumes, notes, services: wantedOf(plan.specs, answer.data) } };
   } catch (error) {
     const made = volumes.map(({ name }) => name);
     for (const note of await removeVolumes(member, made)) report({ note });
     if (!(error instanceof Unsure))
-      throw work.signal.aborted ? withOutcome(error, `${stack} was not made`) : error;
+      throw work.signal.aborted ? withOutcome(error, `${stack} was not created`) : error;
     const open = plan.copies.flatMap(({ as }) => (made.includes(as) ? [] : as));
-    const advice = `if \`shoal volume ls\` shows ${open.join(' or ')}, remove that before the next try`;
-    throw withOutcome(error, `${stack} was not made: ${advice}`);
+    const advice = `if \`shoal volume ls\` shows ${open.join(' or ')}, remove it before you try again`;
+    throw withOutcome(error, `${stack} was not created: ${advice}`);
   }
 }

@@ -24,7 +24,7 @@ export async function removeVolumes(member: Cloning, names: readonly string[]): 
           await askStep(member, host, { step: 'remove', volume });
         await commandAt(member, { command: 'endVolume', volume, host });
       } catch (error) {
-        notes.push(`${volume} stays (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
+        notes.push(`${volume} was not removed (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
       }
   }
   return notes;
@@ -37,7 +37,7 @@ export async function removeDrill(member: Cloning, stack: string): Promise<strin
   if (services.some(({ spec }) => cloneOf(spec) === undefined))
     throw new ApiError(
       'NAME_TAKEN',
-      `drills need the name of the stack ${stack}: deploy that one under another name`,
+      `drills need the stack name ${stack}: deploy the existing stack under another name`,
     );
   // An engine finishes a start that it has begun, and would create the volumes after their removal.
   const tasks = () => read((state) => services.flatMap((one) => tasksOf(state, one)));

@@ -69,7 +69,7 @@ async function install(member: Cloning, pairs: Pair[], purpose: 'clone' | 'stand
 }
 
 export const noFolder = (path: string): string =>
-  `${shellWord(path)} is no folder: mount its folder, or mount it read-only`;
+  `${shellWord(path)} is not a folder: mount its folder, or mount it read-only`;
 
 async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: AbortSignal) {
   const volumes = pairs.map(({ volume }) => volume);
@@ -100,7 +100,7 @@ async function expectRoom(folders: string[]): Promise<void> {
     ...folders.map((folder) => statfsSync(folder)).map(({ bavail, bsize }) => bavail * bsize),
   );
   if (needed > free)
-    throw new Error(`the copy needs ${bytes(needed)}, and ${bytes(free)} are free: make room there`);
+    throw new Error(`the copy needs ${bytes(needed)}, but only ${bytes(free)} are free: free up disk space there`);
 }
 
 /** Holds all standbys first, so that those of one pause stay of one moment. */
@@ -109,7 +109,7 @@ async function copyStandbys(member: Cloning, pairs: Pair[], signal: AbortSignal)
   try {
     for (const { volume } of pairs) {
       const whole = await wholeMirror(member, volume, 'standby');
-      if (!whole) throw new Error(`the standby of ${volume} is not whole`);
+      if (!whole) throw new Error(`the standby of ${volume} is not complete`);
       held.push(whole);
     }
     await expectRoom(held.map(({ folder }) => folder));

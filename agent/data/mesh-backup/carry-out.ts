@@ -95,7 +95,7 @@ async function restoreVolume(
   const { data, kept } = await routes.call('POST /volumes/:volume/locate', { params, body });
   if (data === 'found') return { change, kept };
   if (data === 'settled') return { change: { ...change, action: 'same' } };
-  const detail = `its tasks wait for its files: ${lostAdvice(volume, isGlobal)}`;
+  const detail = `its tasks are waiting for its files: ${lostAdvice(volume, isGlobal)}`;
   return { change: { ...change, action: 'impossible', detail }, kept };
 }
 
@@ -129,7 +129,7 @@ export async function carryOut(
       if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
       const specs = withSharers(stored, change.at, changes);
       const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
-      if (missing !== undefined) return { ...change, error: `its data: ${failed.get(missing)}` };
+      if (missing !== undefined) return { ...change, error: `its data was not restored: ${failed.get(missing)}` };
       if (dryRun) return { ...change, error: null };
       const answer = await deployStored(routes, stored, specs);
       kept = answer.kept ?? kept;

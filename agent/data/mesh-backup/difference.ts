@@ -50,7 +50,7 @@ const serviceChange = (
   const now = held.services.find((service) => service.name === name);
   if (!now) {
     const detail = unnamed
-      ? `it begins with an empty ${unnamed.join(', ')}, since that volume had no name`
+      ? `it starts with an empty ${unnamed.join(', ')}, because that was an anonymous volume`
       : null;
     return { ...change, action: 'create', differs: [], detail };
   }
@@ -90,7 +90,7 @@ const hostChange = (
   if (!host && policy.isSameMesh)
     return { ...change, action: 'newer', differs: [], detail: 'it has left the mesh' };
   if (!host) {
-    const detail = `the mesh has no host of this name: let it join, or add \`--host ${name}=NEW\` (\`--host ${name}=\` if it has no successor)`;
+    const detail = `the mesh has no host with this name: add it to the mesh, or pass \`--host ${name}=NEW\` (\`--host ${name}=\` if it has no replacement)`;
     return { ...change, action: 'impossible', differs: [], detail };
   }
   const now = held.hosts.find((other) => other.id === host.id);

@@ -7,8 +7,8 @@ import { type Change, type Policy, verdict } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 const adviceFor = (kind: FileKind, name: string): string => {
-  if (kind === 'account') return 'shoal makes a new one';
-  if (kind === 'certificate') return 'shoal orders a new one, unless you store one with `shoal domains cert`';
+  if (kind === 'account') return 'shoal generates a new one';
+  if (kind === 'certificate') return 'shoal orders a new one, unless you store one with `shoal domain cert`';
   return kind === 'login' ? `run \`shoal login ${name}\`` : `run \`shoal ${kind} set ${name}\``;
 };
 

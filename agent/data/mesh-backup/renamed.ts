@@ -44,7 +44,7 @@ function readPair(stored: StoredBackup, pair: string, present: readonly Present[
   const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`);
   const [, old, fresh] = /^([^=]+)=([^=]*)$/.exec(pair) ?? [];
   if (old === undefined || fresh === undefined)
-    throw wrong('write OLD=NEW, the name of a lost host and that of its successor');
+    throw wrong('use OLD=NEW, the name of a lost host and that of its replacement');
   const known = new Set([
     stored.host,
     ...stored.hosts.map(({ name }) => name),
@@ -53,8 +53,8 @@ function readPair(stored: StoredBackup, pair: string, present: readonly Present[
       constraintsOf(spec).flatMap((text) => NAMES_HOST.exec(text)?.[2] ?? []),
     ),
   ]);
-  if (!known.has(old)) throw wrong(`the backup names no host ${old}, only ${[...known].sort().join(', ')}`);
+  if (!known.has(old)) throw wrong(`the backup has no host ${old}, only ${[...known].sort().join(', ')}`);
   if (fresh !== '' && !present.some(({ name }) => name === fresh))
-    throw wrong(`the mesh has no host ${fresh}: let it join first`);
+    throw wrong(`the mesh has no host ${fresh}: add it first`);
   return [old, fresh];
 }

@@ -21,7 +21,7 @@ function checkMesh(stored: StoredBackup, held: Backup): void {
   const known = new Set(stored.services.map(({ name }) => name));
   const own = held.services.filter(({ name }) => !known.has(name)).map(({ name }) => name);
   if (stored.mesh === held.mesh || own.length === 0) return;
-  const message = `the backup is of mesh ${stored.mesh}, but this host belongs to ${held.mesh}, which has services of its own (${own.join(', ')}): add --force to restore it anyway`;
+  const message = `the backup is from mesh ${stored.mesh}, but this host belongs to ${held.mesh}, which has services of its own (${own.join(', ')}): add --force to restore it anyway`;
   throw new ApiError('BAD_REQUEST', message);
 }
 
@@ -49,7 +49,7 @@ export function beginRestore(request: RouteRequest, routes: OwnRoutes): Planned<
     isCancellable: true,
     shortfall({ data }) {
       const missing = data.filter(isMissing).length;
-      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${data.length} not back yet`);
+      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${data.length} not restored yet`);
     },
     async run(report, cancelled) {
       // Secrets can be compared only by their content, since a restored one has a new stamp.

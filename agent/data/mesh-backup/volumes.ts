@@ -22,7 +22,7 @@ const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) 
 /** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
 export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null {
   const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
-  return left.length > 0 ? `it no longer mounts ${left.join(', ')}, where its latest data stays` : null;
+  return left.length > 0 ? `it no longer mounts ${left.join(', ')}, where its latest data remains` : null;
 }
 
 const isGlobal = ({ Mode }: ServiceSpec): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
@@ -86,7 +86,7 @@ export function volumeChange(
   if (!now || now.isLost || saved.isGlobal)
     return { ...change, action: 'create', ...(found && { host: found.id }) };
   if (!isSameMesh && now.beganEmpty && !saved.isLost) {
-    const detail = `a deploy has created it empty on ${now.hostName}: run \`shoal volume restore ${name} < FILE\`, or \`shoal volume use ${name} ${now.hostName}\` to keep its present files`;
+    const detail = `a deploy has created it empty on ${now.hostName}: run \`shoal volume restore ${name} < FILE\`, or \`shoal volume use ${name} ${now.hostName}\` to keep its current files`;
     return { ...change, action: 'impossible', detail };
   }
   // `volume restore` has come first, and could not know that the replicas share this volume.

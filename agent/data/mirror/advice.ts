@@ -32,13 +32,13 @@ export function pauseAdvice(
   ms: number,
 ): string {
   const or = isStandby ? ', or raise `max_pause`' : '';
-  if (2 * lookMs >= ms) return `the pause looks at each file, so keep fewer files there${or}`;
+  if (2 * lookMs >= ms) return `every file is checked during the pause, so keep fewer files there${or}`;
   const at = folders.findIndex((folder) => !hasReflinks(folder));
   const [volume, folder] = [volumes[at], folders[at]];
   if (volume === undefined || folder === undefined)
-    return `the pause waits until the disk has the last writes, so use a faster disk${or}`;
-  const cause = `on ${mountOf(folder).type} each changed file is read whole`;
+    return `the pause lasts until the latest writes are flushed to disk, so use a faster disk${or}`;
+  const cause = `on ${mountOf(folder).type} each changed file is read in full`;
   return isFolder(volume)
     ? `${cause}, so put ${volume} on xfs or btrfs`
-    : `${cause}, so move the volumes to xfs by \`shoal host volumes ${shellWord(host)} ${roomFor(bytes)}\`${or}`;
+    : `${cause}, so move the volumes to xfs with \`shoal host volumes ${shellWord(host)} ${roomFor(bytes)}\`${or}`;
 }

@@ -52,7 +52,7 @@ export interface WholeMirror extends Taken {
   release(): void;
 }
 
-const noCopy = (volume: string): Error => new Error(`this host has no whole copy of ${volume}`);
+const noCopy = (volume: string): Error => new Error(`this host has no complete copy of ${volume}`);
 
 export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> {
   const store = await findStore(engine);
@@ -99,7 +99,7 @@ async function seize(store: Store, volume: string, purpose: Purpose): Promise<vo
   const lost = [...readers];
   readers.clear();
   store.readers.delete(home);
-  for (const reader of lost) reader.abort(new Error(`the copy of ${volume} was taken away meanwhile`));
+  for (const reader of lost) reader.abort(new Error(`the copy of ${volume} was removed in the meantime`));
 }
 
 /** The record goes last, so that a crash leaves no files that nothing lists. */

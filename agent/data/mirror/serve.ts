@@ -49,7 +49,7 @@ export interface Hooks {
   whyNot?: (() => string | null) | undefined;
 }
 
-export const UNABLE = 'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
+export const UNABLE = 'cannot make a block-level copy: that needs Linux on amd64 or arm64, and the koffi package';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 
@@ -153,7 +153,7 @@ async function prepare(store: Store, volume: string, { purpose }: MirrorRequest)
   // A sender that comes again has lost its connection, which this host may not have noticed.
   if (purpose === 'move' || purpose === 'standby') former?.close();
   if (former && !(await settledWithin(former.ended, ENDING_MS, { ref: false })))
-    throw new Error(`another copy of ${volume} has not ended yet: try again`);
+    throw new Error(`another copy of ${volume} has not finished yet: try again`);
   await catchUp(store, volume, purpose);
   await record(store, [volume], purpose, () => ({}));
   if (existsSync(dataIn(home))) return;
@@ -170,7 +170,7 @@ function catalogOf(
   over: AbortSignal,
 ): Catalog {
   function expectAccepted(): void {
-    const why = over.aborted ? 'the copy was ended' : hooks.whyNot?.();
+    const why = over.aborted ? 'the copy was stopped' : hooks.whyNot?.();
     if (why) throw new Error(why);
   }
   function expectUnread(): void {

@@ -31,7 +31,7 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
   const { volumes, purpose } = options;
   const { snapshots } = context.locks;
   const busy = volumes.find((volume) => snapshots.has(`${purpose} ${volume}`));
-  if (busy !== undefined) throw new Error(`another copy of ${busy} has not ended yet: try again`);
+  if (busy !== undefined) throw new Error(`another copy of ${busy} has not finished yet: try again`);
   for (const volume of volumes) snapshots.add(`${purpose} ${volume}`);
   async function remove(): Promise<void> {
     for (const volume of volumes) await removeMirror(context, volume, purpose).catch(() => undefined);
@@ -48,7 +48,7 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
       const copies: WholeMirror[] = [];
       for (const volume of volumes) {
         const copy = await wholeMirror(context, volume, purpose);
-        if (!copy) throw new Error(`the copy of ${volume} was removed meanwhile`);
+        if (!copy) throw new Error(`the copy of ${volume} was removed in the meantime`);
         copies.push(copy);
       }
       return { copies, pauseMs };
@@ -60,7 +60,7 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
 /** Throws if a volume has moved while its snapshot was taken, which then is of the former copy. */
 export function expectHome({ loop }: Mirroring, volumes: readonly string[]): void {
   const moved = loop.read((state) => volumes.find((name) => homeOf(state, name) !== state.self));
-  if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
+  if (moved !== undefined) throw new Error(`${moved} has moved to another host in the meantime`);
 }
 
 /** Removes the copies that a killed agent has left, as soon as the engine answers (rule D21). Never throws. */

@@ -20,7 +20,7 @@ const LONG_STOP_MS = 10_000;
 const STALL_MS = 60_000;
 
 const slowNote = (host: string): string =>
-  `no second connection to ${host} could be made, so the copy is several times slower: let firewalls pass new connections to the agents' port`;
+  `no second connection to ${host} could be made, so the copy is several times slower: allow new connections to the agents' port in your firewalls`;
 
 /** Copies until the syncs are short or stop getting shorter. Returns how long the last one took. */
 export async function catchUp(sync: (isFirst: boolean) => Promise<number>): Promise<number> {
@@ -92,7 +92,7 @@ export async function byBlocks(moving: Moving): Promise<Way> {
 
 /** Otherwise the tasks would stay down for as long as a disk or the data's connection hangs (rule M10). */
 function abortLater({ name, over }: Moving, ms: number): NodeJS.Timeout {
-  const why = `the last sync made no progress for ${Math.round(ms / 1_000)} s, so the tasks start again: check the disks and the network of ${name} and of their host`;
+  const why = `the last sync made no progress for ${Math.round(ms / 1_000)} s, so the tasks are starting again: check the disks and the network of ${name} and of their host`;
   return setTimeout(() => over.abort(new Error(why)), ms);
 }
 

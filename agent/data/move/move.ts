@@ -109,7 +109,7 @@ const servicesOf = ({ loop }: Mover, volume: string) =>
 async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): Promise<void> {
   const { member, host, over } = moving;
   const busy = plan.volumes.find((each) => movesOf(member, each).length > 0);
-  if (busy !== undefined) throw new Error(`${busy} is being moved already: wait for that move, or cancel it`);
+  if (busy !== undefined) throw new Error(`${busy} is already being moved: wait for that move, or cancel it`);
   member.locks.moved.set(over.signal, plan.volumes);
   let way: Way | undefined;
   let fault: unknown;
@@ -120,7 +120,7 @@ async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): 
     // The copy may have taken hours, in which deploys went on and unused images were deleted.
     await bringImages(moving, volume);
     if (JSON.stringify(planOf(member, volume, host)) !== JSON.stringify(plan))
-      throw new Error(`the tasks with ${volume} have got other volumes meanwhile: try again`);
+      throw new Error(`the tasks with ${volume} were given different volumes in the meantime: try again`);
     await handOver(moving, way, plan, asker);
   } catch (error) {
     fault = over.signal.reason ?? error;
@@ -139,7 +139,7 @@ async function bringImages({ member, host, name, over, tell }: Moving, volume: s
     [...new Map(pulls.map((pull) => [JSON.stringify(pull), pull])).values()].map((pull) =>
       prepareAt(member, host, pull, (news) => {
         const [text] = 'progress' in news ? news.progress : [];
-        if (text) tell({ progress: [`${name} gets the image: ${text}`] });
+        if (text) tell({ progress: [`${name} is fetching the image: ${text}`] });
       }),
     ),
   );
@@ -151,7 +151,7 @@ async function openWay(moving: Moving): Promise<Way> {
   if (moving.volumes.length === 0) return byTar(moving);
   return byBlocks(moving).catch((error) => {
     if (!(error instanceof NoMirror)) throw error;
-    moving.tell({ note: `the tasks are down for the whole copy, and room is not checked: ${error.message}` });
+    moving.tell({ note: `the tasks are down for the whole copy, and free disk space is not checked: ${error.message}` });
     return byTar(moving);
   });
 }

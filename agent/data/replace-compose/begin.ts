@@ -21,11 +21,11 @@ export function beginReplaceCompose(
   const run: Operation<Answer<Replacement>> = async (report) => {
     const { host, others } = await findProject(member, stack);
     if (others.length > 0)
-      report({ note: `another Compose project ${stack} goes on running on ${hostNames(member, others)}` });
+      report({ note: `another Compose project ${stack} keeps running on ${hostNames(member, others)}` });
     const here = replaceCompose(member, body, caller);
     const step = { call: 'replaceCompose', body, caller, here, failure: asItIs };
     return stepAt<Answer<Replacement>>(member, host, step, report, member.closing).catch((error) => {
-      const rest = `its agent goes on or undoes the replacement by itself: \`shoal ps ${stack}\` shows which`;
+      const rest = `its agent will finish or undo the replacement automatically: \`shoal ps ${stack}\` shows which`;
       throw error instanceof Unsure || member.closing.aborted ? withOutcome(error, rest) : error;
     });
   };

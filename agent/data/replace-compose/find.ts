@@ -37,13 +37,13 @@ export async function findProject(
   if (host === undefined && running.length > 1)
     throw new ApiError(
       'BAD_REQUEST',
-      `a Compose project ${stack} runs on ${hostNames(member, running)}: give the command on the host whose project you mean`,
+      `a Compose project ${stack} is running on ${hostNames(member, running)}: run the command on the host whose project you mean`,
     );
   if (host === undefined) throw notRunning(member, stack, asked);
   if (member.loop.read((state) => state.gossip.members.get(host)?.role) === 'worker')
     throw new ApiError(
       'NOT_ALLOWED',
-      `the Compose project ${stack} runs on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: let it join as an operator, or stop the project and deploy without --replace-compose, with a constraint to that host for services with unnamed volumes`,
+      `the Compose project ${stack} is running on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: rejoin it as an operator, or stop the project and deploy without --replace-compose, with a constraint to that host for services with anonymous volumes`,
     );
   return { host, others: running.filter((one) => one !== host) };
 }
@@ -58,7 +58,7 @@ export async function besideCompose(member: Finding, stack: string | null): Prom
   const hosts = hostsWith(await askForProject(member, stack, live, NOTE_MS), 'running');
   if (hosts.length === 0) return [];
   return [
-    `the Compose project ${stack} runs on ${hostNames(member, hosts)}: \`shoal deploy --replace-compose\` replaces it`,
+    `the Compose project ${stack} is running on ${hostNames(member, hosts)}: \`shoal deploy --replace-compose\` replaces it`,
   ];
 }
 
@@ -67,13 +67,13 @@ function notRunning(member: Finding, stack: string, asked: readonly Asked<Presen
   if (stopped.length > 0)
     return new ApiError(
       'NOT_RUNNING',
-      `the Compose project ${stack} on ${hostNames(member, stopped)} is stopped: if it was replaced already, leave out --replace-compose, else run \`docker compose start\` first`,
+      `the Compose project ${stack} on ${hostNames(member, stopped)} is stopped: if it was already replaced, omit --replace-compose, otherwise run \`docker compose start\` first`,
     );
   const silent = asked.flatMap((one) =>
-    'reason' in one ? `; ${hostNames(member, [one.host])} was not asked (${one.reason})` : [],
+    'reason' in one ? `; ${hostNames(member, [one.host])} could not be checked (${one.reason})` : [],
   );
   return new ApiError(
     'NOT_FOUND',
-    `no host runs a Compose project ${stack}: give the name that \`docker compose ls\` shows, or leave out --replace-compose${silent.join('')}`,
+    `no host is running a Compose project ${stack}: use the name that \`docker compose ls\` shows, or omit --replace-compose${silent.join('')}`,
   );
 }

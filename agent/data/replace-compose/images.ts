@@ -54,7 +54,7 @@ function watchPulls(member: Replacing, stallMs: number, report: Report) {
   const timer = setTimeout(
     () => {
       const open = rows.filter(({ kind }) => kind === 'wait').map(lineOf);
-      const message = `no bytes of the images came for ${stallMs / 1000} s, so nothing was stopped (${open.join('; ')})`;
+      const message = `no image data arrived for ${stallMs / 1000} s, so nothing was stopped (${open.join('; ')})`;
       reject(new ApiError('NOT_RUNNING', message));
     },
     Math.min(stallMs, MAX_TIMER_MS),
@@ -96,11 +96,11 @@ function compare(
   if (lost)
     throw new ApiError(
       'BAD_SPEC',
-      `${name} would start without the unnamed volume at ${lost.path}, which its image does not declare: write \`volumes: [${lost.path}]\``,
+      `${name} would start without the anonymous volume at ${lost.path}, which its image does not declare: add \`volumes: [${lost.path}]\``,
     );
   const old = containers.find(
     ({ service, data }) => `${command.stack}_${service}` === name && data.length > 0,
   );
   if (old && old.imageId !== id)
-    report({ note: `${name} starts on the data of ${old.name} with another image than that container has` });
+    report({ note: `${name} starts on the data of ${old.name} with a different image than that container has` });
 }

@@ -50,7 +50,7 @@ export function openJournal(folder: string, log: Log, closing: AbortSignal): Jou
   };
   function fileOf(stack: string): string {
     if (!closing.aborted) return join(folder, `${stack}.json`);
-    throw new Error('the agent is ending, and goes on with the replacement at its next start');
+    throw new Error('the agent is shutting down, and will resume the replacement at its next start');
   }
   return {
     entries: () =>

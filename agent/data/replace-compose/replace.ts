@@ -69,10 +69,10 @@ export function resumeReplacements(member: Replacing): void {
   if (!docker) return;
   for (const entry of journal.entries()) {
     const { stack, wanted, limits } = entry;
-    log('info', `going on with the replacement of the Compose project ${stack}`);
+    log('info', `resuming the replacement of the Compose project ${stack}`);
     const silent: Report = () => undefined;
     const rest = async (): Promise<void> => {
-      if (!wanted) throw new Error('the agent ended before the stack ran');
+      if (!wanted) throw new Error('the agent stopped before the stack was running');
       await untilRunning(member, wanted, limits, silent);
     };
     alone(member, stack, () => orUndo(member, docker, entry, silent, rest)).catch(() => undefined);
@@ -84,7 +84,7 @@ async function alone<T>(member: Replacing, stack: string, action: () => Promise<
   if (busy.has(stack))
     throw new ApiError(
       'BUSY',
-      `the Compose project ${stack} is being replaced already: \`shoal ps ${stack}\` shows the progress`,
+      `the Compose project ${stack} is already being replaced: \`shoal ps ${stack}\` shows the progress`,
     );
   busy.add(stack);
   return action().finally(() => busy.delete(stack));
@@ -98,7 +98,7 @@ async function plan(member: Replacing, docker: Connection, deploy: StackDeploy):
   if (!containers.some(({ isRunning }) => isRunning))
     throw new ApiError(
       'NOT_RUNNING',
-      `the Compose project ${deploy.stack} has stopped meanwhile: start it again`,
+      `the Compose project ${deploy.stack} has stopped in the meantime: start it again`,
     );
   const folders = [
     ...containers.flatMap(({ data }) => data.map(({ source }) => source)),
@@ -152,7 +152,7 @@ async function carryOut(
       await Promise.all(group.map((container) => stopContainer(docker, container)));
     }
     const running = (await readProject(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
-    if (running.length > 0) throw new Error(`something has started ${namesOf(running)} meanwhile`);
+    if (running.length > 0) throw new Error(`something has started ${namesOf(running)} in the meantime`);
     for (const { service, number, hostname, data, isOneOff } of containers)
       for (const { source: volume } of hostname && !isOneOff ? data : [])
         if (isVolumeName(volume))

@@ -36,7 +36,7 @@ export async function undo(
     retry(action, { everyMs: AGAIN_MS, forMs, signal: member.closing, when });
   const present = await insist(() => readProject(docker, stack));
   const containers = entry.containers.filter(({ id }) => present.some((one) => one.id === id));
-  if (containers.length === 0) return "the stack stays, since Compose's containers have been removed";
+  if (containers.length === 0) return "the stack is kept, because Compose's containers have been removed";
   report({ step: `removing the stack ${stack}` });
   const since = performance.now();
   await insist(async () => {
@@ -63,8 +63,8 @@ export async function undo(
   const gone = entry.containers.filter((one) => one.isRunning && !containers.includes(one));
   faults.push(...gone.map(({ name }) => `${name} has been removed`));
   return faults.length === 0
-    ? `the stack is removed, and the Compose project ${stack} runs again`
-    : `the stack is removed, but run \`docker compose up -d\`, since not all of the project is back (${faults.join('; ')})`;
+    ? `the stack was removed, and the Compose project ${stack} is running again`
+    : `the stack was removed, but run \`docker compose up -d\`, because not all of the project is back (${faults.join('; ')})`;
 }
 
 async function removeStack(member: Replacing, stack: string): Promise<void> {
@@ -93,7 +93,7 @@ async function expectEnded(member: Replacing, stack: string, isPatient: boolean)
     ...(isStartingOne ? [self] : []),
   ];
   if (hosts.length > 0)
-    throw new Error(`waiting for the end of the tasks on ${hostNames(member, [...new Set(hosts)])}`);
+    throw new Error(`waiting for the tasks to stop on ${hostNames(member, [...new Set(hosts)])}`);
 }
 
 async function expectChecked(docker: Connection, container: ComposeContainer): Promise<void> {

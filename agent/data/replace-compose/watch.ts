@@ -113,7 +113,7 @@ async function watch(
     if (lost.length > 0) throw new Error(troubles(lost)[0]);
     const seconds = Math.round((limits.timeoutMs ?? performance.now() - start) / 1000);
     if (isOver)
-      throw new Error(`not all tasks ran within ${seconds} s (${last ?? 'containers keep ending'})`);
+      throw new Error(`not all tasks were running within ${seconds} s (${last ?? 'containers keep exiting'})`);
     await delay(LOOK_MS, stop);
   }
 }

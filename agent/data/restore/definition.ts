@@ -39,7 +39,7 @@ export async function readDefinition(
   if (!data)
     throw new ApiError(
       'BAD_REQUEST',
-      `this shoal cannot read the services in the backup of ${manifest.name}: restore it with the version that wrote it`,
+      `this version of shoal cannot read the services in the backup of ${manifest.name}: restore it with the version that wrote it`,
     );
   const { isEncrypted, volumes: known = [], ...rest } = data;
   const saved = manifest.volumes.map(({ name }) => name);

@@ -36,7 +36,7 @@ export async function fillVolume(
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
       if (error instanceof Unsure) throw withOutcome(error, unknownOutcome(volume));
-      throw signal.aborted ? withOutcome(error, `${volume} is as it was`) : error;
+      throw signal.aborted ? withOutcome(error, `${volume} is unchanged`) : error;
     },
   );
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });

@@ -69,7 +69,7 @@ function ownRepositories(
   throw new ApiError(
     'NOT_FOUND',
     found.find((one) => typeof one === 'string') ??
-      `this mesh has no backup settings for ${subject}: check the name, or give the backup's address with --from`,
+      `this mesh has no backup settings for ${subject}: check the name, or specify the backup's address with --from`,
   );
 }
 
@@ -86,7 +86,7 @@ function noBackup(subject: string, to: string, all: readonly Snapshot[], own: re
   if (oldest)
     return new ApiError(
       'NOT_FOUND',
-      `the oldest backup of ${subject} is of ${secondOf(oldest.dataAt ?? oldest.at)}: give a later time`,
+      `the oldest backup of ${subject} is from ${secondOf(oldest.dataAt ?? oldest.at)}: choose a later time`,
     );
   const names = [
     ...new Set(all.flatMap(({ kind, name, isManifest }) => (isManifest ? `the ${kind} ${name}` : []))),
@@ -180,6 +180,6 @@ export async function findVolumeBackup(
   const { repository, id, manifest } = chosen;
   const saved = manifest.volumes.find(({ name }) => name === volume);
   if (!saved)
-    throw new ApiError('NOT_FOUND', `the backup ${id.slice(0, 8)} lacks ${volume}: give an earlier time`);
+    throw new ApiError('NOT_FOUND', `the backup ${id.slice(0, 8)} does not contain ${volume}: choose an earlier time`);
   return { repository, manifest, saved, unread: failures.map(firstLineOf) };
 }

@@ -64,7 +64,7 @@ export function beginStackRestore(
     isCancellable: true,
     shortfall({ data: { items } }) {
       const missing = items.filter(({ result }) => result === 'missing').length;
-      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not back yet`);
+      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not restored yet`);
     },
     async run(report, cancelled) {
       report({ step: `reading the backups of ${stack}` });
@@ -84,7 +84,7 @@ async function restore(work: Work): Promise<RestoredStack> {
   let images = manifest.images.map(({ image }) => imageItem(image));
   try {
     if (!dryRun) {
-      report({ message: `the backup is of ${secondOf(dataAtOf(manifest))}` });
+      report({ message: `the backup is from ${secondOf(dataAtOf(manifest))}` });
       await restoreVolumes(work, steps, filled);
       images = await restoreImages(work, able);
       cancelled.throwIfAborted();
@@ -95,7 +95,7 @@ async function restore(work: Work): Promise<RestoredStack> {
     return { stack: definition.stack, at, items: [...volumes, ...images, ...items], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
-    const rest = `${filled.join(', ')} arrived whole: to go on, repeat the command with --keep-data --at ${at}`;
+    const rest = `${filled.join(', ')} restored completely: to continue, repeat the command with --keep-data --at ${at}`;
     throw withOutcome(error, rest);
   }
 }
@@ -105,7 +105,7 @@ function refusePlain({ member, definition }: Work): void {
   if (member.loop.read((state) => read(state, encryption, OVERLAY))) return;
   throw new ApiError(
     'NOT_ALLOWED',
-    `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to do without`,
+    `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to restore without encryption`,
   );
 }
 
@@ -170,7 +170,7 @@ async function restoreImages(work: Work, able: readonly HostId[]): Promise<Stack
 
 /** `keepers`: the hosts that had an image of this name, which may differ from the saved one */
 function imageItem(name: string, keepers: readonly string[] = [], isKept = false): StackItem {
-  const detail = keepers.length > 0 ? `the present image stays on ${keepers.join(', ')}` : null;
+  const detail = keepers.length > 0 ? `the current image is kept on ${keepers.join(', ')}` : null;
   return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
 }
 
@@ -183,7 +183,7 @@ function volumeItem(member: Restoring, step: Step): StackItem {
         result: 'restored',
         detail: `${bytes(step.saved.bytes)} on ${name}`,
       }
-    : { type: 'volume', name: step.saved.name, result: 'kept', detail: `the present files on ${name}` };
+    : { type: 'volume', name: step.saved.name, result: 'kept', detail: `the current files on ${name}` };
 }
 
 function notesOf({ member, definition, foreign }: Work, steps: readonly Step[]): string[] {
@@ -197,11 +197,11 @@ function notesOf({ member, definition, foreign }: Work, steps: readonly Step[]):
   for (const { action, saved } of steps)
     if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
       notes.push(
-        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` takes the newest`,
+        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` restores the newest`,
       );
   if (stored.mesh !== member.identity.mesh)
     notes.push(
-      `${stack} keeps its schedules, and this mesh now backs it up too: if the former mesh still runs it, give one of them another address for backups`,
+      `${stack} keeps its schedules, and this mesh now backs it up too: if the old mesh still runs it, give one of them a different backup address`,
     );
   if (foreign)
     notes.push(

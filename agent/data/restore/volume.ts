@@ -22,7 +22,7 @@ import type { Restoring } from './write.ts';
 
 const restoreBody = choiceBody.extend({
   host: z.string().min(1).optional(),
-  as: z.string().refine(isVolumeName, 'this is no name of a volume').optional(),
+  as: z.string().refine(isVolumeName, 'this is not a valid volume name').optional(),
   overwrite: z.boolean().default(false),
 });
 
@@ -77,7 +77,7 @@ function targetOf(
   overwrite: boolean,
 ): HostId {
   if (refill.action === 'keep' && !overwrite) {
-    const advice = 'add --as NAME to restore it beside the present files, or --overwrite to replace them';
+    const advice = 'add --as NAME to restore it alongside the current files, or --overwrite to replace them';
     throw new ApiError('BAD_REQUEST', `${keptText(member, volume, refill)}: ${advice}`);
   }
   if (given !== undefined) return given;

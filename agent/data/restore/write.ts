@@ -38,7 +38,7 @@ import type { Looking } from '../volumes/call-volumes.ts';
 import { decide } from '../volumes/decide.ts';
 
 const volumeTarget = z.object({
-  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+  volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
   bytes: z.number().nonnegative(),
   isFile: z.boolean(),
   mayReplace: z.boolean(),
@@ -157,7 +157,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   const { member, wanted } = writing;
   const { volume, mayReplace } = into;
   if (!isFolder(volume))
-    throw new Error('it is a single file, which no named volume can take: give a path, or mount its folder');
+    throw new Error('it is a single file, which cannot be restored into a named volume: specify a path, or mount its folder');
   const real = existsSync(volume) ? realpathSync(volume) : volume;
   const source = freshFolder(real);
   await stopRestic(member, ownerOf(volume));
@@ -189,7 +189,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
 }
 
 function refuseData(folder: string): void {
-  if (!isEmptyFolder(folder, opendirSync)) throw new Error('it has data there, which stays as it is');
+  if (!isEmptyFolder(folder, opendirSync)) throw new Error('it already has data there, which is left unchanged');
 }
 
 /** A folder without data may still have a README or a `.gitkeep`. */
@@ -208,7 +208,7 @@ function refuseFull(folder: string, bytes: number): void {
   const { bavail, bsize } = statfsSync(folder);
   if (bavail * bsize < bytes)
     throw new Error(
-      `it needs ${size(bytes)}, and the disk has ${size(bavail * bsize)} free: make room, or choose another host with --host`,
+      `it needs ${size(bytes)}, but the disk has only ${size(bavail * bsize)} free: free up disk space, or choose another host with --host`,
     );
 }
 

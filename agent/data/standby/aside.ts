@@ -25,11 +25,11 @@ export async function setAside(engine: Volumes, volume: string, as: string): Pro
     if (hasFiles(from)) {
       if (hasFiles(to))
         throw new Error(
-          `${volume} cannot be set aside, since the volume ${as} has other files: move them away`,
+          `${volume} cannot be set aside, because the volume ${as} has other files: move them elsewhere`,
         );
       await moveFolder(from, to).catch((error: NodeJS.ErrnoException) => {
         throw new Error(
-          `${from} cannot be renamed (${error.code}): move its files to ${to}, and leave an ordinary empty folder`,
+          `${from} cannot be renamed (${error.code}): move its files to ${to}, and leave an ordinary empty folder in its place`,
         );
       });
     }

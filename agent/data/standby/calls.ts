@@ -24,7 +24,7 @@ export async function serveStandby(
   const { volumes, purpose, note } = mirrorRequest(request, 'request');
   const origin = originIn(note);
   if (purpose !== 'standby' || origin?.from !== from)
-    return refuse(stream, 'BAD_REQUEST', 'this call takes only standby copies of the calling host');
+    return refuse(stream, 'BAD_REQUEST', 'this call accepts only standby copies from the calling host');
   const whyNot = (): string | null =>
     member.loop.read((state) => whyNotAccepted(state, from, volumes, origin.line));
   const why = whyNot() ?? (await guardFolders(member, origin));

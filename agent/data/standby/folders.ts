@@ -23,8 +23,8 @@ export async function guardFolders(member: Keeping, sync: Origin): Promise<strin
     member.standby.orphans.set(volume, { takenAt, newFolder: isEmpty(volume) ? 'empty' : 'filled' });
   await reportHeld(member);
   return isEmpty(first.volume)
-    ? `${first.volume} is a new, empty folder on its owner, so the standby keeps its files: is the disk mounted?`
-    : `${first.volume} is another folder than before, so its standby is set aside first`;
+    ? `${first.volume} is a new, empty folder on its primary, so the standby keeps its files: is the disk mounted?`
+    : `${first.volume} is a different folder than before, so its standby is set aside first`;
 }
 
 /** Throws unless the owner still has the standby's folder. A former keeper gets no sync that would tell it. */
@@ -35,7 +35,7 @@ export async function expectSameFolder(member: Keeping, volume: string): Promise
   const stream = await reach(member, owner, AbortSignal.timeout(ASK_MS));
   await begin(stream, 'standbyFolder', { volume }, peerOf(member, owner));
   const origin = originIn(object({ note: text(1_000) })(await receive(stream), 'standbyFolder').note);
-  const why = origin ? await guardFolders(member, origin) : 'the owner did not name its folder';
+  const why = origin ? await guardFolders(member, origin) : 'the primary did not identify its folder';
   if (why !== null) throw new Error(why);
 }
 

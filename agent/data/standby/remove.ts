@@ -35,7 +35,7 @@ export async function removeStandbys(
     const advice = member.loop.read((state) => takeoverAdvice(state, name));
     throw new ApiError(
       'BUSY',
-      `the standby may be the last data of ${name}${advice ? `: ${advice}` : ''}. To delete it all the same, remove ${services.join(', ')} first`,
+      `the standby may be the last copy of ${name}${advice ? `: ${advice}` : ''}. To delete it anyway, remove ${services.join(', ')} first`,
     );
   }
   const wanted =
@@ -43,7 +43,7 @@ export async function removeStandbys(
   if (wanted)
     throw new ApiError(
       'BUSY',
-      `${services.join(', ')} asks for the standby of ${name} on ${wanted.host}: deploy it without \`copies\`, or remove it first`,
+      `${services.join(', ')} requires the standby of ${name} on ${wanted.host}: deploy it without \`copies\`, or remove it first`,
     );
   // Just after `shoal rm` the owner still sends, and its next sync would begin a new standby.
   const isSent = (): boolean =>
@@ -58,7 +58,7 @@ export async function removeStandbys(
     .filter((copy) => !here.includes(copy))
     .map(
       ({ host, state }) =>
-        `${host} is ${state}, so its standby of ${name} stays: \`shoal volume ls\` lists it when that host is back`,
+        `${host} is ${state}, so its standby of ${name} was not removed: \`shoal volume ls\` lists it when that host is back`,
     );
   return { hosts: here.map(({ host }) => host), notes };
 }

@@ -69,7 +69,7 @@ async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; not
   return {
     copies,
     notes: names
-      ? [`the images of ${names} are not known, so the answer may be wrong about images from no registry`]
+      ? [`the images on ${names} are not known, so the answer may be wrong about images that are not in a registry`]
       : [],
   };
 }

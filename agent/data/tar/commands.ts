@@ -56,5 +56,5 @@ async function expectSuccess(session: ExecSession, flag: string): Promise<void> 
   for await (const { bytes } of session.output) said = (said + Buffer.from(bytes).toString()).slice(-1_000);
   const code = await session.exitCode();
   if (code !== 0)
-    throw new Error(`the command of ${flag} ended with code ${code}${said && `: ${oneLine(said)}`}`);
+    throw new Error(`the ${flag} command exited with code ${code}${said && `: ${oneLine(said)}`}`);
 }

@@ -22,7 +22,7 @@ async function expectRoom(path: string): Promise<void> {
   if (bavail * 10 >= blocks || bavail * bsize >= SPARE_BYTES) return;
   const { stdout } = await promisify(execFile)('du', ['-sk', path]);
   if (4 * 1024 * Number.parseInt(stdout, 10) > bavail * bsize)
-    throw new Error('the disk has no room for them');
+    throw new Error('there is not enough disk space for them');
 }
 
 async function placeFor({ engine, loop }: Keeper, volume: string, real: string) {
@@ -49,7 +49,7 @@ export async function prepareAside(
 ): Promise<(former: string) => Promise<string>> {
   const { loop } = keeper;
   const notKept = (error: unknown): string =>
-    `the former files of ${volume} were not kept: ${firstLineOf(error)}`;
+    `the previous files of ${volume} were not kept: ${firstLineOf(error)}`;
   const place = await placeFor(keeper, volume, real).catch(notKept);
   return async (former) => {
     if (typeof place === 'string') return place;
@@ -59,8 +59,8 @@ export async function prepareAside(
     } catch (error) {
       return notKept(error);
     }
-    const where = `the former files of ${volume} are now ${shellWord(path)} on that host`;
-    if (name === null) return `${where}: to go back, stop its tasks and rename that`;
+    const where = `the previous files of ${volume} are now at ${shellWord(path)} on that host`;
+    if (name === null) return `${where}: to go back, stop its tasks and rename it back`;
     const back = loop.read((state) =>
       isOnEachHost(state, volume)
         ? copyBack(name, volume, hostWord(state, state.self))
@@ -68,7 +68,7 @@ export async function prepareAside(
     );
     return decide(loop, { command: 'volumeAside', volume: name, of: volume }).then(
       () =>
-        `the former files of ${volume} are set aside: ${back}, and \`shoal volume rm ${name}\` deletes them`,
+        `the previous files of ${volume} are set aside: ${back}, and \`shoal volume rm ${name}\` deletes them`,
       () => where,
     );
   };

@@ -40,7 +40,7 @@ function run(program: string, args: string[], highestCode = 0): Running {
     child.once('error', (error) => reject(new Error(`cannot run ${program}: ${error.message}`)));
     child.once('close', (code) => {
       if (code !== null && code <= highestCode) resolve();
-      else reject(new Error(oneLine(said) || `${program} ended with code ${code}`));
+      else reject(new Error(oneLine(said) || `${program} exited with code ${code}`));
     });
   });
   // The caller may have stopped waiting.

@@ -6,7 +6,7 @@ import { startTail } from '../../between/bulk/trailer.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import { unpackInto } from './tar.ts';
 
-const DAMAGED = 'the data is cut or damaged';
+const DAMAGED = 'the data is truncated or damaged';
 
 interface Listing {
   /** the archive has an entry for its top folder, `./` */
@@ -56,7 +56,7 @@ export async function unpack(
 function explain(said: string, bytes: number): string {
   if (bytes === 0) return 'there is no data';
   if (said.includes('does not look like a tar'))
-    return 'the data is no tar, neither plain nor with gzip or zstd';
+    return 'the data is not a tar archive, either plain or compressed with gzip or zstd';
   if (said.includes("contains '..'"))
     return 'the archive has a path with `..`, which could lead out of the volume';
   return /Unexpected EOF|Unaligned block|Skipping to next header/.test(said) ? DAMAGED : said;

@@ -134,7 +134,7 @@ export async function swap(
 /** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */
 export async function makeFresh(folder: string): Promise<void> {
   const found = statSync(folder);
-  if (!found.isDirectory()) throw new Error(`${folder} is no folder: copy the file to its host yourself`);
+  if (!found.isDirectory()) throw new Error(`${folder} is not a folder: copy the file to its host yourself`);
   const fresh = freshFolder(folder);
   await rm(fresh, { recursive: true, force: true });
   mkdirSync(fresh);
@@ -166,6 +166,6 @@ function refuseNested(folder: string): void {
   if (!only?.isDirectory() || others.length > 0) return;
   if (readdirSync(folder).length === 0 || existsSync(join(folder, only.name))) return;
   throw new Error(
-    `all files of the archive are in ${only.name}/, which the volume does not have: pack them with \`tar -C FOLDER -cf - .\``,
+    `all files in the archive are in ${only.name}/, which the volume does not have: pack them with \`tar -C FOLDER -cf - .\``,
   );
 }

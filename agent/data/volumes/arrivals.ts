@@ -108,12 +108,12 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     const end = ends.get(volume);
     const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
     if (isTaken || busy.has(volume) || entries.has(volume))
-      throw new Error(`another copy into ${volume} has not ended yet: try again`);
+      throw new Error(`another copy into ${volume} has not finished yet: try again`);
     const book = engine.folders?.book;
     // The disk would hide the new files when it comes back (rule D25).
     if (book?.isBare(volume))
       throw new Error(
-        `${volume} lies on a bare mount point: mount its disk, or run \`shoal volume accept ${shellWord(volume)}\` first`,
+        `${volume} is on a mount point with nothing mounted: mount its disk, or run \`shoal volume accept ${shellWord(volume)}\` first`,
       );
     busy.add(volume);
     try {

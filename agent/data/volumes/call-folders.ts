@@ -59,7 +59,7 @@ export async function acceptFolder(member: Looking, path: string, only: HostId |
   if (bare && found.length > 1)
     throw new ApiError(
       'BAD_REQUEST',
-      `several hosts have ${path}, and its disk is not mounted on ${nameOf(bare.host)}: name one with --host`,
+      `several hosts have ${path}, and its disk is not mounted on ${nameOf(bare.host)}: choose one with --host`,
     );
   const done = await ask(
     found.map(({ host }) => host),
@@ -72,13 +72,13 @@ export async function acceptFolder(member: Looking, path: string, only: HostId |
   if (found.length === 0)
     throw new ApiError(
       'NOT_FOUND',
-      `no task has mounted ${path}${only ? ` on ${nameOf(only)}` : ''}: write the path as \`shoal ps\` or the deploy names it`,
+      `no task has mounted ${path}${only ? ` on ${nameOf(only)}` : ''}: write the path as \`shoal ps\` or the deploy shows it`,
     );
   return [
-    `a task that waits for it on ${found
+    `a task that is waiting for it on ${found
       .map(({ host }) => nameOf(host))
       .sort()
-      .join(', ')} starts now, and one that runs gets it with the next deploy`,
+      .join(', ')} starts now, and one that is already running gets it with the next deploy`,
     ...faults(asked),
   ];
 }

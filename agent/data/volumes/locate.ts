@@ -28,7 +28,7 @@ const locateBody = z.strictObject({
 export async function locateVolume(member: Core & Looking, request: RouteRequest): Promise<Answer<Located>> {
   const { hostName, host, isShared, isGlobal, at, dryRun, hostnames } = readBody(locateBody, request.body);
   const volume = request.params['volume'] ?? '';
-  if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is no name of a volume`);
+  if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is not a valid volume name`);
   const caller = request.caller.name;
   const sharing = isShared === undefined ? {} : { isShared };
   const hosts = isGlobal ? member.loop.read((state) => hostsFor(state, volume)) : [host ?? []].flat();

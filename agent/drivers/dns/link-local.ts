@@ -31,7 +31,7 @@ export async function ensureLinkLocal(): Promise<string | null> {
     await run('ip', ['address', 'replace', `${LINK_LOCAL}/32`, 'dev', 'lo']);
     return null;
   } catch (error) {
-    return `cannot add ${LINK_LOCAL} to the loopback device: ${textOf(error)} (containers then have no mesh names; run as root with iproute2 installed)`;
+    return `cannot add ${LINK_LOCAL} to the loopback device: ${textOf(error)} (containers then cannot resolve mesh names; run as root with iproute2 installed)`;
   }
 }
 

@@ -69,7 +69,7 @@ async function reasonOf(error: unknown, port: number, instead?: number): Promise
     const isUdp = error instanceof Error && 'syscall' in error && error.syscall === 'bind';
     const taken = `the port is taken by ${await holderText(isUdp ? 'udp' : 'tcp', port)}`;
     if (port !== DNS_PORT) return `${taken}: stop it, or choose another port`;
-    const meanwhile = instead === undefined ? '' : `; until then port ${instead} answers`;
+    const meanwhile = instead === undefined ? '' : `; until then DNS answers on port ${instead}`;
     return `${taken}: configure it to listen on its own addresses only, then restart the agent${meanwhile}`;
   }
   const known: Record<string, string> = {

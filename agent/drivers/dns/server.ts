@@ -84,7 +84,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
   function onEnd(cause: string, ageMs: number): void {
     if (closing) return;
     youngDeaths = ageMs < YOUNG_MS ? youngDeaths + 1 : 0;
-    log(`the DNS thread died (${cause}) and is replaced`);
+    log(`the DNS thread died (${cause}) and is being restarted`);
     // Answer from the main thread until the new thread is ready.
     deputy ??= import('./stand-in.ts')
       .then(({ standIn }) => standIn(zone, [...places], settings))

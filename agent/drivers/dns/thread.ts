@@ -29,7 +29,7 @@ export function startThread({ listened, ended }: ThreadEvents): DnsThread {
     cause = String(error);
   });
   worker.on('exit', () => {
-    reject(new Error(`the DNS thread died at its start: ${cause}`));
+    reject(new Error(`the DNS thread died at startup: ${cause}`));
     ended(cause, performance.now() - startMs);
   });
   return {

@@ -70,7 +70,7 @@ export class FolderBook {
     const [before, now] = [this.entries.get(path), lookAt(path)];
     if (!before || !now) return null;
     const accept = `is its disk mounted? \`shoal volume accept ${shellWord(path)} --host ${shellWord(host)}\` starts the task on the folder that is there now`;
-    if (this.isBare(path)) return `${path} lies on a bare mount point: ${accept}`;
+    if (this.isBare(path)) return `${path} is on a mount point with nothing mounted: ${accept}`;
     // A tmpfs is new and empty after each boot.
     const isReplaced = isWritten && before.id && now.id && before.id !== now.id && now.type !== 'tmpfs';
     return isReplaced && emptiness(path).isEmpty ? `${path} is a new, empty folder: ${accept}` : null;

@@ -207,8 +207,8 @@ async function fence(context: OperationContext, name: string, isFrozen: boolean)
     try {
       return await driver.fence(name, isFrozen);
     } catch (err) {
-      const what = isFrozen ? 'frozen' : 'thawed';
-      if (attempt % 20 === 1) log(`container ${name} could not be ${what}, trying on: ${oneLineOf(err)}`);
+      const what = isFrozen ? 'paused' : 'resumed';
+      if (attempt % 20 === 1) log(`container ${name} could not be ${what}, retrying: ${oneLineOf(err)}`);
     }
     await delay(timing.stopRetryFirstMs, closing);
   }
@@ -224,7 +224,7 @@ async function stopUntilGone(context: OperationContext, op: StopOp): Promise<Obs
       await (attempt === 1 ? stops.run(() => driver.stop(op)) : driver.stop(op));
       return op.keep ? await driver.look(op.name) : null;
     } catch (err) {
-      if (attempt % 10 === 1) log(`container ${op.name} could not be removed, trying on: ${oneLineOf(err)}`);
+      if (attempt % 10 === 1) log(`container ${op.name} could not be removed, retrying: ${oneLineOf(err)}`);
     }
     await delay(driver.outage() === null ? pause.next() : timing.stopRetryFirstMs, closing);
   }
@@ -246,7 +246,7 @@ async function observe(context: OperationContext, name: string, started?: string
       if (container) events.changed(container);
       else events.vanished(name);
     } catch (err) {
-      log(`cannot look at container ${name}: ${oneLineOf(err)}`);
+      log(`cannot inspect container ${name}: ${oneLineOf(err)}`);
       void inventory(context);
     }
   });
@@ -259,7 +259,7 @@ async function observe(context: OperationContext, name: string, started?: string
 async function inventory(context: OperationContext): Promise<void> {
   const first = await list(context);
   if (first === null || context.isListingAgain) return;
-  context.log(`cannot list the containers, trying on: ${first}`);
+  context.log(`cannot list the containers, retrying: ${first}`);
   context.isListingAgain = true;
   const { timing, closing } = context;
   const pause = backOff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);

@@ -22,5 +22,5 @@ export function readEngineUrl(url: string, env = process.env): EngineAddress {
     const target = { url, host: tcp[1].replace(/[[\]]/g, ''), port: Number(tcp[2]) };
     return { kind: 'docker', target: certificates === undefined ? target : { ...target, certificates } };
   }
-  throw new Error(`--engine ${url}: write unix:///path/to/docker.sock, tcp://HOST:PORT, process:DIR or none`);
+  throw new Error(`--engine ${url}: use unix:///path/to/docker.sock, tcp://HOST:PORT, process:DIR or none`);
 }

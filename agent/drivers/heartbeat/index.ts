@@ -78,8 +78,8 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
 
   alive();
   const supervised = supervise(start, (reason) => {
-    options.warn?.(`the heartbeat thread died and starts again: ${reason}`);
-    bound.reject(new Error(`the heartbeat thread died at its start: ${reason}`));
+    options.warn?.(`the heartbeat thread died and is being restarted: ${reason}`);
+    bound.reject(new Error(`the heartbeat thread died at startup: ${reason}`));
   });
   // Report liveness every second too: the main loop has no turns while it waits for a slow disk, but is still
   // alive.
@@ -119,7 +119,7 @@ export function spawnWorker(start: WorkerStart): Worker {
 
 function checkOptions({ listen, dhPrivateKey }: HeartbeatOptions): void {
   if (isIP(listen.address) === 0) {
-    throw new Error(`heartbeats cannot listen on ${listen.address}: give a numeric address, such as 0.0.0.0`);
+    throw new Error(`heartbeats cannot listen on ${listen.address}: use a numeric address, such as 0.0.0.0`);
   }
   if (dhPrivateKey.length !== 32) {
     throw new Error(`the heartbeat key has ${dhPrivateKey.length} bytes: a raw X25519 private key has 32`);

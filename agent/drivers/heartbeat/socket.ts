@@ -48,6 +48,6 @@ const codeOf = (error: NodeJS.ErrnoException): string => error.code ?? error.nam
 const numericOnly: NonNullable<SocketOptions['lookup']> = (hostname, _options, callback) => {
   const family = isIP(hostname);
   const error =
-    family === 0 ? Object.assign(new Error(`${hostname} is no IP address`), { code: 'EINVAL' }) : null;
+    family === 0 ? Object.assign(new Error(`${hostname} is not an IP address`), { code: 'EINVAL' }) : null;
   callback(error, hostname, family);
 };

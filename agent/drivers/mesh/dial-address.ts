@@ -33,7 +33,7 @@ export function addressDialler(table: LinkTable, connect: Connect) {
         throw new Error(`${where}: ${signal.aborted ? NO_ANSWER : faultOf(error)}`);
       late.set(where, lateDials + 1);
       throw new Error(
-        `${where}: no answer in time, though the port is open: a host is very busy, or no agent has that port`,
+        `${where}: no answer in time, though the port is open: a host is very busy, or the program on that port is not an agent`,
       );
     }
   };
@@ -48,6 +48,6 @@ function faultOf(error: unknown): string {
     return 'this is the address of this host itself (if it should be another host, start its agent with --advertise ADDRESS)';
   if (!why.includes('EncryptionFailed')) return error instanceof Error ? error.message : why;
   return /EOF|closed|reset/i.test(why)
-    ? 'the handshake broke off: the agent there is starting or stopping, or it is another program'
+    ? 'the handshake was interrupted: the agent there is starting or stopping, or it is another program'
     : 'the program that answers there is not an agent of this mesh';
 }

@@ -58,7 +58,7 @@ export async function greetAsListener(stream: CallStream, greeting: Greeting): P
 
 async function judged(stream: CallStream, greeting: Greeting): Promise<Admitted> {
   const { chain, passes: admissions = [], pass: admission } = await hear(stream);
-  const verdict = chain ? greeting.judge(chain, admissions) : { refused: 'it showed no certificate' };
+  const verdict = chain ? greeting.judge(chain, admissions) : { refused: 'it presented no certificate' };
   if ('host' in verdict) {
     if (admission) greeting.keep(admission);
     return verdict;

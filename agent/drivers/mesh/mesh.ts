@@ -156,7 +156,7 @@ export function createMesh(options: MeshOptions): Mesh {
     send: (host, bytes) => post(parts.outbox, host, bytes),
     broadcast: (bytes) => {
       flood(parts.gossip, bytes).catch((error) =>
-        parts.log(`a message could not be flooded: ${String(error)}`),
+        parts.log(`a message could not be broadcast: ${String(error)}`),
       );
     },
     call: (host, signal) => openCall(parts, host, signal),
@@ -260,7 +260,7 @@ async function start(parts: Parts): Promise<void> {
 }
 
 function shun(parts: Parts, host: HostId): void {
-  parts.log(`host ${host} floods far more than any mesh needs: it is refused for ${SHUNNED_MS / 1000} s`);
+  parts.log(`host ${host} broadcasts far more messages than any mesh needs: it is blocked for ${SHUNNED_MS / 1000} s`);
   parts.shunned.set(host, performance.now() + SHUNNED_MS);
   dropHost(parts.table, host);
 }

@@ -112,7 +112,7 @@ function judge(
   );
   if (!verdict.ok) return { refused: verdict.why };
   if (!verdict.dh)
-    return { refused: 'it shows an invite instead of a certificate: join with the invite first' };
+    return { refused: 'it presented an invite instead of a certificate: join with the invite first' };
   if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
   if (welcoming.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
   const answer = welcoming.admitter?.admit(verdict.host, guest.chain, admissions) ?? {};

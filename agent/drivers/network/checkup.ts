@@ -86,7 +86,7 @@ function faultsOf(network: Network): string[] {
   const { plan, trouble, blocked } = network.status();
   const faults = [...(trouble === '' ? [] : [trouble]), ...blocked];
   if (!plan && trouble === '')
-    faults.push('this host has no block of addresses yet: try again in a few seconds');
+    faults.push('this host has no address block yet: try again in a few seconds');
   if (readFileSync('/proc/sys/net/ipv4/ip_forward', 'utf8').trim() !== '1')
     faults.push('the kernel of this host does not forward packets: run sysctl -w net.ipv4.ip_forward=1');
   return faults;

@@ -37,7 +37,7 @@ export async function dropsForwarded(): Promise<boolean> {
 
 /** True if Docker uses iptables. Docker 28 and later say so; for older ones its command line and settings file do. */
 export async function usesIptables(connection: Connection): Promise<boolean> {
-  const info = await connection.call('tell about itself', ASK_MS, (docker) => docker.info());
+  const info = await connection.call('return its system info', ASK_MS, (docker) => docker.info());
   const driver = text(field(info, 'FirewallBackend'), 'Driver');
   if (driver !== undefined) return driver.startsWith('iptables');
   const line = await commandLine();

@@ -180,7 +180,7 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   else if (isCutOff) {
     const line = await lineToOpen(inputOf(resolver, plan, port));
     // Without a line to open this host's firewall, the fault may be at the other end.
-    if (line !== '') found.push(`${WHAT.tunnel(plan)}; let it pass: ${line}`);
+    if (line !== '') found.push(`${WHAT.tunnel(plan)}; to allow it: ${line}`);
   }
   if (isOut) found.push(`${WHAT.ways}; ${await opened(forwardOf(bridge))}`);
   return found;
@@ -215,14 +215,14 @@ const tunnelPorts = (plan: NetworkPlan | null): number[] =>
   plan && usesWireGuard(plan) ? [TUNNEL_PORT, WIREGUARD_PORT] : [TUNNEL_PORT];
 
 const WHAT = {
-  questions: 'the firewall of this host blocks DNS questions of containers, so they find no names',
+  questions: 'the firewall of this host blocks DNS queries from containers, so they cannot resolve names',
   tunnel: (plan: NetworkPlan | null) =>
-    `containers of other hosts cannot be reached, perhaps because of this host's firewall: it must allow UDP ${tunnelPorts(plan).join(' and ')} and the packets inside that tunnel`,
+    `containers on other hosts cannot be reached, perhaps because of this host's firewall: it must allow UDP ${tunnelPorts(plan).join(' and ')} and the packets inside that tunnel`,
   ways: 'the firewall of this host blocks packets from its containers to those of other hosts',
 };
 
 const opened = async (passage: Passage): Promise<string> =>
-  `let it pass: ${(await lineToOpen(passage)) || `accept ${passage.nft.join(', and ')}`}`;
+  `to allow it: ${(await lineToOpen(passage)) || `accept ${passage.nft.join(', and ')}`}`;
 
 /** Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for iptables. */
 function inputOf(resolver: string, plan: NetworkPlan | null, port: number): Passage {

@@ -47,7 +47,7 @@ export async function askFromContainer(
   try {
     const lines = linesOf(unspared(child));
     const { value } = await lines.next();
-    if (value !== 'ready') throw new Error('the program has not started');
+    if (value !== 'ready') throw new Error('the program did not start');
     await attach(child, bridge);
     child.stdin.write(`${answerMs}\n`);
     const answered: string[] = [];
@@ -55,7 +55,7 @@ export async function askFromContainer(
     if (child.killed) throw new TimedOut();
     return answered;
   } catch (error) {
-    if (child.killed || error instanceof TimedOut) throw new TimedOut('the questions took too long');
+    if (child.killed || error instanceof TimedOut) throw new TimedOut('the DNS queries took too long');
     return null;
   } finally {
     // The namespace and its link end with the process.

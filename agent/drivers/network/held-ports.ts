@@ -38,7 +38,7 @@ export function openHeldPorts(
     } catch (error) {
       const holder =
         isTaken(error) && ((await containerWith(port)) ?? (await holderText(port.protocol, port.port)));
-      const why = `port ${name} is not open: ${holder ? `${holder} has it` : String(error)}`;
+      const why = `port ${name} is not open: ${holder ? `${holder} is using it` : String(error)}`;
       if (faults.get(name) !== why) warn(why);
       faults.set(name, why);
     }
@@ -55,7 +55,7 @@ export function openHeldPorts(
       }
       await Promise.all(wanted.filter((port) => !held.has(portName(port))).map(take));
       if (all.length > MAX_PORTS)
-        faults.set('more', `only the first ${MAX_PORTS} ports of services are open`);
+        faults.set('more', `only the first ${MAX_PORTS} service ports are open`);
       return new Set(held.keys());
     },
     faults: () => [...faults.values()],

@@ -42,8 +42,8 @@ const GATHER_MS = 50;
 const PATH_NEWS: Record<PathNews, string> = {
   reached: 'can be reached again',
   silent: 'do not answer',
-  blocked: `can be reached by published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
-  routed: 'can be reached by published ports only: this host has another route to those addresses',
+  blocked: `can be reached through published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
+  routed: 'can be reached through published ports only: this host has another route to those addresses',
 };
 
 const ENCRYPTED_PATH_NEWS: Record<PathNews, string> = {
@@ -258,7 +258,7 @@ export function openNetwork(options: NetworkOptions): Network {
       if (await removeBridges(connection)) {
         await removeTables();
         await bringOpenings(MARK, []);
-      } else log('info', 'the Docker network shoal stays on this host, since containers still use it');
+      } else log('info', 'the Docker network shoal is kept on this host, because containers still use it');
     },
     close: async () => {
       await stop();

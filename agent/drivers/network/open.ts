@@ -76,7 +76,7 @@ export async function openFlatNetwork(options: FlatNetworkOptions): Promise<Flat
   } catch (error) {
     const why = textOf(error);
     const without =
-      'this host has no overlay network, so its containers can be reached by published ports only';
+      'this host has no overlay network, so its containers can be reached through published ports only';
     log(isAsked ? 'warn' : 'info', `${without}: ${why}`);
     return !isAsked && error instanceof NeverHere ? null : absent(why);
   }
@@ -87,17 +87,17 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
   const docker = localDocker(settings.engine);
   const { advertise } = settings;
   if (!docker)
-    throw new NeverHere(`it needs a Docker engine on this machine, and --engine ${settings.engine} is none`);
+    throw new NeverHere(`it needs a Docker engine on this machine, but --engine ${settings.engine} is not one`);
   if (!isIPv4(advertise) || advertise.startsWith('127.'))
     throw new NeverHere(
-      `it needs an IPv4 address at which other hosts reach this one, and ${advertise} is none`,
+      `it needs an IPv4 address at which other hosts reach this one, but ${advertise} is not one`,
     );
   await checkTools();
   const taken = await readRoutedSubnets();
   const range = settings.networkRange ?? freeRange(taken);
   if (!range) throw new Error('this host has routes to every private range: choose one with --network-range');
   const { holder, release } = await claim(name);
-  if (holder !== null) throw new Error(`another agent${holder} on this machine has the overlay network`);
+  if (holder !== null) throw new Error(`another agent${holder} on this machine is using the overlay network`);
   const network = driverOf(options, docker, taken);
   const close = async (): Promise<void> => {
     await network.close();

@@ -30,7 +30,7 @@ export function openFlows(log: Log): Flows {
           await deleteStaleFlows(entries, living).catch(() => deleteByProgram(former, entries));
         fault = null;
       } catch (error) {
-        const line = `steady UDP clients of published ports do not follow their service: ${textOf(error)}`;
+        const line = `long-lived UDP flows to published ports are not redirected when their tasks change: ${textOf(error)}`;
         if (line !== fault) log('warn', line);
         fault = entries.length > 0 ? line : null;
       }

@@ -18,8 +18,8 @@ const UNANSWERED = { protocol: 'tcp', isUnanswered: true } as const;
 const OPEN: (number | undefined)[] = [TCP_STATE.established, TCP_STATE.finWait, TCP_STATE.closeWait];
 
 const faultOf = (error: unknown): string =>
-  `clients on this host are not told when their server's host fails (${textOf(error)}): ` +
-  'the agent needs NET_ADMIN, NET_RAW and the kernel module nf_conntrack_netlink; until then give clients TCP keepalive';
+  `clients on this host are not notified when their server's host fails (${textOf(error)}): ` +
+  'the agent needs NET_ADMIN, NET_RAW and the kernel module nf_conntrack_netlink; until then enable TCP keepalive in clients';
 
 /** Tries the means without using them. Returns one line if this host lacks one. */
 export const checkTcpFlows = (): Promise<string[]> =>

@@ -93,7 +93,7 @@ function splitter(): (piece: Buffer) => Generator<Frame> {
       [target, filled] = [full === head ? body.subarray(0, length) : head, 0];
       if (full === head) continue;
       const message = messageShape(JSON.parse(full.toString('utf8', 0, jsonBytes)), 'message');
-      if (!message) throw new Error('the other host sent an unknown message: update this one');
+      if (!message) throw new Error('the other host sent an unknown message: upgrade this host');
       yield { message, data: full.subarray(jsonBytes) };
     }
   };

@@ -48,7 +48,7 @@ export function readIndex(home: string, number: number): Tree {
 export async function rebuildIndex(home: string): Promise<Tree> {
   const source = { folder: dataIn(home), tree: new Tree(newKey()), reflinks: null, hasStamps: false };
   const onGone = (): never => {
-    throw new Error(`another program changes ${source.folder}`);
+    throw new Error(`another program is changing ${source.folder}`);
   };
   let steps = 0;
   for (const _ of stepsOf(source, scan(source.folder, onGone), onGone))

@@ -76,7 +76,7 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
   } catch (error) {
     for (const { writer } of copies) writer?.close();
     const why =
-      codeOf(error) === 'ENOSPC' ? 'no space is left on its disk: make room there' : firstLineOf(error);
+      codeOf(error) === 'ENOSPC' ? 'no space is left on its disk: free up disk space there' : firstLineOf(error);
     if (link.writable) await tell({ kind: 'failed', why: `${options.host}: ${why}`.slice(0, 10_000) });
   } finally {
     for (const unlock of unlocks) unlock();
@@ -91,7 +91,7 @@ async function indexOf({ home, number }: Target, { hasJournal }: ReceiverOptions
     if (number !== null) return readIndex(home, number);
   } catch (error) {
     // The folder of a standby may be behind its newest index.
-    if (hasJournal) throw new Error(`${firstLineOf(error)}: delete ${home} to begin the standby anew`);
+    if (hasJournal) throw new Error(`${firstLineOf(error)}: delete ${home} to start the standby over`);
   }
   return rebuildIndex(home);
 }
@@ -149,7 +149,7 @@ function checkRoom(needs: [Target, number][]): void {
     if (needed <= bavail * bsize) continue;
     const names = group.map(([{ volume }]) => volume).join(', ');
     throw new Error(
-      `no room for ${names}: ${megabytes(needed)} more are needed, and ${megabytes(bavail * bsize)} are free: make room there`,
+      `not enough disk space for ${names}: ${megabytes(needed)} more are needed, but only ${megabytes(bavail * bsize)} are free: free up space there`,
     );
   }
 }

@@ -73,7 +73,7 @@ export function scan(
     if (shape?.kind === 'folder') {
       const names = changedNames(place, index?.get(path)?.children, onEntry);
       for (const name of names.sort().reverse()) waiting.push(`${path}/${name}`);
-    } else if (path === '') throw new Error(`${folder} is no folder: copy the file to its host yourself`);
+    } else if (path === '') throw new Error(`${folder} is not a folder: copy the file to its host yourself`);
     else if (shape && stats.nlink > 1n) {
       const inode = `${stats.dev}:${stats.ino}`;
       const target = firstNames.get(inode);

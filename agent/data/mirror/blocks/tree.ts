@@ -68,7 +68,7 @@ export const BLANK: Entry = {
 };
 
 const unfit = (path: string): Error =>
-  new Error(`the change of ${JSON.stringify(path)} does not fit the copy`);
+  new Error(`the change to ${JSON.stringify(path)} does not match the copy`);
 
 export class Tree {
   /** the key of the sums, in hex */

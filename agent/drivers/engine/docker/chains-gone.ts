@@ -26,29 +26,29 @@ export function affectedIn(listed: unknown): string[] {
 
 async function remedyOf(connection: Connection): Promise<string> {
   const info = await connection
-    .call('tell about itself', ASK_MS, (docker) => docker.info())
+    .call('return its system info', ASK_MS, (docker) => docker.info())
     .catch(() => null);
   const cost = field(info, 'LiveRestoreEnabled')
-    ? 'containers run on meanwhile'
-    : "all of the host's containers start anew then";
+    ? 'containers keep running during the restart'
+    : "this restarts all of the host's containers";
   return `systemctl restart docker brings them back (${cost})`;
 }
 
 /** Says why nothing new can be set up. */
 export const noChainsText = async (connection: Connection): Promise<string> =>
-  `${GONE}, so it can publish no port and make no network: ${await remedyOf(connection)}`;
+  `${GONE}, so it cannot publish ports or create networks: ${await remedyOf(connection)}`;
 
 /** Says what is broken now. `isDropping`: Docker's policy to drop forwarded packets has outlasted its chains. */
 export async function chainsGoneText(connection: Connection, isDropping: boolean): Promise<string> {
   if (isDropping)
-    return `${GONE}; its policy still drops forwarded packets, so no container here can be relied on to reach or be reached: ${await remedyOf(connection)}`;
+    return `${GONE}; its policy still drops forwarded packets, so any container here may be unable to make or receive connections: ${await remedyOf(connection)}`;
   const affected = await connection
     .call('list containers', ASK_MS, (docker) => docker.listContainers())
     .then(affectedIn, () => null);
   const harm =
     affected?.length === 0
-      ? 'no running container needs them, so the restart can wait until Docker must make a network or publish a port itself'
-      : `${affected ? fewOf(affected) : 'containers outside the overlay network'} may not reach other machines or be reached by the ports that Docker publishes, while the overlay network and its ports need no such chain`;
+      ? 'no running container needs them, so the restart can wait until Docker has to create a network or publish a port itself'
+      : `${affected ? fewOf(affected) : 'containers outside the overlay network'} may not reach other machines or be reachable on the ports that Docker publishes, while the overlay network and its ports do not need these chains`;
   return `${GONE}; ${harm}: ${await remedyOf(connection)}`;
 }
 

@@ -24,7 +24,7 @@ const DOCKER_29 = { newest: 52, oldest: 44 };
 const minorOf = (version: unknown): number => Number(/^1\.(\d+)$/.exec(String(version))?.[1]);
 
 async function oldestOf(connection: Connection): Promise<number> {
-  const said = await connection.call('tell its version', PING_MS, (docker) => docker.version());
+  const said = await connection.call('report its version', PING_MS, (docker) => docker.version());
   return minorOf(field(said, 'MinAPIVersion')) || DOCKER_29.oldest;
 }
 
@@ -38,7 +38,7 @@ export const dialDocker =
     try {
       const answer = await connection.open('answer', PING_MS, signal, (docker) => docker.ping());
       const version = minorOf(answer.on('error', ignore).resume().headers['api-version']);
-      if (Number.isNaN(version)) throw new Error(`the engine at ${target.url} names no API version`);
+      if (Number.isNaN(version)) throw new Error(`the engine at ${target.url} did not report an API version`);
       const oldest = version < DOCKER_29.newest ? undefined : await oldestOf(connection);
       const socket =
         certificates === undefined ? connect(at) : connectTls({ ...at, ...readCertificates(certificates) });

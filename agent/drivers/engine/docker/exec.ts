@@ -31,11 +31,11 @@ export async function dockerExec(
 ): Promise<ExecSession> {
   await freezes.beforeExec();
   const { id, state } = await observer.ours(name);
-  if (state !== 'running') throw new CallFailed(`container ${name} does not run`, 409);
+  if (state !== 'running') throw new CallFailed(`container ${name} is not running`, 409);
   const exec = await connection.call<{ id: string }>('prepare the command', timing.callMs, (docker) =>
     docker.getContainer(id).exec(optionsOf(options)),
   );
-  const socket = await connection.hijack('begin the command', timing.startMs, (docker) =>
+  const socket = await connection.hijack('start the command', timing.startMs, (docker) =>
     docker.getExec(exec.id).start({ Detach: false, Tty: options.tty }),
   );
   const session = sessionOf(connection, exec.id, socket, options, timing);
@@ -94,12 +94,12 @@ interface Ended {
 async function exitCode(connection: Connection, execId: string, callMs: number): Promise<number> {
   for (let look = 0; look < CODE_LOOKS; look += 1) {
     if (look > 0) await delay(CODE_PAUSE_MS);
-    const { Running, ExitCode } = await connection.call<Ended>('tell the exit code', callMs, (docker) =>
+    const { Running, ExitCode } = await connection.call<Ended>('report the exit code', callMs, (docker) =>
       docker.getExec(execId).inspect(),
     );
     if (!Running && ExitCode !== null) return ExitCode;
   }
-  throw new CallFailed('its output has ended, but the engine says that it still runs');
+  throw new CallFailed('its output has ended, but the engine says that it is still running');
 }
 
 /** Sets the size of the terminal. If that fails, the command goes on with the wrong size. */

@@ -68,4 +68,4 @@ function frameIn(frame: Buffer): Frame {
   return { stream: frame[0] === STDERR ? 'stderr' : 'stdout', bytes };
 }
 
-export const BROKEN_OFF = 'the engine broke off its answer in the middle';
+export const BROKEN_OFF = "the engine's response was interrupted";

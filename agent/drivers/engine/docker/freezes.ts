@@ -162,7 +162,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
   const { frozen, list, observer } = freezer;
   // A move must not fail because a standby is being taken just now.
   if (frozen.has(volume)) await freezer.brief;
-  if (frozen.has(volume)) throw new CallFailed(`volume ${volume} is being copied already`);
+  if (frozen.has(volume)) throw new CallFailed(`volume ${volume} is already being copied`);
   const own = new Set<string>();
   const lapses = list.lapses();
   const release = async (): Promise<void> => {
@@ -187,8 +187,8 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
         ? users.length === 0
         : still.size === users.length && [...own].every((id) => still.has(id));
     if (own.size > 0 && list.lapses() > lapses)
-      throw new CallFailed(`the agent was stalled, so the tasks with ${volume} went on: try again`);
-    if (!isStill) throw new CallFailed(`a task with ${volume} was changed meanwhile: try again`);
+      throw new CallFailed(`the agent was stalled, so the tasks with ${volume} were resumed: try again`);
+    if (!isStill) throw new CallFailed(`a task with ${volume} was changed in the meantime: try again`);
   };
   try {
     await startsWith(freezer, [volume]);
@@ -196,7 +196,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
     const still = users.find(
       ({ Id, State }) => freezer.fenced.has(Id) && (means === 'stop' || State !== 'paused'),
     );
-    if (still) throw new CallFailed(`${nameOf(still)} is frozen, since this host has no lease on ${volume}`);
+    if (still) throw new CallFailed(`${nameOf(still)} is paused, because this host has no lease on ${volume}`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
@@ -227,7 +227,7 @@ async function freezeWriters(
   // Nothing would thaw the groups if the agent's own container were killed.
   if (await ownContainer(connection, timing.callMs)) return null;
   const busy = volumes.find((volume) => frozen.has(volume));
-  if (busy !== undefined) throw new CallFailed(`volume ${busy} is being copied already`);
+  if (busy !== undefined) throw new CallFailed(`volume ${busy} is already being copied`);
   const over = Promise.withResolvers<void>();
   const undo: (() => void)[] = [over.resolve, ...volumes.map((volume) => () => frozen.delete(volume))];
   const thaw = async (): Promise<void> => {
@@ -241,7 +241,7 @@ async function freezeWriters(
     if (execMs > 0) await delay(execMs);
     const users = await usersOf(freezer, volumes, 'pause');
     if (users.some(({ Id, State }) => freezer.fenced.has(Id) && State !== 'paused'))
-      throw new CallFailed(`a task with ${volumes.join(', ')} is being frozen`);
+      throw new CallFailed(`a task with ${volumes.join(', ')} is being paused`);
     const found = await Promise.all(
       users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),
     );
@@ -264,7 +264,7 @@ async function freezeWriters(
         users.find((user) => user.Id === Id)?.State === State ||
         (isOurs(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
       if (!wasStill || !after.every(isKnown))
-        throw new CallFailed(`a task with ${volumes.join(', ')} was changed meanwhile: try again`);
+        throw new CallFailed(`a task with ${volumes.join(', ')} was changed in the meantime: try again`);
     };
     return { sinceMs: groups.sinceMs, thaw, check };
   } catch (error) {

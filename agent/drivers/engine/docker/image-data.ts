@@ -21,7 +21,7 @@ export const imageData = (
 });
 
 export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
-  if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
+  if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
   const found = connection.call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect());
   return (await found.then(() => true, nullIfMissing)) ?? false;
 }
@@ -60,7 +60,7 @@ const saveImage = (
 
 /** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
 async function loadImage(connection: Connection, image: string, data: Readable, ms: number): Promise<void> {
-  const info = await connection.call('tell about itself', ms, (docker) => docker.info());
+  const info = await connection.call('return its system info', ms, (docker) => docker.info());
   const said = await loadArchive(connection, data);
   if (!String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;
   if (!(await hasImage(connection, image, ms))) return;
@@ -80,7 +80,7 @@ async function expectAllLayers(connection: Connection, image: string): Promise<v
   for await (const bytes of await saveImage(connection, image, new AbortController().signal))
     contents.add(bytes);
   if (!contents.has('manifest.json') || !contents.layerFiles().every(contents.has))
-    throw new CallFailed(`the data lacks layers of image ${image}`);
+    throw new CallFailed(`the data is missing layers of image ${image}`);
 }
 
 /**

@@ -35,7 +35,7 @@ const named = ({ Id, RepoTags, RepoDigests }: Shown): NamedImage => ({
 
 export function imageStore(connection: Connection, { callMs, removeMs }: Timing): ImageStore {
   const pathOf = (image: string): string => {
-    if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
+    if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
     return `/images/${image}`;
   };
   return {
@@ -60,7 +60,7 @@ export function imageStore(connection: Connection, { callMs, removeMs }: Timing)
     async tag(id, name) {
       const { fromImage: repo, tag } = repositoryAndTag(name);
       const request = { method: 'POST', path: `${pathOf(id)}/tag`, query: { repo, tag } } as const;
-      await connection.call(`name image ${name}`, callMs, request);
+      await connection.call(`tag image ${name}`, callMs, request);
     },
     async remove({ id, names }) {
       for (const name of [...names, id])

@@ -18,23 +18,23 @@ export async function makePresent(
   pull: (image: string, platform?: string) => Promise<void>,
   { policy, platform }: { policy?: PullPolicy | undefined; platform?: string | undefined } = {},
 ): Promise<void> {
-  if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
+  if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
   // A digest or an id always means the same image.
   const mayBeOld = policy === 'always' && !image.includes('@') && !isImageId(image);
   if (!mayBeOld && (await isPresent(connection, image, callMs, platform))) return;
   if (policy === 'never') {
     throw new CallFailed(
-      `image ${image} is not on this host, and its pull_policy is never: load it here, or write another policy`,
+      `image ${image} is not on this host, and its pull_policy is never: load it here, or use another policy`,
     );
   }
   if (isImageId(image)) {
     throw new CallFailed(
-      `image id ${image} is not on this host, and ids cannot be pulled: load it here or name it`,
+      `image id ${image} is not on this host, and ids cannot be pulled: load it here or refer to it by name`,
     );
   }
   await pull(image, platform);
   if (await isPresent(connection, image, callMs, platform)) return;
-  throw new CallFailed(`image ${image} was pulled, yet the engine does not know it`);
+  throw new CallFailed(`image ${image} was pulled, but the engine cannot find it`);
 }
 
 /** An image for another platform counts as missing. */

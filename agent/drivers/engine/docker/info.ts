@@ -9,8 +9,8 @@ import { type Connection, field, nullIfMissing, text } from './connection.ts';
 export async function readInfo(connection: Connection, callMs: number): Promise<EngineInfo> {
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const [info, version, startId] = await Promise.all([
-    ask('tell about itself', (docker) => docker.info()),
-    ask('tell its version', (docker) => docker.version()),
+    ask('return its system info', (docker) => docker.info()),
+    ask('report its version', (docker) => docker.version()),
     readStartId(connection, callMs),
   ]);
   const labels = labelsIn(field(info, 'Labels'));
@@ -43,7 +43,7 @@ const labelsIn = (given: unknown): [name: string, value: string][] =>
 
 /** Reads the engine's runtimes, OS and architecture, which decide which services it can run. */
 export async function readTraits(connection: Connection, callMs: number): Promise<Traits> {
-  const info = await connection.call('tell about itself', callMs, (docker) => docker.info());
+  const info = await connection.call('return its system info', callMs, (docker) => docker.info());
   return {
     runtimes: Object.keys(Object(field(info, 'Runtimes'))),
     os: text(info, 'OSType') ?? '',
@@ -62,7 +62,7 @@ export async function readStartId(connection: Connection, callMs: number): Promi
   ).catch(nullIfMissing);
   return (
     text(bridge, 'Id') ??
-    `${text(await ask('tell about itself', (docker) => docker.info()), 'ID')}@${await bootId()}`
+    `${text(await ask('return its system info', (docker) => docker.info()), 'ID')}@${await bootId()}`
   );
 }
 

@@ -28,7 +28,7 @@ export async function expectOpen(connection: Connection, { pingDeadlineMs }: Tim
     await Promise.race([fresh, old]);
     proofs = isInTime ? proofs + 1 : 0;
     if (proofs === PROOFS && !(await settledWithin(fresh, 0)))
-      throw new CallFailed('the engine is ending: it takes no new connections');
+      throw new CallFailed('the engine is shutting down: it accepts no new connections');
   }
   await fresh;
 }
@@ -37,5 +37,5 @@ export async function expectOpen(connection: Connection, { pingDeadlineMs }: Tim
 export async function expectStaying(connection: Connection, startId: string, timing: Timing): Promise<void> {
   await expectOpen(connection, timing);
   if ((await readStartId(connection, timing.busyMs)) !== startId)
-    throw new CallFailed('the engine was started anew');
+    throw new CallFailed('the engine was restarted');
 }

@@ -59,7 +59,7 @@ export function puller(
     void watch.gaveUp.then(() => abort.abort());
     try {
       const answer = await connection.open(
-        `begin to pull ${image}`,
+        `start pulling ${image}`,
         Number.POSITIVE_INFINITY,
         abort.signal,
         (docker) => docker.createImage(login ?? {}, { ...repositoryAndTag(image), platform }),
@@ -80,7 +80,7 @@ export function puller(
   return (image, platform) => watchArrival(image, 'pulled', (count) => pull(image, platform, count));
 }
 
-const CUT_OFF = "the engine's answer broke off in the middle of the pull";
+const CUT_OFF = "the engine's response was interrupted in the middle of the pull";
 
 interface Watch {
   /** resolves with the reason if the pull is given up */
@@ -107,7 +107,7 @@ function watchSilence(
   async function judge(): Promise<void> {
     silentMs = seen === moves() ? silentMs + timing.pullIdleMs : 0;
     seen = moves();
-    const silence = `the registry sent nothing of ${image} for ${silentMs / 1000} s`;
+    const silence = `the registry sent no data for ${image} in ${silentMs / 1000} s`;
     if (silentMs >= timing.pullStuckMs) return resolve(silence);
     const why = silentMs === 0 ? null : await ask().then(() => null, oneLineOf);
     if (why !== null && seen === moves()) return resolve(`${silence}, and does not answer: ${why}`);

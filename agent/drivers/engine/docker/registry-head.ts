@@ -78,7 +78,7 @@ async function authorize(challenge: string, path: string, visit: Visit): Promise
   if (login?.registrytoken) return `Bearer ${login.registrytoken}`;
   const given = (name: string): string => new RegExp(`\\b${name}="([^"]*)"`, 'i').exec(challenge)?.[1] ?? '';
   const url = new URL(given('realm'));
-  if (url.protocol !== 'https:' && !visit.isInsecure) throw new Error('its tokens come without TLS');
+  if (url.protocol !== 'https:' && !visit.isInsecure) throw new Error('its token server does not use TLS');
   const asked = { service: given('service'), scope: `repository:${path}:pull` };
   const answer = await askToken(url, asked, basic, visit);
   if (answer.status !== 200) throw refusal(answer);

@@ -50,9 +50,9 @@ export async function loginFor(image: string, stored: StoredLogins = () => null)
   const registry = registryOf(image);
   const name = loginNameOf(image);
   const text = stored(name);
-  if (text === null) return { ...own, note: `${own.note}, and none by \`shoal login ${name}\`` };
+  if (text === null) return { ...own, note: `${own.note}, and none from \`shoal login ${name}\`` };
   const login = { ...(JSON.parse(text) as Omit<Login, 'serveraddress'>), serveraddress: registry };
-  return { login, note: `with the login of \`shoal login ${name}\`, which may have expired` };
+  return { login, note: `with the login from \`shoal login ${name}\`, which may have expired` };
 }
 
 /** Tries a refused request once more without the login: registries refuse even public images to one that has expired. */
@@ -74,11 +74,11 @@ async function ownLogin(image: string): Promise<Search> {
     const helper = text(field(config, 'credHelpers'), registry) ?? text(config, 'credsStore');
     if (helper) place = `docker-credential-${helper} (named in ${file})`;
     const login = helper ? await askHelper(helper, registry) : inFile(field(config, 'auths'), registry);
-    if (login) return { login, note: `with the login for ${registry} of ${place}` };
+    if (login) return { login, note: `with the login for ${registry} from ${place}` };
     return { login: null, note: `no login for ${registry} in ${place}` };
   } catch (err) {
     // Hide the parser's message: it quotes the file, which contains passwords.
-    const why = err instanceof SyntaxError ? 'it is no JSON' : oneLineOf(err);
+    const why = err instanceof SyntaxError ? 'it is not valid JSON' : oneLineOf(err);
     return { login: null, note: `no login for ${registry} from ${place}: ${why}` };
   }
 }

@@ -28,7 +28,7 @@ function shared<T>(find: (key: string) => Promise<T>): (key: string) => Promise<
 }
 
 export function router(connection: Connection, ms: number): Router {
-  const ask = shared(() => connection.call('tell about itself', ms, (docker) => docker.info()));
+  const ask = shared(() => connection.call('return its system info', ms, (docker) => docker.info()));
   const resolve = shared((host) => addressesOf(host, ms));
   return {
     resolve,

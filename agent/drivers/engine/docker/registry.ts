@@ -21,14 +21,14 @@ export async function askRegistry(
 ): Promise<Described> {
   const path = `/distribution/${familiarImage(image)}/json`;
   try {
-    const description = await connection.call(`hear from the registry of ${image}`, ms, { path, login });
+    const description = await connection.call(`reach the registry of ${image}`, ms, { path, login });
     const digest = text(field(description, 'Descriptor'), 'digest');
     const platforms = platformsIn(field(description, 'Platforms'));
     if (digest) return { digest, description, ...(platforms.length > 0 && { platforms }) };
   } catch (err) {
     throw isDenied(err) ? new CallFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
   }
-  throw new CallFailed(`the registry told no digest of ${image}`, 404);
+  throw new CallFailed(`the registry returned no digest for ${image}`, 404);
 }
 
 /** An index lists its attestations under the platform `unknown/unknown`. */

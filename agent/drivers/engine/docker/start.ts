@@ -97,7 +97,7 @@ function checkedLabels(owner: Owner, plan: ContainerPlan): Labels {
   const mesh = owner.mesh();
   if (mesh === null) throw new CallFailed(NO_MESH);
   if (!isContainerName(plan.name)) throw new CallFailed(BAD_NAME(plan.name));
-  if (!isImageReference(plan.image)) throw new CallFailed(`"${plan.image}" is no image reference`);
+  if (!isImageReference(plan.image)) throw new CallFailed(`"${plan.image}" is not a valid image reference`);
   return ownLabels(owner, mesh, plan);
 }
 
@@ -172,5 +172,5 @@ async function appears(
 async function expectOurs(observer: Observer, name: string, id: string): Promise<ObservedContainer> {
   const found = await observer.find(name);
   if (found.kind === 'ours' && found.container.id === id) return found.container;
-  throw new CallFailed(`container ${name} was removed by someone else while it was started`);
+  throw new CallFailed(`container ${name} was removed by someone else while it was starting`);
 }

@@ -27,7 +27,7 @@ export async function refuseNewer(
 ): Promise<void> {
   const used = NEWER.filter(({ isIn }) => isIn(options.HostConfig ?? {}));
   if (used.length === 0) return;
-  const answer = await connection.call('ask for the version', ms, (docker) => docker.version());
+  const answer = await connection.call('report its version', ms, (docker) => docker.version());
   const minor = Number(String(field(answer, 'ApiVersion')).split('.')[1]);
   const missing = used.find(({ since }) => minor < since);
   if (missing) throw new CallFailed(missing.why);

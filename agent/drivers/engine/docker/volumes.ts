@@ -81,7 +81,7 @@ async function againstPrune(
   ms: number,
 ): Promise<Pick<VolumePlan, 'made'>> {
   if (!isSetAside(name)) return {};
-  const root = field(await connection.call('show the engine', ms, { path: '/info' }), 'DockerRootDir');
+  const root = field(await connection.call('return its system info', ms, { path: '/info' }), 'DockerRootDir');
   return {
     made: { driver: 'local', options: { type: 'none', o: 'bind', device: `${root}/volumes/${name}/_data` } },
   };
@@ -111,7 +111,7 @@ export async function volumeFolder(
     (await inspect(connection, name, ms)) ??
     (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
   if (!isPlain(found))
-    throw new CallFailed(`volume ${name} has a driver or options of its own: copy its files where they are`);
+    throw new CallFailed(`volume ${name} has a driver or options of its own: copy its files directly from where they are stored`);
   mendFolder(found.Mountpoint);
   if (existsSync(found.Mountpoint)) return found.Mountpoint;
   throw new CallFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);

@@ -68,7 +68,7 @@ async function session(
       // Pause a moment even here, because the stream may end at once again and again.
       await delay(pause.next(), closing);
       const again = await meet();
-      if (again.startId !== info.startId) return 'the engine was started anew';
+      if (again.startId !== info.startId) return 'the engine was restarted';
     }
     return '';
   } catch (err) {

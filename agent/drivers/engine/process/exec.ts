@@ -18,10 +18,10 @@ export async function processExec(container: Supervised, options: ExecOptions): 
   const { stored, ended, observed } = container;
   if (options.tty) {
     throw new Error(
-      'the process engine has no terminals: leave out -t (containers of a Docker engine have them)',
+      'the process engine has no terminals: omit -t (containers of a Docker engine have them)',
     );
   }
-  if (observed().state !== 'running') throw new Error(`${stored.name} does not run`);
+  if (observed().state !== 'running') throw new Error(`${stored.name} is not running`);
   const { uid = stored.uid, gid = stored.gid } = identityOf(options.user);
   const child = spawn('/bin/sh', [...BEGIN, ...options.command], {
     cwd: options.workingDir ?? stored.workingDir,
@@ -52,7 +52,7 @@ function begun(child: ChildProcessWithoutNullStreams, { workingDir }: ExecOption
     child.once('spawn', resolve);
     child.once('error', (error) => {
       const where = workingDir === undefined ? '' : ` in ${workingDir}`;
-      reject(new Error(`cannot begin the command${where}: ${error.message}`));
+      reject(new Error(`cannot start the command${where}: ${error.message}`));
     });
   });
 }

@@ -41,7 +41,7 @@ export function processFreezes(host: ProcessHost): Freezes {
 
   async function freeze(volume: string, means: FreezeMeans = 'pause'): Promise<VolumeFreeze> {
     const folder = volumeFolder(host.root, volume);
-    if (held.has(folder)) throw new Error(`volume ${volume} is being copied already`);
+    if (held.has(folder)) throw new Error(`volume ${volume} is already being copied`);
     const users = usersOf(folder);
     const paused = means === 'pause' ? users : [];
     const resumes = paused.map(pause);
@@ -53,7 +53,7 @@ export function processFreezes(host: ProcessHost): Freezes {
     const check = async (): Promise<void> => {
       const now = usersOf(folder);
       if (now.length !== resumes.length || now.some((user) => !paused.includes(user)))
-        throw new Error(`a task with ${volume} was changed meanwhile: try again`);
+        throw new Error(`a task with ${volume} was changed in the meantime: try again`);
     };
     try {
       if (means === 'stop') await Promise.all(users.map(stop));

@@ -137,7 +137,7 @@ export async function endProcess({ stored, ended, check }: Supervised, graceMs: 
   if (await settledWithin(ended, KILL_MS)) return;
   check();
   if (isAlive(pid, stored.instance)) {
-    throw new Error(`process ${pid} of ${name} does not end, not even by SIGKILL`);
+    throw new Error(`process ${pid} of ${name} does not exit, even after SIGKILL`);
   }
   killRest(pid);
 }

@@ -67,7 +67,7 @@ function isExecutable(path: string): boolean {
 export function identityOf(user: string | undefined): { uid?: number; gid?: number } {
   if (!user) return {};
   const [, uid, gid] = user.match(/^(\d+)(?::(\d+))?$/) ?? [];
-  if (!uid) throw new Error(`user ${user}: the process engine takes numbers only, as in 1000 or 1000:1000`);
+  if (!uid) throw new Error(`user ${user}: the process engine accepts numbers only, as in 1000 or 1000:1000`);
   return { uid: Number(uid), gid: Number(gid ?? uid) };
 }
 

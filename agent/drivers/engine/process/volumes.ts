@@ -21,7 +21,7 @@ const mountsOf = ({ options }: ContainerPlan): Mount[] => {
 /** Makes sure that the volumes and the sources of bind mounts exist. */
 export function makeVolumes(root: string, plan: ContainerPlan): void {
   for (const { name, mayCreate, made } of plan.volumes ?? []) {
-    if (made) throw new Error(`volume ${name} has a driver or options, which only Docker knows`);
+    if (made) throw new Error(`volume ${name} has a driver or options, which only Docker supports`);
     useFolder(folderOf(root, name));
     ensureFolder(folderOf(root, name), mayCreate, name);
   }

@@ -45,7 +45,7 @@ export function meshSocket(
       docker.listContainers(query),
     );
     if (users.length > 0)
-      log('the process shoal-socket has ended: containers that mount docker.sock are replaced');
+      log('the shoal-socket process has exited: containers that mount docker.sock are replaced');
     for (const { Id } of users)
       await connection.call('kill a container', timing.callMs, (docker) => docker.getContainer(Id).kill());
     rmSync(paths.mounted, { force: true });
@@ -84,7 +84,7 @@ export function meshSocket(
 async function withEngineSocket(plan: ContainerPlan): Promise<ContainerPlan> {
   if (!asksReadOnly(plan.labels)) return plan;
   throw new CallFailed(
-    'a read-only docker.sock needs an engine on the machine of the agent (--engine unix://...)',
+    'a read-only docker.sock needs an engine on the same machine as the agent (--engine unix://...)',
   );
 }
 
