@@ -25,7 +25,7 @@ const meant = async (context: Context, name: string): Promise<string> => {
 /** Says what tasks of other services get for the name, which differs from what this host gets. */
 function addressLines({ name, addresses }: ServiceAddresses, { style }: Context): string {
   if (addresses.length === 0)
-    return `Tasks get the addresses of ${name}'s containers, which end with them; \`deploy: {endpoint_mode: vip}\` gives one that stays.`;
+    return `Tasks get the addresses of ${name}'s containers, which change when the containers are replaced; \`deploy: {endpoint_mode: vip}\` gives the service a stable virtual IP.`;
   const rows = addresses.map(({ address, replica, tasks }) => [
     address,
     replica === null ? name : `${name}.${replica}`,
@@ -33,7 +33,7 @@ function addressLines({ name, addresses }: ServiceAddresses, { style }: Context)
       .map((task) => `${task.name} on ${task.host} (${task.address}${task.isStarting ? ', starting' : ''})`)
       .join(', ') || { text: 'no task: connections are refused', paint: style.bad },
   ]);
-  return `Addresses that tasks of other services get, and that outlive containers:\n${table(['address', 'of', 'leads to'], rows, style)}`;
+  return `Virtual IPs that tasks of other services get, and that stay the same when containers are replaced:\n${table(['address', 'of', 'leads to'], rows, style)}`;
 }
 
 const text = (answer: DnsAnswer, context: Context, guess: string): string =>
@@ -48,7 +48,7 @@ const recordLines = ({ name, type, status, answers }: DnsAnswer, context: Contex
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal dns web', 'addresses of a service, and the tasks that they lead to'],
+  ['shoal dns web', 'addresses of a service, and the tasks behind them'],
   ['shoal dns 245.17.3.2', 'the service and the task behind an address, such as one in the log of nginx'],
   ['shoal dns _80._tcp.web --type SRV', 'addresses and ports of a service'],
   ['shoal dns h1.hosts', 'address of a host'],
@@ -58,7 +58,7 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   command
     .usage('[options] <name>')
-    .argument('<name>', 'the name to ask for, such as web.shop.shoal.internal, or an IP address')
+    .argument('<name>', 'the name to look up, such as web.shop.shoal.internal, or an IP address')
     .option('--type <type>', 'type of the records: A, AAAA, SRV, PTR, TXT ...', 'A')
     .action((name: string, { type }: { type: string }) =>
       act(async (context) => {
@@ -77,7 +77,7 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option('--remove', 'undo this change')
     .option('--dry-run', 'show what would change, but change nothing')
-    .option('--root <dir>', 'change the files below this folder, such as the image of a host')
+    .option('--root <dir>', 'change the files under this folder, such as a disk image of a host')
     .action((options: SetupOptions) =>
       act(async (context) => {
         const { setUp } = await import('../resolver/setup.ts');

@@ -20,7 +20,7 @@ const hostRow = (host: NetworkInfo['hosts'][number], { style }: Context): Cell[]
   host.path ?? 'none',
   host.addresses ?? '',
   host.faults.length === 0
-    ? { text: host.path ? 'ok' : 'ok, by published ports only', paint: style.good }
+    ? { text: host.path ? 'ok' : 'ok, through published ports only', paint: style.good }
     : { text: host.faults.length === 1 ? '1 fault' : `${host.faults.length} faults`, paint: style.bad },
 ];
 
@@ -81,7 +81,7 @@ const entryLines = (
   { style }: Context,
 ): string[] => {
   if (names + ports + addresses === 0) return [];
-  const own = addresses > 0 ? `addresses of ${count(addresses, 'service')}, ` : '';
+  const own = addresses > 0 ? `virtual IPs of ${count(addresses, 'service')}, ` : '';
   const tried = `${own}${count(names, 'domain')} and ${count(ports, 'port')}, tried from ${count(hosts, 'host')}`;
   const result = faults.length === 0 ? 'ok' : count(faults.length, 'fault');
   return [`${tried}: ${result}`, ...faults.map((fault) => style.bad(oneLine(fault)))];
@@ -101,7 +101,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal doctor', 'check the network, then try each port and domain from each host'],
   [
     'shoal doctor --network',
-    'try every pair of hosts, over their own network and over that of the containers',
+    'try every pair of hosts, over their own network and over the overlay network',
   ],
 ];
 

@@ -22,7 +22,7 @@ const list = async (context: Context): Promise<void> =>
   show(context, await context.call('GET /domains', {}), (domains) =>
     domains.length > 0
       ? domainTable(domains, context.style)
-      : 'no domains: `shoal expose SERVICE NAME` gives a service one',
+      : 'no domains: add one with `shoal domain add SERVICE NAME`',
   );
 
 const readPem = ({ io }: Context, file: string): string => {
@@ -30,7 +30,7 @@ const readPem = ({ io }: Context, file: string): string => {
     return readTextFile(resolve(io.cwd, file));
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
-    const why = error.line === 0 ? error.message : 'this is no text in PEM: convert it with openssl';
+    const why = error.line === 0 ? error.message : 'this is not in PEM format: convert it with openssl';
     throw badRequest(`${file}: ${why}`);
   }
 };
@@ -39,7 +39,7 @@ const directoryOf = (written: string): string => {
   const url = Object.entries(AUTHORITIES).find(([name]) => name === written)?.[1] ?? written;
   if (URL.parse(url)?.protocol === 'https:') return url;
   throw new UsageError(
-    `--authority ${written}: write letsencrypt, staging, or the https:// address of an ACME directory`,
+    `--authority ${written}: use letsencrypt, staging, or the https:// address of an ACME directory`,
   );
 };
 
@@ -51,7 +51,7 @@ const EXAMPLE_ADDRESS = /@example\.(com|net|org)$/i;
 
 /** `shoal status` advises a newer image, and an application would lose these headers without any error. */
 const DROPPED_HEADERS =
-  'note: current versions of Caddy drop request headers that have _ or . in their names. If your clients send any, list them: `shoal domains set --keep-headers NAME,NAME`';
+  'note: current versions of Caddy drop request headers that have _ or . in their names. If your clients send any, list them: `shoal domain set --keep-headers NAME,NAME`';
 
 const wordsIn = (list: string): string[] => list.match(/[^\s,]+/g) ?? [];
 
@@ -72,10 +72,10 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
     tree({ ...now, root: now.root ? 'your own' : 'the usual ones', email: now.email ?? 'none' }),
   );
   if (email && EXAMPLE_ADDRESS.test(email))
-    context.tell(`note: Let's Encrypt refuses the address ${email}: write one of your own, or --email ''`);
+    context.tell(`note: Let's Encrypt rejects the address ${email}: use one of your own, or --email ''`);
   if (image !== undefined && MOVING_TAG.test(familiarImage(image)))
     context.tell(
-      `note: the tag of ${image} moves, so hosts may run different versions: name a full one, such as ${DEFAULT_PROXY_IMAGE}`,
+      `note: the tag of ${image} can change, so hosts may run different versions: use a full version, such as ${DEFAULT_PROXY_IMAGE}`,
     );
   // An agent of 0.4 sends no `keptHeaders`.
   if (image !== undefined && !answer.data.keptHeaders?.length) context.tell(DROPPED_HEADERS);
@@ -92,7 +92,7 @@ const cert = async (
     return show(context, answer, () => `removed the certificate of ${name}`);
   }
   if (isRemoval || chain === undefined || key === undefined)
-    throw new UsageError('name the files of the certificate and its key, or write --rm alone');
+    throw new UsageError('specify the files of the certificate and its key, or use --rm without files');
   const body = { chain: readPem(context, chain), key: readPem(context, key) };
   const answer = await context.call('POST /domains/:name/certificate', { params: { name }, body });
   show(context, answer, (stored) => `certificate of ${name}: ${certificateText(stored)}`);
@@ -102,7 +102,7 @@ const retry = async (context: Context, name: string, waitOptions: WaitOptions): 
   const answer = await context.call('POST /domains/:name/retry', { params: { name } });
   return untilServed(
     context,
-    { answer, text: `the certificate of ${name} is ordered again`, replaces: answer.data.replaces },
+    { answer, text: `the certificate of ${name} is being ordered again`, replaces: answer.data.replaces },
     [name],
     waitOptions,
   );
@@ -136,11 +136,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--image <image>', 'image of the proxy, with Caddy 2.6 or newer')
     .option(
       '--trusted-proxies <list>',
-      "the CDN or load balancer in front: addresses, CIDR ranges, cloudflare or private, with commas; '' for none",
+      "the CDN or load balancer in front: addresses, CIDR ranges, cloudflare or private, comma-separated; '' for none",
     )
     .option(
       '--keep-headers <list>',
-      "request headers with _ or . in their names that the proxy must not drop, with commas; '' for none",
+      "request headers with _ or . in their names that the proxy must not drop, comma-separated; '' for none",
     )
     .action((flags: Flags) => act((context) => set(context, flags)));
   command
@@ -156,7 +156,7 @@ export const define: CommandModule['define'] = (command, act) => {
     );
   defineZone(command.command('zone'), act);
   withWaitOptions(command.command('retry').description('order or renew a certificate now'))
-    .argument('<domain>', "a domain; Let's Encrypt gives it five certificates a week")
+    .argument('<domain>', "a domain; Let's Encrypt issues at most five certificates a week for it")
     .action((name: string, waitOptions: WaitOptions) =>
       act((context) => retry(context, cleanName(name), waitOptions)),
     );

@@ -36,7 +36,7 @@ async function drill(context: Context, stack: string | undefined, options: Optio
   const body = { from, without, empty, check, timeoutMs: timeout && Math.ceil(timeout) };
   if (stack === undefined) {
     if (Object.values(body).some((value) => value !== undefined))
-      throw new UsageError('name the stack to drill');
+      throw new UsageError('specify the stack to drill');
     return show(context, await context.call('GET /drills', {}), (all) => listText(all, context.style));
   }
   const lines = context.operation('POST /stacks/:stack/drill', { params: { stack }, body });
@@ -68,7 +68,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withCloneOptions(command)
     .option(
       '--timeout <duration>',
-      'longest time to become healthy, and of each check (default: 5m)',
+      'timeout for becoming healthy, and for each check (default: 5m)',
       parseTimeout,
     )
     .action((stack: string | undefined, options: Options) =>

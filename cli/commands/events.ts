@@ -86,11 +86,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--until <when>', 'only events before this time, such as 10m or 2026-01-31', moment)
     .option('--service <service>', 'only events of this service or stack')
     .option('--host <host>', 'only events of this host')
-    .option('--user <user>', 'only what this user has asked for')
+    .option('--user <user>', 'only changes that this user requested')
     .action((name: string | undefined, options: Options) =>
       act((context) => {
         if (name !== undefined && options.service !== undefined)
-          throw new UsageError('give either a name or --service, not both');
+          throw new UsageError('specify either a name or --service, not both');
         return show(context, { service: name, ...options });
       }),
     );

@@ -17,7 +17,7 @@ interface Options {
 export const readEnv = (entries: string[], env: Context['io']['env']): string[] =>
   entries.flatMap((entry) => {
     if (/^[^=]+=/.test(entry)) return [entry];
-    if (entry === '' || entry.startsWith('=')) throw new UsageError(`-e ${entry}: write NAME=value or NAME`);
+    if (entry === '' || entry.startsWith('=')) throw new UsageError(`-e ${entry}: use NAME=value or NAME`);
     const value = env[entry];
     return value === undefined ? [] : [`${entry}=${value}`];
   });
@@ -31,11 +31,11 @@ const exec = async (
   const { stdout } = context.io;
   if (command[0]?.startsWith('-'))
     throw new UsageError(
-      `${command[0]} must stand before the task: write shoal exec ${command[0]} ${target} ...`,
+      `${command[0]} must come before the task: use shoal exec ${command[0]} ${target} ...`,
     );
   const { tty = false, interactive: input = false, env = [], workdir, user } = options;
   if (tty && input && !context.io.stdin?.isTTY)
-    throw new UsageError('-t needs a terminal, but the input is a file or a pipe: leave -t out');
+    throw new UsageError('-t needs a terminal, but the input is a file or a pipe: omit -t');
   const size = stdout.columns && stdout.rows ? { columns: stdout.columns, rows: stdout.rows } : undefined;
   const body: ExecRequest = {
     target,

@@ -33,7 +33,7 @@ const withFlags = (route: Route, { port, path = '', http = false, www }: Options
   if (!www) return [own];
   if (isWildcard(own.name) || own.name.startsWith('www.'))
     throw new UsageError(
-      `--www puts www. before a domain, which does not suit ${own.name}: write 'FROM -> TO' for other redirects`,
+      `--www puts www. before a domain, which does not work for ${own.name}: use 'FROM -> TO' for other redirects`,
     );
   return [own, { name: `www.${own.name}`, path: '', port: null, isPlain, redirect: own.name }];
 };
@@ -54,7 +54,7 @@ const expose = async (
     ([name, isOn]) => (isOn ? name : []),
   );
   if (routes.length === 0 && (access === undefined || chosen.length > 0))
-    throw new UsageError('name a domain, such as shop.example.com');
+    throw new UsageError('specify a domain, such as shop.example.com');
   if (stripPath && routes.every(({ path }) => path === ''))
     throw new UsageError('--strip-path needs a path, as in example.com/api');
   const body = {
@@ -64,7 +64,7 @@ const expose = async (
   };
   const answer = await context.call('POST /services/:service/expose', { params: { service }, body });
   for (const note of answer.data.notes ?? []) context.tell(`note: ${note}`);
-  const has = [...answer.data.routes, ...(access === undefined ? [] : [`the access ${access}`])];
+  const has = [...answer.data.routes, ...(access === undefined ? [] : [`the access rule ${access}`])];
   const [text, names] = [`${answer.data.service} has ${has.join(', ')}`, routes.map(({ name }) => name)];
   if (names.length === 0) show(context, answer, () => text);
   const served = names.length === 0 ? 0 : await untilServed(context, { answer, text }, names, options);
@@ -94,9 +94,9 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--http', 'no HTTPS, and no certificate')
     .option('--access <rule>', 'the access rule for all domains of the service; public for none')
     .option('--except <path>', 'leave this path open; /hooks/* for all below it (repeatable)', collect)
-    .option('--sticky', 'keep each visitor with one replica, by a cookie')
+    .option('--sticky', 'keep each visitor on the same replica, using a cookie')
     .option('--strip-path', 'remove the path before passing the request to a task')
-    .option('--https-task', 'speak HTTPS to the tasks, whatever their certificate')
+    .option('--https-task', 'connect to the tasks over HTTPS, without verifying their certificate')
     .action((service: string, words: string[], options: Options) =>
       act((context) => expose(context, service, words, options)),
     );

@@ -61,7 +61,7 @@ const history = async (context: Context, service: string): Promise<void> => {
 
 export const examples: CommandModule['examples'] = [
   ['shoal history shop', 'list the last deploys of a stack, and what each has changed'],
-  ['shoal history shop_web', 'show when each version began, who made it and what it changed'],
+  ['shoal history shop_web', 'show when each version was created, who made it and what it changed'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

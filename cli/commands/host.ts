@@ -29,7 +29,7 @@ const setAvailability = async (
     body: { availability },
   });
   const said =
-    availability === 'active' ? 'takes tasks again' : 'is paused: it keeps its tasks and takes no new ones';
+    availability === 'active' ? 'accepts tasks again' : 'is paused: it keeps its tasks and accepts no new ones';
   show(context, answer, ({ name }) => `${name} ${said}`);
 };
 
@@ -41,7 +41,7 @@ const remove = async (context: Context, [host = '', ...others]: string[], force:
   if (!context.json) tellResults(context, [answer.data]);
   if (secrets.length > 0 && !context.json)
     context.tell(
-      `note: ${removed} could read ${secrets.join(', ')}: change them if others may have its disk`,
+      `note: ${removed} had access to ${secrets.join(', ')}: change them if someone else may have its disk`,
     );
 };
 
@@ -49,7 +49,7 @@ const parseLabels = (texts: readonly string[]): Record<string, string> => {
   const pairs = texts.map((text): [string, string] => {
     const equals = text.indexOf('=');
     if (equals < 1)
-      throw new UsageError(`'${text}' is no label: write KEY=VALUE, or --rm KEY to remove a label`);
+      throw new UsageError(`'${text}' is not a label: use KEY=VALUE, or --rm KEY to remove a label`);
     return [text.slice(0, equals), text.slice(equals + 1)];
   });
   return Object.fromEntries(pairs);
@@ -62,7 +62,7 @@ const label = async (
   removed: string[] = [],
 ): Promise<void> => {
   if (texts.length + removed.length === 0)
-    throw new UsageError('there is no label to change: write KEY=VALUE or --rm KEY');
+    throw new UsageError('there is no label to change: specify KEY=VALUE or --rm KEY');
   const body = { set: parseLabels(texts), remove: removed };
   const answer = await context.call('POST /hosts/:host/labels', { params: { host }, body });
   show(context, answer, ({ name, labels, confirmed = {} }) => {
@@ -94,7 +94,7 @@ const withInstallOptions = (command: Command): Command =>
   command
     .option(
       '--package <file|url>',
-      'the package to install; repeat it for a second processor (default: made from this program)',
+      'the package to install; repeat it for a second architecture (default: made from this program)',
       collect,
     )
     .option(...SUDO);
@@ -105,10 +105,10 @@ const defineAdd = (command: Command, act: Act): void => {
       'install shoal on a machine over ssh and add it to the mesh; the first host creates the mesh',
     )
     .argument('<address>', 'USER@HOST or USER@HOST:PORT; the user is root or may use sudo')
-    .argument('[flags...]', 'further flags of the agent, behind --')
+    .argument('[flags...]', 'additional flags for the agent, after --')
     .option(
       '--install-packages',
-      "install Docker and what else is missing, with the system's package manager",
+      "install Docker and anything else that is missing, with the system's package manager",
     )
     .option('--name <name>', 'name of the host (default: its hostname)')
     .option('--label <key=value>', 'label of the host (repeatable)', collect)
@@ -119,7 +119,7 @@ const defineAdd = (command: Command, act: Act): void => {
       "keep Docker's volumes on xfs, in a file of this size or on this empty disk",
     )
     .option('--yes', 'do not ask before --volumes restarts containers')
-    .option('--new-mesh', 'make a new mesh instead of joining the one in use')
+    .option('--new-mesh', 'create a new mesh instead of joining the one in use')
     .option('--encrypt', 'encrypt the network of a new mesh (default: if the host has a public address)')
     .option('--no-encrypt', 'leave the network of a new mesh unencrypted')
     .action((address: string, flags: string[], options: AddOptions) =>
@@ -165,7 +165,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal host inspect h2', 'show all details of a host'],
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
-  ['shoal host rm h4', 'remove a dead host for good'],
+  ['shoal host rm h4', 'remove a dead host permanently'],
   ['shoal host rm h4 --force', 'remove a host that is still running, and revoke its key'],
 ];
 
@@ -194,7 +194,7 @@ export const define: CommandModule['define'] = (command, act) => {
   defineLabel(command, act);
   command
     .command('rm')
-    .description('remove hosts from the mesh for good, and revoke their keys')
+    .description('remove hosts from the mesh permanently, and revoke their keys')
     .argument('<hosts...>', 'names or ids of the hosts')
     .option('--force', 'also remove a live host')
     .action((names: string[], { force = false }: { force?: boolean }) =>

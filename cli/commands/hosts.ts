@@ -79,7 +79,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.option('-a, --all', 'also hosts that have left').action(({ all }: { all?: boolean }) =>
+  command.option('-a, --all', 'include hosts that have left').action(({ all }: { all?: boolean }) =>
     act(async (context) => {
       const envelope = await context.call('GET /hosts', {});
       show(context, envelope, (known) => {

@@ -19,7 +19,7 @@ const USES: Record<ImageInfo['use'], string> = {
   current: 'current version',
   container: 'a container',
   deploying: 'a deploy in progress',
-  history: 'former version',
+  history: 'previous version',
   tagged: "a user's tag",
   unused: 'nothing',
 };
@@ -77,9 +77,9 @@ const listUpdates = async (context: Context): Promise<void> => {
   const head = ['image', 'services', 'every', 'checked', 'newest', 'state'];
   show(context, envelope, (all) => {
     if (all.length === 0)
-      return 'no service follows its tag: write `x-shoal: {update: {every: 1h}}` at a service';
+      return 'no service has automatic updates: add `x-shoal: {update: {every: 1h}}` to a service';
     const errors = all.flatMap(({ image, error }) =>
-      error === null ? [] : context.style.bad(`the last check of ${image} has failed: ${oneLine(error)}`),
+      error === null ? [] : context.style.bad(`the last check of ${image} failed: ${oneLine(error)}`),
     );
     return [table(head, all.map(updateRow), context.style), ...new Set(errors)].join('\n');
   });
@@ -88,7 +88,7 @@ const listUpdates = async (context: Context): Promise<void> => {
 export const examples: CommandModule['examples'] = [
   ['shoal image ls', 'list the images of all hosts, and what needs them'],
   ['shoal image prune', 'remove now what shoal would remove within minutes'],
-  ['shoal image updates', 'show when tags were checked, and which digests wait or were refused'],
+  ['shoal image updates', 'show when tags were checked, and which digests are pending or were rejected'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

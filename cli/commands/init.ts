@@ -32,7 +32,7 @@ async function init(context: Context, { publicAddress, encrypt }: Options): Prom
   );
   if (info && !tellShortfall(context, info, true)) return EXIT.failed;
   if (info) tellSlowHosts(context, info);
-  if (!context.json) context.tell('to add a host: `shoal invite` prints the line to run there');
+  if (!context.json) context.tell('to add a host: `shoal invite` prints the command to run there');
   return EXIT.done;
 }
 

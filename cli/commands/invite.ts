@@ -25,7 +25,7 @@ const addOptions = (command: Command): Command =>
   command
     .addOption(new Option('--role <role>', 'what the new host may do').choices(['operator', 'worker']))
     .option('--expires <duration>', 'how long the invite is valid, such as 24h', parseExpiry)
-    .option('--uses <number>', 'how many hosts may join by it; by default any number', parseUses);
+    .option('--uses <number>', 'how many hosts may join with it; by default any number', parseUses);
 
 const tellNotes = (context: Context, notes: string[] = []): void => {
   for (const note of notes) context.tell(`warning: ${oneLine(note)}`);
@@ -52,9 +52,9 @@ async function remove(context: Context, given: string[]): Promise<void> {
   const piped = given.includes('-') && stdin ? (await readText(stdin)).trim() : '';
   const invites = given.map((one) => (one === '-' ? piped : one));
   if (invites.includes(''))
-    throw new UsageError('an invite is empty: give an id of `shoal invite ls`, or the whole text');
+    throw new UsageError('an invite is empty: specify an id from `shoal invite ls`, or the full text');
   const envelope = await context.call('POST /invites/remove', { body: { invites } });
-  show(context, envelope, ({ removed }) => `removed ${removed.join(', ')}; hosts that have joined stay`);
+  show(context, envelope, ({ removed }) => `removed ${removed.join(', ')}; hosts that have already joined stay in the mesh`);
   tellNotes(context, envelope.data.notes);
 }
 
@@ -86,7 +86,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .description('revoke invites; hosts that already joined with them stay in the mesh')
     .argument(
       '<invite...>',
-      'an id of `shoal invite ls`, the full text of an invite, or - for standard input',
+      'an id from `shoal invite ls`, the full text of an invite, or - for standard input',
     )
     .action((given: string[]) => act((context) => remove(context, given)));
 };

@@ -18,7 +18,7 @@ const resultCell = (run: JobRun, { good, bad }: Style): Cell =>
 
 function remarkOf(job: JobInfo): string {
   if (job.waiting) return (job.waiting.why && jobFault(job)) || 'a run is starting';
-  if (job.isRunning) return 'runs now';
+  if (job.isRunning) return 'running now';
   const last = lastEnded(job);
   return last && isFailed(last.result) ? (last.message ?? '') : '';
 }
@@ -95,7 +95,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('run')
     .description('run a scheduled job now, show its output, and exit with its exit code')
-    .argument('<service>', 'the job; refused while it runs')
+    .argument('<service>', 'the job; it must not be running already')
     .option('-d, --detach', 'do not wait')
     .action((service: string, { detach = false }: { detach?: boolean }) =>
       act((context) => run(context, service, detach)),

@@ -18,14 +18,14 @@ interface Options {
 }
 
 export const examples: CommandModule['examples'] = [
-  ['shoal join shoal1:...', 'join with the line that `shoal invite` printed'],
+  ['shoal join shoal1:...', 'join with the invite that `shoal invite` printed'],
   ['shoal join - < invite.txt', 'read the invite from standard input, to keep it out of the process list'],
 ];
 
 const readInvite = async ({ io: { stdin } }: Context, given: string): Promise<string> => {
   if (given !== '-') return given.trim();
   const invite = stdin ? (await text(stdin)).trim() : '';
-  if (invite === '') throw new UsageError('standard input has no invite: write `shoal join - < FILE`');
+  if (invite === '') throw new UsageError('there is no invite on standard input: use `shoal join - < FILE`');
   return invite;
 };
 
@@ -33,7 +33,7 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
   const body = { invite: await readInvite(context, given), publicAddress, force };
   await awaitAgent(context);
   if (context.io.stderr.isTTY) context.tell('joining ...');
-  const late = setTimeout(() => context.tell('still joining: busy members get up to 3 minutes'), LONG_MS);
+  const late = setTimeout(() => context.tell('still joining: waiting up to 3 minutes for busy members'), LONG_MS);
   const envelope = await context
     .call('POST /join', { body, deadlineMs: DEADLINE_MS })
     .finally(() => clearTimeout(late));
@@ -48,8 +48,8 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<invite>', 'the line that `shoal invite` printed on a member, or - for standard input')
+    .argument('<invite>', 'the invite that `shoal invite` printed on a member, or - for standard input')
     .addOption(publicAddressOption())
-    .option('--force', 'join even if a live member cannot be reached, or heartbeats do not pass')
+    .option('--force', 'join even if a live member cannot be reached, or heartbeats do not get through')
     .action((given: string, options: Options) => act((context) => join(context, given, options)));
 };

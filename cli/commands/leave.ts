@@ -8,11 +8,11 @@ const DEADLINE_MS = 140_000;
 export const examples: CommandModule['examples'] = [
   ['shoal leave', 'stop the containers, each within its stop_grace_period (at most 100 s), then leave'],
   ['shoal leave --keep', 'leave, but keep the containers running'],
-  ['shoal leave --force', 'leave even as the last host, which ends the mesh'],
+  ['shoal leave --force', 'leave even as the last host, which dissolves the mesh'],
 ];
 
 /** Tells the user how to give kept containers another resolver. Their resolver was the agent, which is now gone. */
-const NAMELESS = `The containers of this host run on, but can no longer resolve names. Give each another resolver:
+const NAMELESS = `The containers of this host keep running, but can no longer resolve names. Give each another resolver:
   echo nameserver ADDRESS > "$(docker inspect -f '{{.ResolvConfPath}}' CONTAINER)"`;
 
 interface Options {
@@ -22,8 +22,8 @@ interface Options {
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .option('--keep', 'keep the containers running; they resolve no names until they get another resolver')
-    .option('--force', 'leave even as the last host, which ends the mesh')
+    .option('--keep', 'keep the containers running; they cannot resolve names until they get another resolver')
+    .option('--force', 'leave even as the last host, which dissolves the mesh')
     .action(({ keep, force }: Options) =>
       act(async (context) => {
         if (context.io.stderr.isTTY && !keep) context.tell('stopping the containers ...');

@@ -36,7 +36,7 @@ const parsePattern = (text: string): RegExp => {
   try {
     return new RegExp(text, text === text.toLowerCase() ? 'i' : '');
   } catch {
-    throw new InvalidArgumentError('Expected a regular expression; write \\ before a sign such as ( or [.');
+    throw new InvalidArgumentError('Expected a regular expression; put \\ before a special character such as ( or [.');
   }
 };
 
@@ -53,15 +53,15 @@ const headOf = (context: Context, { prefix = true, timestamps }: Options, line: 
   return timestamps ? `${source}${style.dim(oneLine(at ?? '-'))} ` : source;
 };
 
-const NOTHING_TO_FOLLOW = '--previous shows ended tasks, which write nothing more: leave out --follow';
+const NOTHING_TO_FOLLOW = '--previous shows exited tasks, which write no new lines: omit --follow';
 
 const stream = async (context: Context, names: readonly string[], options: Options): Promise<void> => {
   const { follow, previous, tail, since, host } = options;
   if (names.length === 0 && host === undefined)
-    throw new UsageError('name a service, a task, a stack or a host to read');
+    throw new UsageError('specify a service, a task, a stack or a host to read logs from');
   if (follow && previous) throw new UsageError(NOTHING_TO_FOLLOW);
   if (follow && options.until !== undefined)
-    throw new UsageError('--until ends the log, and --follow does not: give only one');
+    throw new UsageError('--until and --follow cannot be combined: use only one');
   if (follow) endOnInterrupt();
   const query = { follow, previous, tail, sinceMs: since, host };
   const service = names.length === 0 ? `host:${host}` : names.join();
@@ -74,8 +74,8 @@ export const examples: CommandModule['examples'] = [
   ['shoal logs -f shop_web', 'follow all tasks of a service'],
   ['shoal logs shop_web.2 shop_db', 'show one task and another service'],
   ['shoal logs shop', 'show a whole stack'],
-  ['shoal logs --previous shop_web', 'show tasks that have ended, such as after a crash'],
-  ['shoal logs --grep timeout shop', 'search a stack, including its previous releases'],
+  ['shoal logs --previous shop_web', 'show tasks that have exited, such as after a crash'],
+  ['shoal logs --grep timeout shop', 'search a stack, including its previous versions'],
   ['shoal logs --host h2', 'show all tasks on a host'],
   ['shoal logs --since 10m -n 100 shop_web', 'show at most 100 lines of each task, from the last 10 minutes'],
 ];
@@ -85,10 +85,10 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('[names...]', NAMES)
     .option('--host <host>', 'only tasks on this host')
     .option('-f, --follow', 'keep printing new lines, including those of new tasks')
-    .option('-p, --previous', 'only ended tasks: the last one of each slot on each host')
+    .option('-p, --previous', 'only exited tasks: the last one of each replica on each host')
     .option(
       '-n, --tail <lines>',
-      'only the last lines of each task; --until and --grep choose among them',
+      'only the last lines of each task; --until and --grep then filter these lines',
       parseTail,
     )
     .option('--since <when>', 'only lines after this time, such as 10m or 2026-01-31', (text) =>
@@ -97,10 +97,10 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--until <when>', 'only lines before this time', (text) => parseMoment(text))
     .option(
       '--grep <pattern>',
-      'only lines that match this regular expression; in lower case it matches either case',
+      'only lines that match this regular expression; case-insensitive if it is all lower case',
       parsePattern,
     )
     .option('-t, --timestamps', 'print the time of each line')
-    .option('--no-prefix', 'leave out the task and host before each line')
+    .option('--no-prefix', 'omit the task and host before each line')
     .action((names: string[], options: Options) => act((context) => stream(context, names, options)));
 };

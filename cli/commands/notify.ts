@@ -40,16 +40,16 @@ export const duration =
 /** People write the address in place of the name, and errors end up in logs. So this error does not repeat its input. */
 function checked(names: string[]): string[] | undefined {
   if (!names.every((name) => FILE_NAME.test(name)))
-    throw new UsageError("name a target as `shoal notify ls` does: by letters, digits, '_', '.' and '-'");
+    throw new UsageError("use a target's name from `shoal notify ls`: it has only letters, digits, '_', '.' and '-'");
   return names.length > 0 ? names : undefined;
 }
 
 async function addressOf(context: Context, [given, ...more]: string[]): Promise<string> {
   const { stdin } = context.io;
-  if (more.length > 0) throw new UsageError('give one address, in quotes; name the target with --name');
+  if (more.length > 0) throw new UsageError('specify one address, in quotes; name the target with --name');
   if (given !== undefined && given !== '-') return given;
   const read = stdin?.isTTY ? await askHidden(context, 'Address') : stdin ? await readText(stdin) : '';
-  if (read.trim() === '') throw new UsageError('the address is missing: write shoal notify add URL');
+  if (read.trim() === '') throw new UsageError('the address is missing: use shoal notify add URL');
   return read.trim();
 }
 
@@ -72,8 +72,8 @@ function rowOf(target: ListedTarget, style: Style): Cell[] {
   const active = error === null ? 'active' : { text: 'failing', paint: style.bad };
   const notes = [
     error,
-    waiting > 0 && `${waiting} ${waiting === 1 ? 'message waits' : 'messages wait'}`,
-    exposedTo.length > 0 && `the removed ${exposedTo.join(', ')} could read its address: replace it`,
+    waiting > 0 && `${waiting} ${waiting === 1 ? 'message queued' : 'messages queued'}`,
+    exposedTo.length > 0 && `${exposedTo.join(', ')} (now removed) had access to its address: replace it`,
   ];
   return [
     name,
@@ -122,8 +122,8 @@ async function pause(context: Context, names: string[], forMs: number): Promise<
     const all = data.names.join(', ');
     if (forMs === 0) return all ? `resumed ${all}` : 'nothing was paused';
     return all
-      ? `paused ${all} for ${span(forMs)}; \`shoal notify resume\` ends that sooner`
-      : 'nothing to pause: watchers go on';
+      ? `paused ${all} for ${span(forMs)}; run \`shoal notify resume\` to resume sooner`
+      : 'nothing to pause: watchers are never paused';
   });
 }
 
@@ -140,11 +140,11 @@ function defineAdd(command: Command, act: Act): void {
   command
     .command('add')
     .description('add a target for alerts: a webhook, ntfy, Slack, Discord, email or a watcher')
-    .argument('[url]', 'the address; - reads it from standard input; without it you are asked')
+    .argument('[url]', 'the address; - reads it from standard input; shoal prompts for it if omitted')
     .allowExcessArguments()
     .option('--name <label>', 'its name, by default its kind; replaces the target of that name')
     .addOption(
-      new Option('--kind <kind>', 'the form of its messages; by default the address decides').choices(
+      new Option('--kind <kind>', 'the format of its messages; by default detected from the address').choices(
         TARGET_KINDS,
       ),
     )
@@ -152,7 +152,7 @@ function defineAdd(command: Command, act: Act): void {
     .option('--from <address>', 'the sender of mail; by default the first recipient')
     .option(
       '--every <duration>',
-      'the time between two calls of a watcher; by default 1m',
+      'the interval between calls to a watcher; by default 1m',
       duration(86_400_000, '1d'),
     )
     .action((_url: string, options: AddOptions, { args }: Command) =>
@@ -169,13 +169,13 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('rm')
     .description('remove a target')
-    .argument('<label>', 'a name of `shoal notify ls`')
+    .argument('<label>', 'a name from `shoal notify ls`')
     .action((name: string) => act((context) => remove(context, name)));
   const ofSome = (name: string, description: string): Command =>
     command
       .command(name)
       .description(description)
-      .argument('[label...]', 'names of `shoal notify ls`; by default all');
+      .argument('[label...]', 'names from `shoal notify ls`; by default all');
   ofSome('test', 'send a test message from the host that answers').action((names: string[]) =>
     act((context) => test(context, names)),
   );

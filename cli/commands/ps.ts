@@ -51,13 +51,13 @@ export const examples: CommandModule['examples'] = [
   ['shoal ps', 'list every task'],
   ['shoal ps shop_web shop_db', 'list the tasks of two services'],
   ['shoal ps shop', 'list the tasks of a stack'],
-  ['shoal ps -a h2', 'list the tasks of a host, including ended ones'],
+  ['shoal ps -a h2', 'list the tasks of a host, including exited ones'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[names...]', NAMES)
     .option('--host <host>', 'only tasks on this host')
-    .option('-a, --all', 'include tasks that have ended')
+    .option('-a, --all', 'include tasks that have exited')
     .action((names: string[], options: Options) => act((context) => list(context, names, options)));
 };

@@ -38,14 +38,14 @@ const restartAll = async (
   const envelope = await context.call('GET /tasks', { query: { service: names.join() } });
   const running = envelope.data.filter(isRestartable);
   if (running.length === 0) {
-    const message = `no task of ${names.join(', ')} runs: \`shoal ps ${names.join(' ')}\` shows their states`;
+    const message = `no task of ${names.join(', ')} is running: \`shoal ps ${names.join(' ')}\` shows their states`;
     throw new CommandError({ code: 'NOT_RUNNING', message });
   }
   if (waitOptions.detach) {
     const [task] = running;
     if (!task || running.length > 1)
       throw new UsageError(
-        '--detach restarts only one task: several restart one after the other, so leave --detach out',
+        '--detach works for only one task: several tasks restart one after the other, so omit --detach',
       );
     show(
       context,

@@ -26,7 +26,7 @@ const DONE = {
   update: 'restored',
   same: 'unchanged',
   newer: 'kept: changed since the backup',
-  impossible: 'left out',
+  impossible: 'skipped',
 };
 const WOULD = { ...DONE, create: 'would be created', update: 'would be restored' };
 
@@ -45,7 +45,7 @@ const textOf = (context: Context, results: readonly Restored[], dryRun: boolean)
     ];
   });
   return rows.length === 0
-    ? 'the backup holds no services and no settings of hosts'
+    ? 'the backup contains no services and no host settings'
     : table(['type', 'name', 'result', 'what'], rows, context.style);
 };
 
@@ -84,7 +84,7 @@ const restore = async (context: Context, file: string, options: Options): Promis
       context.tell('`--overwrite` also undoes changes that were made after the backup');
     if (missing.length > 0)
       context.tell(
-        `${missing.length} of ${shown.length} not back yet: do what the table says, then run this command again`,
+        `${missing.length} of ${shown.length} not restored yet: do what the table says, then run this command again`,
       );
     tellFreshness(context, answer.freshness);
   }
@@ -108,7 +108,7 @@ export const define: CommandModule['define'] = (command, act) => {
       'give a new host the settings, volumes and constraints of a lost one; repeatable',
       (pair: string, pairs: string[] = []) => [...pairs, pair],
     )
-    .option('--users', 'also admit the users of the backup')
+    .option('--users', 'also restore the users in the backup')
     .option('--force', 'restore a backup of another mesh even if this mesh has services of its own')
     .action((file: string, options: Options) => act((context) => restore(context, file, options)));
 };

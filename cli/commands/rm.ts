@@ -70,9 +70,9 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((services: string[], { stack }: { stack?: string }) =>
       act((context) => {
         if (stack !== undefined && services.length > 0)
-          throw new UsageError('give either services or --stack, not both');
+          throw new UsageError('specify either services or --stack, not both');
         if (stack !== undefined) return removeStack(context, stack);
-        if (services.length === 0) throw new UsageError('name the services to remove, or --stack STACK');
+        if (services.length === 0) throw new UsageError('specify the services to remove, or remove a stack with `shoal stack rm STACK`');
         return removeServices(context, services);
       }),
     );

@@ -24,7 +24,7 @@ export async function refuseGoneImage(context: Context, service: string, to: num
     data.filter(({ number, current }) => number === to && !current),
   );
   if (!version?.isImageGone) return;
-  const message = `no host has ${version.image}, the built image of version ${to}: choose another version of \`shoal history ${service}\`, or build its sources again by \`shoal deploy --build\``;
+  const message = `no host has ${version.image}, the built image of version ${to}: choose another version from \`shoal history ${service}\`, or build its sources again with \`shoal deploy --build\``;
   throw new CommandError({ code: 'NOT_FOUND', message });
 }
 
@@ -32,13 +32,13 @@ type Options = ReleaseOptions & { to?: number; yes?: boolean };
 
 async function rollbackStack(context: Context, stack: string, options: Options): Promise<number> {
   if (options.to !== undefined)
-    throw new UsageError(`${stack} is a stack, and --to takes a version of one service: name that service`);
+    throw new UsageError(`${stack} is a stack, and --to takes a version of one service: specify that service`);
   const params = { stack };
   const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params });
   for (const { service, to } of plan.returns) if (to !== null) await refuseGoneImage(context, service, to);
   if (plan.asks.length > 0 && !options.yes) {
-    const what = `gives ${plan.asks.join(', ')} another image or other mounts, while the data stays as the new release has left it`;
-    if (!(await ask(context, what, `This ${what}. Go on?`))) return EXIT.failed;
+    const what = `gives ${plan.asks.join(', ')} a different image or different mounts, while the data stays as the new version left it`;
+    if (!(await ask(context, what, `This ${what}. Continue?`))) return EXIT.failed;
   }
   const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
   const answer = await context.call('POST /stacks/:stack/rollback', {
@@ -51,7 +51,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service} stays: ${oneLine(why)}`);
   if (services.length > 0) return followAll(context, services, options, envelope);
-  const message = `deploy ${plan.deploy.number} of ${stack} has no containers left to take back: \`shoal history ${stack}\` lists what it has changed`;
+  const message = `deploy ${plan.deploy.number} of ${stack} has no containers left to roll back: \`shoal history ${stack}\` lists what it changed`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 

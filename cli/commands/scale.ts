@@ -16,7 +16,7 @@ type Scaled = Routes['POST /services/:service/scale']['out'];
 
 const parseTarget = (text: string): Target => {
   const match = /^([^=]+)=(\d{1,9})$/.exec(text);
-  if (!match) throw new UsageError(`'${text}': write SERVICE=NUMBER, such as web=3`);
+  if (!match) throw new UsageError(`'${text}': use SERVICE=NUMBER, such as web=3`);
   return { service: match[1]!, replicas: Number(match[2]) };
 };
 

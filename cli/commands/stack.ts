@@ -36,7 +36,7 @@ function textOf(
     const text = dryRun && result === 'restored' ? 'would be restored' : result;
     return [type, name, result === 'missing' ? { text, paint: style.bad } : text, detail ?? ''];
   });
-  return `${dryRun ? `the backup of ${stack} is of ${at}\n` : ''}${table(['type', 'name', 'result', 'what'], rows, style)}`;
+  return `${dryRun ? `the backup of ${stack} is from ${at}\n` : ''}${table(['type', 'name', 'result', 'what'], rows, style)}`;
 }
 
 async function restore(context: Context, stack: string, options: Options): Promise<number> {
@@ -49,7 +49,7 @@ async function restore(context: Context, stack: string, options: Options): Promi
   if (!context.json) {
     context.say(textOf(context, data, dryRun));
     for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
-    if (missing > 0) context.tell(`${missing} of ${data.items.length} not back yet: do what the table says`);
+    if (missing > 0) context.tell(`${missing} of ${data.items.length} not restored yet: do what the table says`);
     tellFreshness(context, answer.freshness);
   }
   if (missing === 0 && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
@@ -61,14 +61,14 @@ async function config(context: Context, stack: string): Promise<void> {
   const envelope = await context.call('GET /stacks/:stack/config', { params: { stack } });
   const { text, changed, deployer } = envelope.data;
   if (text === null) {
-    const message = `${stack} has no current file: \`shoal deploy\` stores one, and \`shoal inspect SERVICE\` shows what runs`;
+    const message = `${stack} has no current Compose file: \`shoal deploy\` stores one, and \`shoal inspect SERVICE\` shows what is running`;
     throw new CommandError({ code: 'NOT_FOUND', message });
   }
   if (context.json) return sayJson(context, envelope);
   context.say(text.replace(/\n$/, ''));
   if (deployer)
     context.tell(
-      `note: the user ${deployer} has written this file: read it before you deploy it as an admin`,
+      `note: the user ${deployer} wrote this file: review it before you deploy it as an admin`,
     );
   if (changed.length > 0) context.tell(`note: changed since this file was deployed: ${changed.join(', ')}`);
   tellFreshness(context, envelope.freshness);
@@ -86,7 +86,7 @@ export const examples: CommandModule['examples'] = [
     'shoal stack restore shop --keep-data',
     'after the loss of a host, restore only the volumes that are gone',
   ],
-  ['shoal stack restore shop --at 2d --dry-run', 'show what the backup of two days ago holds'],
+  ['shoal stack restore shop --at 2d --dry-run', 'show what the backup from two days ago contains'],
 ];
 
 const OTHER_TASKS = `
@@ -119,7 +119,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((names: string[]) =>
       act(async (context) => {
         if (context.json && names.length > 1)
-          throw new UsageError('--json prints one document: name one stack');
+          throw new UsageError('--json prints one document: specify only one stack');
         for (const stack of names) await removeStack(context, stack);
       }),
     );

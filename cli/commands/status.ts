@@ -25,7 +25,7 @@ function verdictOf({ troubles, hosts, tasks, services, stopped = [] }: StatusInf
     return style.bad(
       `${troubles.length === 1 ? '1 thing is' : `${troubles.length} things are`} wrong: ${facts}`,
     );
-  if (services > 0 && stopped.length === services) return `nothing is wrong, and nothing runs: ${facts}`;
+  if (services > 0 && stopped.length === services) return `nothing is wrong, and nothing is running: ${facts}`;
   return tasks.running < tasks.desired
     ? `nothing is wrong yet, and tasks are starting: ${facts}`
     : style.good(`all is well: ${facts}`);
@@ -39,7 +39,7 @@ function draw(status: StatusInfo, isAll: boolean, style: Style): string {
   const risks = status.risks.filter(({ isDismissed }) => isAll || !isDismissed);
   const [more, dismissed] = [status.troubles.length - troubles.length, status.risks.length - risks.length];
   const rest = [
-    more > 0 && count(more, 'more trouble'),
+    more > 0 && count(more, 'more problem'),
     dismissed > 0 && count(dismissed, 'dismissed risk'),
   ].filter(Boolean);
   const parts = [
@@ -81,8 +81,8 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[stack]', 'name of a stack')
-    .option('-a, --all', 'show all troubles, and the dismissed risks')
-    .option('--dismiss <risk>', 'hide the present risks of a KIND, a SUBJECT, or KIND:SUBJECT')
+    .option('-a, --all', 'show all problems, and the dismissed risks')
+    .option('--dismiss <risk>', 'hide the current risks of a KIND, a SUBJECT, or KIND:SUBJECT')
     .addOption(new Option('--restore <risk>', 'show dismissed risks again').conflicts('dismiss'))
     .action((stack: string | undefined, options: Options) =>
       act((context) => status(context, stack, options)),

@@ -30,13 +30,13 @@ async function stop(context: Context, names: string[], { timeout, detach }: Rele
   else if (late.length === 0) context.say(endedText(mayRunOn));
   if (late.length === 0) return EXIT.done;
   const why = isOver(last) ? 'another command has started them' : 'shoal keeps trying';
-  context.tell(`shoal: tasks of ${late.join(', ')} have not ended: ${why}`);
+  context.tell(`shoal: tasks of ${late.join(', ')} have not stopped: ${why}`);
   return EXIT.failed;
 }
 
 export const examples: CommandModule['examples'] = [
   ['shoal stop shop', 'stop a stack; each service stops after those that depend on it'],
-  ['shoal stop shop_worker', 'stop one service; its replicas, domains and volumes stay'],
+  ['shoal stop shop_worker', 'stop one service; its replica count, domains and volumes are kept'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

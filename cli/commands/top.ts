@@ -72,8 +72,8 @@ const draw = ({ hosts, tasks, domains = [], silent }: UsageInfo, context: Contex
         ]
       : []),
     ...(domains.length > 0 ? [table(DOMAIN_HEAD, domains.map(domainRow), style)] : []),
-    first.length === 0 ? 'no task runs' : table(TASK_HEAD, first.map(taskRow), style),
-    ...silent.map(({ host, reason }) => style.bad(`no figures from ${host}: ${oneLine(reason)}`)),
+    first.length === 0 ? 'no task is running' : table(TASK_HEAD, first.map(taskRow), style),
+    ...silent.map(({ host, reason }) => style.bad(`no metrics from ${host}: ${oneLine(reason)}`)),
   ];
   return parts.join('\n\n');
 };

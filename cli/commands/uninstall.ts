@@ -16,7 +16,7 @@ const INSTALLED = '/opt/shoal/';
 
 /** Asks for confirmation, since uninstalling also deletes the state and this host's keys. */
 const isWanted = (context: Context, keep: boolean): Promise<boolean> => {
-  const containers = keep ? 'run on, but resolve no names' : 'are stopped';
+  const containers = keep ? 'keep running, but cannot resolve names' : 'will be stopped';
   const question =
     `Take this host out of its mesh (its containers ${containers}) and delete the program, ` +
     'its state and the keys in /var/lib/shoal?';
@@ -49,7 +49,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .option('--keep', 'keep the containers running; they resolve no names until they get another resolver')
+    .option('--keep', 'keep the containers running; they cannot resolve names until they get another resolver')
     .option('--yes', 'do not ask')
     .action((options: Options) => act((context) => uninstall(context, options)));
 };

@@ -55,7 +55,7 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
   const task = data.find(({ kind }) => kind === 'task');
   if (task)
     throw new UsageError(
-      `${task.name} is one task: use \`shoal restart\` for it, or name the service ${task.services[0]?.name}`,
+      `${task.name} is a single task: use \`shoal restart\` for it, or specify the service ${task.services[0]?.name}`,
     );
   if (data.length === 1 && data[0]?.kind === 'service') return undefined;
   return [...new Set(data.flatMap(({ services }) => services.map(({ id }) => id)))];
@@ -79,7 +79,7 @@ const replaceAll = async (context: Context, services: readonly string[], waitOpt
     if (last) context.tell(resultTable(context, results));
     throw error;
   }
-  if (!last) throw new UsageError('no service runs there');
+  if (!last) throw new UsageError('no service is running there');
   const envelope = { ...last, data: results };
   if (!context.json || waitOptions.detach) show(context, envelope, (all) => resultTable(context, all));
   return waitOptions.detach ? EXIT.done : settleAll(context, results, waitOptions, envelope);
@@ -107,11 +107,11 @@ const update = async (context: Context, names: readonly string[], options: Optio
     throw new UsageError('--pull needs --image: only a new image is looked up');
   const given = Object.values(body).filter((value) => value !== undefined);
   if (given.length === 0)
-    throw new UsageError('there is nothing to change: give --image, --env, --env-rm, --replicas or --force');
+    throw new UsageError('there is nothing to change: specify --image, --env, --env-rm, --replicas or --force');
   const several = force && given.length === 1 ? await severalOf(context, names) : undefined;
   if (several) return replaceAll(context, several, options);
   const [service = ''] = names;
-  if (names.length > 1) throw new UsageError('several services need --force, without any other change');
+  if (names.length > 1) throw new UsageError('several services can only be updated with --force, without any other change');
   const answer = context.call('POST /services/:service/update', {
     params: { service },
     body,

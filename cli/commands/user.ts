@@ -47,7 +47,7 @@ async function list(context: Context): Promise<void> {
   const envelope = await context.call('GET /users', {});
   show(context, envelope, ({ users }) =>
     users.length === 0
-      ? 'no users: `shoal user add` makes one'
+      ? 'no users: add one with `shoal user add`'
       : table(HEAD, users.map(rowOf), context.style),
   );
   tellNotes(context, envelope.data.notes);
@@ -57,7 +57,7 @@ async function list(context: Context): Promise<void> {
 function keysIn(context: Context, file: string): string[] {
   const name = file === '-' ? 'standard input' : file;
   if (/^(?:ssh|ecdsa|sk)-\S+ AAAA/.test(file))
-    throw badRequest('give the file of the key, or - and the key on standard input');
+    throw badRequest('specify the key file, or - to read the key from standard input');
   try {
     const text = readTextFile(file === '-' ? STDIN : resolve(context.io.cwd, file), MAX_BYTES);
     const keys = readKeys(text);
@@ -74,7 +74,7 @@ function keysIn(context: Context, file: string): string[] {
 function confirmed(context: Context, { name, unconfirmed }: UserChange): number {
   if (unconfirmed.length === 0) return EXIT.done;
   context.tell(
-    `shoal: ${unconfirmed.join(', ')} may admit ${name} as before, until the change gets there: \`shoal user ls\` shows who answers`,
+    `shoal: ${unconfirmed.join(', ')} may still give ${name} the previous access, until the change gets there: \`shoal user ls\` shows which hosts answer`,
   );
   return EXIT.failed;
 }
@@ -84,7 +84,7 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
   const body = { name, keys: keysIn(context, file), role, stacks, domains, mounts, access, expiresMs };
   const envelope = await context.call('POST /users', { body });
   const { isNew, hosts, unconfirmed, notes } = envelope.data;
-  const way = hosts.length > 0 ? `, admitted on ${hosts.join(', ')}: \`shoal -H ssh://shoal@HOST ps\`` : '';
+  const way = hosts.length > 0 ? `, who can log in to ${hosts.join(', ')}: \`shoal -H ssh://shoal@HOST ps\`` : '';
   show(
     context,
     envelope,
@@ -92,10 +92,10 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
   );
   tellNotes(context, [
     ...notes,
-    ...(isNew ? unconfirmed.map((host) => `${host} admits ${name} once it hears of it`) : []),
+    ...(isNew ? unconfirmed.map((host) => `${host} will let ${name} log in once it receives the change`) : []),
   ]);
   if (hosts.length > 0) return isNew ? EXIT.done : confirmed(context, envelope.data);
-  context.tell(`shoal: no host admits ${name} yet`);
+  context.tell(`shoal: no host lets ${name} log in yet`);
   return EXIT.failed;
 }
 
@@ -104,7 +104,7 @@ async function remove(context: Context, name: string): Promise<number> {
   show(
     context,
     envelope,
-    () => `removed the user ${name}; its services run on, and it may know their secrets`,
+    () => `removed the user ${name}; their services keep running, and they may still know the secrets of those services`,
   );
   return confirmed(context, envelope.data);
 }
@@ -127,8 +127,8 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('add')
     .description('add a user, or replace all the keys and rights of an existing one')
-    .argument('<name>', 'name of the user, for events')
-    .argument('<file>', 'its public ssh keys, one a line; - is standard input')
+    .argument('<name>', 'name of the user, as shown in events')
+    .argument('<file>', 'its public ssh keys, one per line; - is standard input')
     .addOption(
       new Option('--role <role>', 'what it may do; an admin is root on all hosts')
         .choices(RIGHTS)
@@ -136,17 +136,17 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option(
       '--stack <stack>',
-      "a stack that it may use; 'pr-*' stands for all that begin so (repeatable)",
+      "a stack that it may use; 'pr-*' matches all that start with pr- (repeatable)",
       collect,
     )
     .option(
       '--domain <domain>',
-      "a domain that it may give to services; '*.example.com' for any name below (repeatable)",
+      "a domain that it may give to services; '*.example.com' for any subdomain (repeatable)",
       collect,
     )
     .option('--access <rule>', 'the access rule that each such domain gets')
-    .option('--mount <folder>', 'a folder of the hosts that it may mount (repeatable)', collect)
-    .option('--expires <duration>', 'how long it is admitted, such as 180d', parseExpiry)
+    .option('--mount <folder>', 'a folder on the hosts that it may mount (repeatable)', collect)
+    .option('--expires <duration>', 'how long its access lasts, such as 180d', parseExpiry)
     .action((name: string, file: string, flags: Flags) => act((context) => add(context, name, file, flags)));
   command
     .command('rm')

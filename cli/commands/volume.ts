@@ -23,7 +23,7 @@ const REMOVE_MS = 60_000;
 
 const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
-  const lost = { text: 'lost: waits for `shoal volume restore`', paint: style.bad };
+  const lost = { text: 'lost: waiting for `shoal volume restore`', paint: style.bad };
   if (volume.lostOn !== undefined) return [[volume.name, '', service, '', ...(isMeasured ? [''] : []), lost]];
   if (volume.copies.length === 0)
     return [[volume.name, volume.host ?? '', service, '', ...(isMeasured ? [''] : []), 'not created yet']];
@@ -70,7 +70,7 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
     const { name, standby } = volume;
     const warning = pauseWarning(volume);
     if (standby?.isLate && standby.why !== null)
-      context.tell(`note: the standby of ${name} is late: ${standby.why}`);
+      context.tell(`note: the standby of ${name} is behind: ${standby.why}`);
     if (warning !== null) context.tell(`warning: ${warning}`);
     for (const { fault } of standby?.copies ?? [])
       if (fault) context.tell(`note: the standby of ${name} could not start its task: ${fault}`);
@@ -92,7 +92,7 @@ const textOf = (removed: readonly { removed: string; hosts: string[] }[]): strin
   removed
     .map(({ removed: name, hosts }) => {
       const where = `${name} on ${hosts.join(', ')}`;
-      return isFolder(name) ? `gave up ${where}: the files stay there` : `deleted ${where}`;
+      return isFolder(name) ? `stopped tracking ${where}: the files stay there` : `deleted ${where}`;
     })
     .join('\n');
 
@@ -157,7 +157,7 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
 
 const use = async (context: Context, volume: string, host: string): Promise<void> => {
   const answer = await context.call('POST /volumes/:volume/use', { params: { volume }, body: { host } });
-  show(context, answer, ({ name }) => `tasks with ${name} run on ${answer.data.host ?? host}, with its data`);
+  show(context, answer, ({ name }) => `tasks that use ${name} now run on ${answer.data.host ?? host}, with the data on that host`);
   if (!context.json) tellResults(context, [answer.data]);
 };
 
@@ -168,10 +168,10 @@ const forget = async (context: Context, volume: string, host: string | undefined
   });
   show(context, answer, ({ name, copies }) => {
     if (host === undefined)
-      return `tasks wait for ${name} no more: they start empty where it was not restored`;
+      return `tasks no longer wait for ${name}: they start empty where it was not restored`;
     const next = copies.find(({ isUsed }) => isUsed);
-    const then = next ? `tasks have the copy on ${next.host}` : 'the next task begins with an empty volume';
-    return `the copy of ${name} on ${host} counts no more: ${then}`;
+    const then = next ? `tasks use the copy on ${next.host}` : 'the next task starts with an empty volume';
+    return `the copy of ${name} on ${host} is abandoned: ${then}`;
   });
   if (!context.json) tellResults(context, [answer.data]);
 };
@@ -182,7 +182,7 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
     query: host === undefined ? {} : { host },
   });
   show(context, answer, () =>
-    isFolder(volume) ? `tasks may use the present ${volume}` : `${volume} is no trouble any more`,
+    isFolder(volume) ? `tasks may use the current ${volume}` : `${volume} is no longer reported as a problem`,
   );
   if (!context.json) tellResults(context, [answer.data]);
 };
@@ -193,7 +193,7 @@ const revert = async (context: Context, volume: string): Promise<void> => {
     context,
     answer,
     ({ volumes, host }) =>
-      `tasks with ${volumes.join(', ')} start on ${host}, with the data that was set aside`,
+      `tasks that use ${volumes.join(', ')} start on ${host}, with the data that was set aside`,
   );
   if (!context.json) tellResults(context, [answer.data]);
 };
@@ -208,8 +208,8 @@ export const examples: CommandModule['examples'] = [
   ],
   ['shoal volume move shop_data --to h3', 'move a volume, and the tasks that need it, to another host'],
   ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume with saved ones'],
-  ['shoal volume restore shop_data --at 2h --as before', 'restore a scheduled backup beside the volume'],
-  ['shoal volume forget shop_data --host h4', 'start over, because h4 is lost for good'],
+  ['shoal volume restore shop_data --at 2h --as before', 'restore a scheduled backup into a separate volume'],
+  ['shoal volume forget shop_data --host h4', 'start over, because h4 is permanently lost'],
 ];
 
 const onVolume = (command: Command, name: string, summary: string): Command =>
@@ -235,7 +235,7 @@ const defineSaving = (command: Command, act: Act): void => {
   onVolume(command, 'backup', 'write the files of a volume to standard output, as a tar')
     .option('--host <host>', 'the copy on this host')
     .option('--before <command>', 'run this in a task with the volume first, and do not pause the tasks')
-    .option('--after <command>', 'run this there at the end, also if the copy has failed')
+    .option('--after <command>', 'run this in that task at the end, even if the copy failed')
     .action((volume: string, options: { host?: string; before?: string; after?: string }) =>
       act((context) => backupVolume(context, volume, options)),
     );
@@ -259,7 +259,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('ls')
     .description('list volumes, and where their data is')
-    .option('--size', 'also measure them, which may take minutes')
+    .option('--size', 'also measure their sizes, which may take minutes')
     .action(({ size = false }: { size?: boolean }) => act((context) => list(context, size)));
   onVolume(command, 'inspect', 'show all details of a volume').action((volume: string) =>
     act((context) => inspect(context, volume)),

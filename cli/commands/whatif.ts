@@ -5,9 +5,9 @@ import { caseText, summaryText } from '../output/whatif.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [
-  ['shoal whatif', 'try the loss of each host; the exit code is 1 if a task would find no host'],
+  ['shoal whatif', 'simulate the loss of each host; the exit code is 1 if a task could not be placed'],
   ['shoal whatif --lose h2', 'show where the tasks of h2 would run, and what would be unavailable'],
-  ['shoal whatif --drain h1 --lose h2,h3', 'lose two hosts while another one is drained'],
+  ['shoal whatif --drain h1 --lose h2,h3', 'simulate losing two hosts while another one is drained'],
 ];
 
 /** The loss of each of a hundred hosts takes long on a busy host. */
@@ -15,7 +15,7 @@ const DEADLINE_MS = 300_000;
 
 function addHosts(text: string, earlier: string[] = []): string[] {
   const names = text.split(',');
-  if (names.includes('')) throw new UsageError(`'${text}' is no list of hosts: write h2 or h2,h3`);
+  if (names.includes('')) throw new UsageError(`'${text}' is not a list of hosts: use h2 or h2,h3`);
   return [...earlier, ...names];
 }
 

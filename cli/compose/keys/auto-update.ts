@@ -10,7 +10,7 @@ import { field, type Keys, readKeys } from './key.ts';
 const YEAR_MS = 365 * 86_400_000;
 
 const readTime = (leastMs: number) => (value: Value, scope: Scope) =>
-  readParsed(value, scope, `a time from ${leastMs / 1000}s to 365d, such as 30m, 12h or 1d`, (text) => {
+  readParsed(value, scope, `a duration from ${leastMs / 1000}s to 365d, such as 30m, 12h or 1d`, (text) => {
     const ms = parseMillis(text);
     return ms !== undefined && ms >= leastMs && ms <= YEAR_MS ? ms : undefined;
   });

@@ -41,7 +41,7 @@ function readAddress(value: Value, scope: Scope): string | undefined {
 }
 
 export function readCommands(value: Value, scope: Scope): BackupCommands | undefined {
-  const read = readSome('a command for sh');
+  const read = readSome('a shell command');
   if (value.kind !== 'map') return read(value, scope);
   return new Map(
     [...value.entries].map(([name, entry]) => [name, read(entry.value, within(scope, name)) ?? '']),
@@ -58,7 +58,7 @@ const BACKUP_KEYS: Keys<BackupDraft> = {
   before: field('before', readCommands),
   after: field('after', readCommands),
   exclude: field('exclude', (value, scope) => readList(value, scope, 'volumes', readText)),
-  image: field('image', readSome('an image of restic')),
+  image: field('image', readSome('a restic image')),
 };
 
 export function readBackup(value: Value, scope: Scope): BackupDraft | undefined {

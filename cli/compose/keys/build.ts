@@ -44,11 +44,11 @@ const pairs = (flag: string): Key<BuildDraft> =>
 
 const readPlatforms = (value: Value, scope: Scope): string[] | undefined => {
   const [first, ...others] = readList(value, scope, 'platforms', readText) ?? [];
-  if (others.length > 0) return reject(value, scope, 'expected one platform, that of the hosts');
+  if (others.length > 0) return reject(value, scope, "expected one platform, the hosts' own");
   return first === undefined ? [] : ['--platform', first];
 };
 
-const BUILDX = 'needs a registry; push the image yourself, and name it by image';
+const BUILDX = 'needs a registry; push the image yourself, and refer to it with the image key';
 
 export const BUILD_KEYS: Keys<BuildDraft> = {
   additional_contexts: pairs('--build-context'),
@@ -65,23 +65,23 @@ export const BUILD_KEYS: Keys<BuildDraft> = {
       return ['--add-host', `${name}:${address}`];
     }),
   ),
-  isolation: refused('remove it: it is for Windows alone'),
+  isolation: refused('remove it: it only applies to Windows'),
   labels: pairs('--label'),
   network: one('--network'),
   no_cache: isSet('--no-cache'),
-  no_cache_filter: refused('write no_cache: true'),
+  no_cache_filter: refused('use no_cache: true'),
   platforms: flags(readPlatforms),
   privileged: refused('remove it'),
-  provenance: needless('it is about images in registries'),
+  provenance: needless('it only applies to images in registries'),
   pull: isSet('--pull'),
-  sbom: needless('it is about images in registries'),
+  sbom: needless('it only applies to images in registries'),
   secrets: refused(`a build with secrets ${BUILDX}`),
   shm_size: flags((value, scope) => {
     const bytes = readBytes(value, scope);
     return bytes === undefined ? [] : ['--shm-size', String(bytes)];
   }),
   ssh: each('--ssh', 'keys, such as default'),
-  tags: each('--tag', 'names of the image'),
+  tags: each('--tag', 'image names'),
   target: one('--target'),
   ulimits: flags((value, scope) =>
     value.kind !== 'map'
@@ -101,6 +101,6 @@ export const SERVICE_BUILD: Key<ServiceDraft> = honoured((value, draft, scope) =
   if (context !== undefined) build.context = context;
   else if (value.kind !== 'scalar') readKeys(BUILD_KEYS, value, build, scope);
   if (build.inline !== undefined && build.dockerfile !== undefined)
-    reject(value, scope, 'dockerfile and dockerfile_inline exclude each other; keep one');
+    reject(value, scope, 'dockerfile and dockerfile_inline are mutually exclusive; keep one');
   draft.build = build;
 });

@@ -22,7 +22,7 @@ export const LIMIT_KEYS: Keys<ResourceAmount> = {
 export const RESERVATION_KEYS: Keys<ResourceAmount> = {
   ...AMOUNT_KEYS,
   devices: field('devices', readReservedDevices),
-  generic_resources: refused('use a constraint on a label of the host'),
+  generic_resources: refused('use a constraint on a host label'),
 };
 
 type Resources = NonNullable<DeployDraft['resources']>;

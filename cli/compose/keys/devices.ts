@@ -23,7 +23,7 @@ export interface DeviceRequest {
 const ALL_PERMISSIONS = 'rwm';
 
 const readPermissions = (value: Value, scope: Scope): string | undefined =>
-  readParsed(value, scope, 'letters of rwm', (text) => (/^[rwm]{1,3}$/.test(text) ? text : undefined));
+  readParsed(value, scope, 'a combination of r, w and m', (text) => (/^[rwm]{1,3}$/.test(text) ? text : undefined));
 
 const LONG_DEVICE_KEYS: Keys<Partial<Device>> = {
   permissions: field('CgroupPermissions', readPermissions),
@@ -56,7 +56,7 @@ const readDevice = (value: Value, scope: Scope): Device | DeviceRequest | undefi
   const isRight = PathOnHost.startsWith('/') && PathInContainer.startsWith('/') && rest.length === 0;
   return isRight && /^[rwm]{1,3}$/.test(CgroupPermissions)
     ? { PathOnHost, PathInContainer, CgroupPermissions }
-    : expected(value, scope, '/DEVICE or /DEVICE:/PATH, perhaps with :r');
+    : expected(value, scope, '/DEVICE or /DEVICE:/PATH, optionally with :r');
 };
 
 export const SERVICE_DEVICES: Key<ServiceDraft> = honoured((value, draft, scope) => {
@@ -107,7 +107,7 @@ const readRequests = (value: Value, scope: Scope, always: string[]): DeviceReque
     readKeys(REQUEST_KEYS, item, draft, inner);
     const { capabilities = [], count, ids, driver = '', options } = draft;
     if (count !== undefined && ids)
-      return reject(item, inner, 'count and device_ids exclude each other; keep one');
+      return reject(item, inner, 'count and device_ids are mutually exclusive; keep one');
     const all = [...new Set([...capabilities, ...always])];
     if (all.length === 0) return reject(item, inner, 'expected capabilities, such as [gpu]');
     return {

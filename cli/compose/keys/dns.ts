@@ -26,7 +26,7 @@ const readResolver: Read<string> = (value, scope) => {
       scope.report,
       value.at,
       scope.key,
-      `no effect here: ${address} is the container itself, and other names are asked of the host's resolvers`,
+      `no effect here: ${address} is the container itself, and other names are forwarded to the host's resolvers`,
     );
   return address;
 };

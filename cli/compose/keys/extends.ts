@@ -25,5 +25,5 @@ export const readExtends = (value: Value, scope: Scope): (Base & { service: stri
   const { service } = base;
   if (service !== undefined) return { ...base, service };
   const isMissing = value.kind === 'map' && !value.entries.has('service');
-  return isMissing ? reject(value, scope, 'expected service, the one to begin with') : undefined;
+  return isMissing ? reject(value, scope, 'expected service, the name of the service to extend') : undefined;
 };

@@ -29,7 +29,7 @@ const readMode = (value: Value, scope: Scope): number | undefined =>
   });
 
 const readOwner = (value: Value, scope: Scope): string | undefined =>
-  readParsed(value, scope, 'the number of a user or group, such as "1000"', (text) =>
+  readParsed(value, scope, 'a numeric user or group id, such as "1000"', (text) =>
     /^\d{1,10}$/.test(text) ? text : undefined,
   );
 
@@ -65,7 +65,7 @@ export const serviceFiles = (kind: Kind): Key<ServiceDraft> =>
     draft.files = [...(draft.files ?? []).filter((use) => use.kind !== kind), ...uses];
   });
 
-const OWN_DRIVER = 'remove it: the hosts of the mesh keep it themselves';
+const OWN_DRIVER = 'remove it: the hosts of the mesh store it themselves';
 
 export const FILE_KEYS: Keys<FileDraft> = {
   content: field('content', readText),
@@ -76,7 +76,7 @@ export const FILE_KEYS: Keys<FileDraft> = {
   file: field('file', readText),
   labels: needless('nothing reads them'),
   name: field('name', readText),
-  template_driver: refused('remove it, and write the values themselves'),
+  template_driver: refused('remove it, and write the values directly'),
 };
 
 const SOURCES = ['file', 'content', 'environment'] as const;
@@ -91,7 +91,7 @@ export const topFiles = (kind: Kind): Key<ProjectDraft> =>
       readKeys(FILE_KEYS, inner, file, at);
       const sources = SOURCES.filter((key) => file[key] !== undefined);
       if (file.external && sources.length > 0)
-        reject(inner, at, `remove ${sources.join(', ')}: an external ${kind} exists already`);
+        reject(inner, at, `remove ${sources.join(', ')}: an external ${kind} already exists`);
       else if (!file.external && sources.length !== 1 && inner.kind === 'map')
         reject(inner, at, `expected one of file, content, environment, or external: true`);
       else if (isNull(inner)) reject(inner, at, 'expected file, content, environment, or external: true');

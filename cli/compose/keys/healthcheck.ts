@@ -21,7 +21,7 @@ const readTest = (value: Value, scope: Scope): string[] | undefined => {
     const text = readText(value, scope);
     return text === undefined ? undefined : ['CMD-SHELL', text];
   }
-  if (value.kind === 'map') return expected(value, scope, 'text or a list of texts');
+  if (value.kind === 'map') return expected(value, scope, 'a string or a list of strings');
   const words = readList(value, scope, 'texts', readText);
   if (!words || words.length < value.items.length) return undefined;
   const form = words[0] ?? '';
@@ -31,7 +31,7 @@ const readTest = (value: Value, scope: Scope): string[] | undefined => {
   const isWhole = form === 'NONE' ? words.length === 1 : words.length > 1;
   return isWhole
     ? words
-    : reject(value, scope, `${form} ${form === 'NONE' ? 'stands alone' : 'needs a command'}`);
+    : reject(value, scope, `${form} ${form === 'NONE' ? 'takes no arguments' : 'needs a command'}`);
 };
 
 export const HEALTHCHECK_KEYS: Keys<HealthcheckDraft> = {

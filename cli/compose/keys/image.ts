@@ -26,6 +26,6 @@ export const readPullPolicy = honoured<ServiceDraft>((value, draft, scope) => {
   const policy = PULL_POLICIES.get(text);
   if (policy !== undefined) draft.pullPolicy = policy;
   else if (/^(daily|weekly|every_\w+)$/.test(text))
-    reject(value, scope, `${text} is not supported; write always: each deploy looks the image up`);
+    reject(value, scope, `${text} is not supported; use always: each deploy then checks for a new image`);
   else reject(value, scope, `expected always, missing, if_not_present or never, found '${text}'`);
 });

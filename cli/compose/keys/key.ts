@@ -128,7 +128,7 @@ export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, s
     const inner = within(scope, name);
     const key = Object.hasOwn(keys, name) ? keys[name] : undefined;
     if (!key && name === 'x-shoal')
-      note(scope.report, entry.keyAt, inner.key, 'no effect here: no setting of it is known at this place');
+      note(scope.report, entry.keyAt, inner.key, 'no effect here: x-shoal has no settings at this level');
     if (!key && isExtension(name)) continue;
     if (!key) {
       problem(scope.report, entry.keyAt, inner.key, unknownKey(keys, name, entry.value, scope));

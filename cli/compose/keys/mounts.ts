@@ -20,7 +20,7 @@ import {
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, refused } from './key.ts';
 
 const NOTHING_TO_READ =
-  'a volume without a name has nothing to read: name it, or remove read_only and subpath';
+  'an anonymous volume has nothing to read: name it, or remove read_only and subpath';
 const RELABELS = ['z', 'Z'] as const;
 
 /** Words that say the default, matter only on other systems, or are no options of Docker's mounts. */
@@ -49,11 +49,11 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
     !target?.startsWith('/') ||
     rest.length > 0
   )
-    return expected(value, scope, 'NAME:/PATH or ./FOLDER:/PATH, perhaps with :ro');
+    return expected(value, scope, 'NAME:/PATH or ./FOLDER:/PATH, optionally with :ro');
   const words = last === '' ? [] : last.split(',');
   const options = shortOptions(type, words);
   if (typeof options === 'string')
-    return reject(value, scope, `'${options}' is no option of a ${NOUNS[type]}; write ro or nothing`);
+    return reject(value, scope, `'${options}' is not an option of a ${NOUNS[type]}; use ro or nothing`);
   return {
     at: value.at,
     folder: scope.folder,
@@ -69,15 +69,15 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
 const NOUNS = { volume: 'volume', bind: 'bind mount' };
 
 export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> = {
-  labels: noEffect('write them below volumes of the file'),
+  labels: noEffect('put them under the top-level volumes key'),
   nocopy: field('NoCopy', readFlag),
   subpath: field('Subpath', readText),
 };
 
 export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: Relabel }> = {
-  create_host_path: noEffect('the first host creates a folder that the service writes to'),
+  create_host_path: noEffect('if the service writes to the folder, the first host to run it creates the folder'),
   propagation: field('Propagation', (value, scope) => readChoice(value, scope, PROPAGATIONS)),
-  recursive: refused('remove it: what is mounted below the folder is mounted too'),
+  recursive: refused('remove it: mounts inside the folder are always included'),
   selinux: field('relabel', (value, scope) => readChoice(value, scope, RELABELS)),
 };
 
@@ -128,11 +128,11 @@ const sourceFault = (type: MountDraft['type'], source: string | undefined): stri
   if (type === 'tmpfs') return source === undefined ? undefined : 'remove source: a tmpfs mount has none';
   if (type === 'bind') {
     const isFolder = source !== undefined && isPath(source);
-    return isFolder ? undefined : 'expected source, a path that begins with /, ./ or ~/';
+    return isFolder ? undefined : 'expected source, a path that starts with /, ./ or ~/';
   }
   if (source === undefined) return undefined;
-  if (isPath(source)) return `'${source}' is a path on the host: write type: bind`;
-  return VOLUME_NAME.test(source) ? undefined : `'${source}' is no name of a volume`;
+  if (isPath(source)) return `'${source}' is a path on the host: use type: bind`;
+  return VOLUME_NAME.test(source) ? undefined : `'${source}' is not a valid volume name`;
 };
 
 const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
@@ -145,13 +145,13 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   if (foreign) return reject(value, scope, `${foreign} has no meaning with type: ${type}`);
   const fault = sourceFault(type, source);
   if (fault !== undefined) return reject(value, scope, fault);
-  if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that begins with /');
-  if (type === 'tmpfs' && readOnly) return reject(value, scope, 'remove read_only: memory begins empty');
+  if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that starts with /');
+  if (type === 'tmpfs' && readOnly) return reject(value, scope, 'remove read_only: a tmpfs mount starts empty');
   if (isShared && type !== 'bind')
     return reject(
       value,
       scope,
-      'only a bind mount is shared here: for a volume, write `x-shoal: {shared: true}` under volumes of the file',
+      'only a bind mount can be marked as shared here: for a volume, add `x-shoal: {shared: true}` under the top-level volumes key',
     );
   const { relabel, ...given }: Pick<MountDraft, 'relabel'> = draft[type] ?? {};
   if (type === 'volume' && source === undefined && (readOnly || 'Subpath' in given))
@@ -193,7 +193,7 @@ const readMemory = (value: Value, scope: Scope): MountDraft | undefined => {
     return expected(value, scope, '/PATH, or /PATH:size=64m,noexec');
   const words = last === '' ? [] : last.split(',');
   const unknown = words.find((word) => !MEMORY_WORD.test(word));
-  if (unknown !== undefined) return reject(value, scope, `'${unknown}' is no option of a tmpfs`);
+  if (unknown !== undefined) return reject(value, scope, `'${unknown}' is not an option of a tmpfs`);
   const options = words.length > 0 ? { Options: words.map((word) => word.split('=')) } : undefined;
   return {
     at: value.at,

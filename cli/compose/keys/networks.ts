@@ -26,11 +26,11 @@ const ONE_ADDRESS = 'a container has one address, whatever networks it is on';
 
 export const ATTACHMENT_KEYS: Keys<Attachment> = {
   aliases: field('aliases', (value, scope) => readList(value, scope, 'names', readText)),
-  driver_opts: noEffect('all networks are of one kind'),
+  driver_opts: noEffect('all networks use the same driver'),
   gw_priority: needless(ONE_ADDRESS),
   interface_name: noEffect('a container has one interface, eth0'),
   ipv4_address: noEffect(CHOSEN),
-  ipv6_address: noEffect('containers have IPv4 addresses alone'),
+  ipv6_address: noEffect('containers only have IPv4 addresses'),
   link_local_ips: noEffect(CHOSEN),
   mac_address: noEffect(CHOSEN),
   priority: needless(ONE_ADDRESS),
@@ -61,7 +61,7 @@ const isNo = (text: string): boolean => /^(|false)$/i.test(text);
 const readEncrypted = (value: Value, scope: Scope): boolean | undefined => {
   const options = readLabels(value, scope) ?? new Map<string, string>();
   if ([...options.keys()].some((key) => key !== 'encrypted'))
-    note(scope.report, value.at, scope.key, 'no effect here: only the option encrypted has one');
+    note(scope.report, value.at, scope.key, 'no effect here: only the option encrypted is used');
   return options.has('encrypted') ? asksForEncryption(options.get('encrypted')) : undefined;
 };
 
@@ -72,11 +72,11 @@ export const NETWORK_KEYS: Keys<NetworkDraft> = {
   ),
   driver_opts: field('encrypted', readEncrypted),
   enable_ipv4: needless('containers have IPv4 addresses'),
-  enable_ipv6: noEffect('containers have IPv4 addresses alone', isNo),
+  enable_ipv6: noEffect('containers only have IPv4 addresses', isNo),
   external: readExternal,
   internal: field('internal', readFlag),
   ipam: noEffect('addresses come from the range of the mesh'),
-  labels: needless('a network is nothing but a name that services share'),
+  labels: needless('a network is only a name that services share'),
   name: field('name', readText),
 };
 

@@ -47,13 +47,13 @@ function checkText(value: Value, scope: Scope): string {
 /** Run `npm run docs` after a change. */
 export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   [SOCKET]: flag(
-    "`true`: a bind mount of `/var/run/docker.sock` leads to the Docker Engine of the task's host. " +
-      'By default it leads to the Docker API of the whole mesh. `x-shoal: engine-socket` is short for this.',
+    "`true`: a bind mount of `/var/run/docker.sock` connects to the Docker Engine of the task's host. " +
+      'By default it connects to the Docker API of the whole mesh. `x-shoal: engine-socket` is short for this.',
     setEngineSocket,
   ),
   allow_other_writers: flag(
-    '`true`: a task starts although a previous task, a Compose project of the same name or a container of the same image ' +
-      'writes its volume or bind mount. By default it waits for that container to end.',
+    '`true`: a task starts even if a previous task, a Compose project of the same name or a container of the same image ' +
+      'is writing to its volume or bind mount. By default it waits for that container to exit.',
     (draft, isOn) => {
       draft.allowsOtherWriters = isOn;
     },
@@ -69,7 +69,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
   built: {
     about:
-      'The id of an image that a deploy has built, and that the hosts have. `shoal stack config` writes it in place of `build`.',
+      'The id of an image that a deploy built, and that the hosts have. `shoal stack config` writes it in place of `build`.',
     read: (value, draft, scope) => {
       const parse = (text: string) => /^sha256:[0-9a-f]{64}$/.exec(text)?.[0];
       const id = readParsed(value, scope, 'the id of an image, sha256:...', parse);
@@ -98,7 +98,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       draft.rebalance = isOn;
     },
   ),
-  same_host: flag('`true`: stands for `same_host` at each named volume of the service.', (draft, isOn) => {
+  same_host: flag('`true`: sets `same_host` on each named volume of the service.', (draft, isOn) => {
     draft.isOnSameHost = isOn;
   }),
   schedule: {
@@ -116,8 +116,8 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
   socket: {
     about:
-      '`read-only`: `/var/run/docker.sock` in the containers [only reads](../from-swarm.md#make-the-socket-read-only), ' +
-      'and shows no values of environment variables. It is mounted there unless `volumes` mounts it.',
+      '`read-only`: `/var/run/docker.sock` in the containers [is read-only](../from-swarm.md#make-the-socket-read-only), ' +
+      'and hides the values of environment variables. It is mounted there unless `volumes` mounts it.',
     read: (value, draft, scope) => {
       if (value.kind !== 'scalar' || readText(value, scope) !== 'read-only')
         return expected(value, scope, 'read-only');
@@ -129,7 +129,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   update: {
     about:
       '`true`, or a map of `every`, `min_age` and `with_volumes`: the service [follows its tag](../guides/images.md#update-images-automatically), ' +
-      'with all services of its stack that have the same image. `false` keeps it out of that.',
+      'together with all services of its stack that have the same image. `false` excludes it.',
     read: readAutoUpdate,
   },
 };
@@ -141,7 +141,7 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
-const NO_ACCESS = `this would leave the service open: write the label ${ACCESS_LABEL} under deploy.labels`;
+const NO_ACCESS = `this would leave the service unprotected: put the label ${ACCESS_LABEL} under deploy.labels`;
 const NO_BACKUP =
   'a service has no backup of its own: move it to x-shoal of a volume, or to the top of the file';
 

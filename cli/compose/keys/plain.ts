@@ -22,7 +22,7 @@ export const readMicros = (value: Value, scope: Scope): number | undefined =>
   });
 
 export const readCores = (value: Value, scope: Scope): string | undefined =>
-  readParsed(value, scope, "numbers of cores, such as '0-3' or '0,2'", (text) =>
+  readParsed(value, scope, "core numbers, such as '0-3' or '0,2'", (text) =>
     /^\d+(-\d+)?(,\d+(-\d+)?)*$/.test(text) ? text : undefined,
   );
 
@@ -33,7 +33,7 @@ export const readMacAddress = (value: Value, scope: Scope): string | undefined =
 
 /** Memory and swap together; -1 allows any amount of swap. */
 export const readSwap = (value: Value, scope: Scope): number | undefined =>
-  readParsed(value, scope, 'an amount of memory, or -1 for any', (text) =>
+  readParsed(value, scope, 'an amount of memory, or -1 for no limit', (text) =>
     text === '-1' ? -1 : parseBytes(text),
   );
 

@@ -66,7 +66,7 @@ const readPort = (value: Value, scope: Scope): number | undefined =>
   readInteger(value, scope, 1, 65_535, 'a port, 1 to 65535');
 
 export const LONG_PORT_KEYS: Keys<LongPort> = {
-  app_protocol: needless('no traffic is routed by it'),
+  app_protocol: needless('it does not affect routing'),
   host_ip: field('address', (value, scope) =>
     readParsed(value, scope, 'an address of the host, such as 127.0.0.1', readAddress),
   ),
@@ -102,7 +102,7 @@ const readLong = (value: Value, scope: Scope): PortDraft[] | undefined => {
         scope.report,
         value.at,
         `${scope.key}.mode`,
-        'the port opens on the hosts that run a task: on every host it needs a number, and no address',
+        'the port opens only on the hosts that run a task: to open it on every host, set a published port and no host address',
       );
     return [port];
   }

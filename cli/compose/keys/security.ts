@@ -37,7 +37,7 @@ const readProfile = (value: Value, scope: Scope, path: string): object | undefin
     return reject(
       value,
       scope,
-      `${path}: ${error instanceof TextFileError ? error.message : 'it is no JSON'}`,
+      `${path}: ${error instanceof TextFileError ? error.message : 'it is not valid JSON'}`,
     );
   }
 };

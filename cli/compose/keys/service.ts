@@ -77,7 +77,7 @@ const readSysctls = (value: Value, scope: Scope): object | undefined => {
 
 export const SERVICE_KEYS: Keys<ServiceDraft> = {
   annotations: created('HostConfig.Annotations', readTexts),
-  attach: needless('it is about the terminal of `docker compose up`'),
+  attach: needless('it only affects the terminal output of `docker compose up`'),
   blkio_config: SERVICE_BLKIO,
   build: SERVICE_BUILD,
   cap_add: option('ContainerSpec.CapabilityAdd', readCapabilities),
@@ -87,8 +87,8 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   command: field('command', readWords),
   configs: serviceFiles('config'),
   container_name: readContainerName,
-  cpu_count: needless('Docker uses it on Windows alone'),
-  cpu_percent: needless('Docker uses it on Windows alone'),
+  cpu_count: needless('Docker only uses it on Windows'),
+  cpu_percent: needless('Docker only uses it on Windows'),
   cpu_period: created('HostConfig.CpuPeriod', readMicros),
   cpu_quota: created('HostConfig.CpuQuota', readMicros),
   cpu_rt_period: created('HostConfig.CpuRealtimePeriod', readMicros),
@@ -96,7 +96,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   cpu_shares: created('HostConfig.CpuShares', readCount),
   cpus: option('Resources.Limits.NanoCPUs', readNanoCpus),
   cpuset: created('HostConfig.CpusetCpus', readCores),
-  credential_spec: refused('remove it: it is for Windows alone'),
+  credential_spec: refused('remove it: it only applies to Windows'),
   depends_on: SERVICE_DEPENDS_ON,
   deploy: honoured((value, draft, scope) => {
     draft.deploy = {};
@@ -123,7 +123,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
     draft.healthcheck = {};
     readKeys(HEALTHCHECK_KEYS, value, draft.healthcheck, scope);
     const { disable, Test: test } = draft.healthcheck;
-    if (disable && test) reject(value, scope, 'disable and test exclude each other; keep one');
+    if (disable && test) reject(value, scope, 'disable and test are mutually exclusive; keep one');
   }),
   hostname: option('ContainerSpec.Hostname', readHostname),
   image: readImage,
@@ -163,7 +163,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   provider: refused('run it as a service with its own image'),
   pull_policy: readPullPolicy,
   pull_refresh_after: refused(
-    'write pull_policy: always, and deploy again when the image is to be looked up',
+    'use pull_policy: always, and deploy again to check for a new image',
   ),
   read_only: option('ContainerSpec.ReadOnly', readFlag),
   restart: field('restart', readRestart),

@@ -23,7 +23,7 @@ const readShare =
   };
 
 const refuseContainer = (value: Value, scope: Scope): undefined =>
-  refuse(value, scope, 'write the name of a service of this file; containers get new names');
+  refuse(value, scope, 'use the name of a service in this file; container names change');
 
 const readSource = (value: Value, scope: Scope): ShareDraft | undefined => {
   const text = readText(value, scope);

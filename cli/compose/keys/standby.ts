@@ -16,7 +16,7 @@ const setting = <Name extends keyof StandbySettings>(
   });
 
 const readTime = (value: Value, scope: Scope): number | undefined =>
-  readParsed(value, scope, 'a time with its unit, such as 30s, 5m or 1h', parseMillis);
+  readParsed(value, scope, 'a duration with its unit, such as 30s, 5m or 1h', parseMillis);
 
 const failover: Key<VolumeDraft> = honoured((value, draft, scope) => {
   const choice = readChoice(value, scope, ['manual', 'fenced', 'auto']);

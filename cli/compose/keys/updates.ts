@@ -5,7 +5,7 @@ import { readChoice, readCount, readNanos, readParsed, type Scope } from '../rea
 import { field, type Keys, readKeys } from './key.ts';
 
 const readShare = (value: Value, scope: Scope): number | undefined =>
-  readParsed(value, scope, 'a share from 0 to 1, such as 0.3', (text) =>
+  readParsed(value, scope, 'a ratio from 0 to 1, such as 0.3', (text) =>
     /^(0|1|[01]?\.\d+)$/.test(text) && Number(text) <= 1 ? Number(text) : undefined,
   );
 

@@ -52,7 +52,7 @@ export const TOP_VOLUMES: Key<ProjectDraft> = honoured((value, draft, scope) => 
     const definition = withDefinition(scope, name);
     if (!isNull(inner)) readKeys(VOLUME_KEYS, inner, volume, definition);
     if (volume.external && (volume.driver ?? volume.options ?? volume.labels) !== undefined)
-      reject(inner, definition, 'remove driver, driver_opts and labels: an external volume exists already');
+      reject(inner, definition, 'remove driver, driver_opts and labels: an external volume already exists');
     draft.volumes.set(name, volume);
   }
 });

@@ -12,7 +12,7 @@ const taggedIn = (
   if (value.tag) return [{ path, tag: value.tag }];
   if (value.kind === 'list')
     for (const { tag, at } of value.items)
-      if (tag) problem(report, at, path.join('.'), `write !${tag} before the whole list, not in it`);
+      if (tag) problem(report, at, path.join('.'), `put !${tag} before the whole list, not in it`);
   if (value.kind !== 'map') return [];
   return [...value.entries].flatMap(([key, entry]) => taggedIn(entry.value, report, [...path, key]));
 };

@@ -39,7 +39,7 @@ const defaultFiles = (cwd: string): string[] => {
   const find = (names: string[]): string | undefined => names.find((name) => existsSync(join(cwd, name)));
   const found = find(DEFAULT_FILES);
   if (!found)
-    throw new UsageError(`this folder has no ${DEFAULT_FILES.join(', ')}: name a file with -f FILE`);
+    throw new UsageError(`this folder has no ${DEFAULT_FILES.join(', ')}: specify a file with -f FILE`);
   const override = find(OVERRIDES);
   return override ? [found, override] : [found];
 };

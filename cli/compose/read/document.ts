@@ -92,7 +92,7 @@ function examine(document: Document.Parsed): Parsed {
 }
 
 const SECOND_DOCUMENT =
-  "a second YAML document begins here: remove the '---', or move the rest to a file for another -f";
+  "a second YAML document starts here: remove the '---', or move the rest to another file and pass it with -f";
 
 /** Parses the one document of the text. All scalars stay text. Throws ComposeError beyond a limit, and for a second document. */
 export function parseYaml(text: string, lines: LineCounter, placeOf: PlaceOf): Parsed {

@@ -17,7 +17,7 @@ const take = (reader: Reader, pattern: RegExp): RegExpExecArray | null => {
 
 const BETWEEN = /(?:\s|#.*)*/y;
 const KEY = /(?:export[^\S\n]+)?([^=:\n]*)([=:]?)[^\S\n]*/y;
-const RULES = 'a KEY has no spaces, and a value of several lines needs quotes';
+const RULES = 'a KEY cannot contain spaces, and a multi-line value needs quotes';
 const VALID_NAME = /^[\p{L}\p{N}_.[\]-]+$/u;
 const QUOTED = /"((?:[^"\\]|\\[\s\S])*)"|'((?:[^'\\]|\\[\s\S])*)'/y;
 const REST = /[^\n]*/y;

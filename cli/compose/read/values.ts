@@ -179,7 +179,7 @@ export const readList = <T>(
 export const readWords = (value: Value, scope: Scope): string[] | undefined => {
   if (isNull(value)) return undefined;
   if (value.kind === 'list') return readList(value, scope, 'texts', readText);
-  if (value.kind === 'map') return expected(value, scope, 'text or a list of texts');
+  if (value.kind === 'map') return expected(value, scope, 'a string or a list of strings');
   const text = readText(value, scope);
   if (text === undefined) return undefined;
   try {

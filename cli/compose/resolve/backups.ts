@@ -29,8 +29,8 @@ function commandsOf(
     refuse(
       key,
       writers.length === 0
-        ? 'no service writes a volume of this backup: remove it'
-        : `name the service that runs it, as in ${key}: {${only}: COMMAND}`,
+        ? 'no service writes to a volume of this backup: remove it'
+        : `specify the service that runs it, as in ${key}: {${only}: COMMAND}`,
     );
     return new Map();
   }
@@ -38,7 +38,7 @@ function commandsOf(
     if (!writers.includes(name))
       refuse(
         key,
-        `'${name}' writes no volume of this backup${writers.length > 0 ? `: name ${writers.join(' or ')}` : ''}`,
+        `'${name}' does not write to a volume of this backup${writers.length > 0 ? `: use ${writers.join(' or ')}` : ''}`,
       );
   return given;
 }
@@ -57,7 +57,7 @@ function sharedOf(
     if (source === undefined) return undefined;
     // The value is not repeated, since it may be the password itself.
     if (project.secrets?.has(source)) uses.push({ at, kind: 'secret', source });
-    else refuse(key, 'expected the name of a secret that stands under secrets of the file');
+    else refuse(key, 'expected the name of a secret that is defined under the top-level secrets key');
     return fileName(stack, { at, kind: 'secret', source }, project);
   };
   const faults = {
@@ -100,13 +100,13 @@ function resolveOne(
       problem(report, draft.at, draft.key, 'no service mounts this volume: remove backup');
     return [];
   }
-  if (exclude && volume !== undefined) refuse('exclude', 'only for the backup of a stack: remove it');
+  if (exclude && volume !== undefined) refuse('exclude', 'only applies to the backup of a stack: remove it');
   for (const name of exclude ?? [])
     if (
       !project.volumes?.has(name) &&
       !services.some(([, one]) => mountsOf(one).some(({ source }) => source === name))
     )
-      refuse('exclude', `'${name}' is no volume of the file, and no absolute path of a writable bind mount`);
+      refuse('exclude', `'${name}' is neither a volume in this file nor the absolute path of a writable bind mount`);
   const uses: FileUseDraft[] = [];
   const shared = sharedOf(stack, project, draft, uses, refuse);
   const writers = members
@@ -144,7 +144,7 @@ export function resolveBackups(project: ProjectDraft, stack: string, report: Rep
         report,
         service.at,
         `services.${name}`,
-        `the settings of its backups have over ${MAX_CHARACTERS} characters: move before and after into scripts`,
+        `its backup settings are longer than ${MAX_CHARACTERS} characters: move before and after into scripts`,
       );
     service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(BACKUP_LABEL, label) };
   }
