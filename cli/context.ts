@@ -75,11 +75,11 @@ export interface Context extends Client {
  */
 const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
   if (host !== undefined && socket !== undefined)
-    throw new UsageError('-H and --socket name two agents: give only one of them');
+    throw new UsageError('-H and --socket both select an agent: use only one of them');
   if (host !== undefined) return bySsh(readSshAddress(host, '-H'), env);
   if (socket !== undefined || !env.SHOAL_HOST) return bySocket(socket ?? socketOf(env));
   if (env.SHOAL_SOCKET)
-    throw new UsageError('SHOAL_HOST and SHOAL_SOCKET name two agents: unset one, or give -H or --socket');
+    throw new UsageError('SHOAL_HOST and SHOAL_SOCKET both select an agent: unset one, or use -H or --socket');
   return bySsh(readSshAddress(env.SHOAL_HOST, 'SHOAL_HOST'), env);
 };
 
@@ -110,7 +110,7 @@ const rememberedFor = (
   const remembered = currentOf(readContexts(env));
   if (remembered && reach === 'host')
     throw new UsageError(
-      'this command changes one host, and this machine has no agent: name it with -H ssh://USER@HOST',
+      'this command changes one host, and this machine has no agent: specify the host with -H ssh://USER@HOST',
     );
   return remembered;
 };

@@ -27,7 +27,7 @@ export const agentTooOld = (): CommandError =>
   new CommandError({
     code: 'NOT_FOUND',
     message:
-      'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or ask another host with -H',
+      'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or use another host with -H',
   });
 
 /** The command line itself is wrong: exit code 2. */

@@ -24,7 +24,7 @@ export const sourceHere = (cwd: string, text: string): Source & { path: string }
       isContents: isContents(text),
     };
   } catch {
-    throw badRequest(`this machine has no ${given}`);
+    throw badRequest(`${given} does not exist on this machine`);
   }
 };
 
@@ -45,7 +45,7 @@ const endOf = async (child: ChildProcess, words: () => string): Promise<void> =>
       error.code === 'ENOENT' ? 'this machine has no `tar`: install it' : `tar: ${error.message}`,
     );
   });
-  if (code !== 0) throw badRequest(words().trim().split('\n')[0] || `tar ended with code ${code}`);
+  if (code !== 0) throw badRequest(words().trim().split('\n')[0] || `tar exited with code ${code}`);
 };
 
 /** With COPYFILE_DISABLE the tar of macOS writes no `._NAME` for the attributes of a file. */

@@ -13,7 +13,7 @@ function readerOf(chunks: AsyncIterator<Buffer>): Take {
   return async (most) => {
     while (rest.length === 0) {
       const { done, value } = await chunks.next();
-      if (done) throw new Error('the tar breaks off');
+      if (done) throw new Error('the tar archive is truncated');
       rest = value;
     }
     const taken = rest.subarray(0, most);

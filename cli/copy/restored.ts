@@ -37,10 +37,10 @@ export async function untilTasksRun(
     if (late.length > 0) context.say(taskTable(late, context));
     const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
     context.tell(
-      `shoal: ${volume} is restored, but not all its tasks run after ${span(timeout)}: ${advice} shows the reason; shoal keeps trying`,
+      `shoal: ${volume} is restored, but not all its tasks are running after ${span(timeout)}: ${advice} shows the reason; shoal keeps trying`,
     );
   } else if (tasks.length > 0)
-    context.say(tasks.length === 1 ? '1 task runs' : `all ${tasks.length} tasks run`);
+    context.say(tasks.length === 1 ? '1 task is running' : `all ${tasks.length} tasks are running`);
   return isDone ? EXIT.done : EXIT.failed;
 }
 

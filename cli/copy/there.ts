@@ -45,7 +45,7 @@ export const joinCopy = async (
   const code = await joinExec(connection, io, { tty: false, input: ends.stdin !== undefined });
   const [why] = stderr.text().split('\n');
   if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
-  throw badRequest(`${subject}: ${why || `copying ended with code ${code}`}`);
+  throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);
 };
 
 export const lookThere = async (context: Context, target: string, path: string): Promise<FileInfo | null> => {

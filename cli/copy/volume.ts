@@ -22,7 +22,7 @@ export const backupVolume = async (
   const { stdout } = context.io;
   if (stdout.isTTY)
     throw new UsageError(
-      `a terminal cannot show a tar: write \`shoal volume backup ${volume} > ${volume}.tar\``,
+      `cannot write a tar archive to a terminal: use \`shoal volume backup ${volume} > ${volume}.tar\``,
     );
   const connection = await context.volumeData({
     volume,
@@ -42,7 +42,7 @@ export const restoreVolume = async (
   const { stdin } = context.io;
   if (!stdin || stdin.isTTY)
     throw new UsageError(
-      `there is no file to read: write \`shoal volume restore ${volume} < ${volume}.tar\``,
+      `there is no file to read: use \`shoal volume restore ${volume} < ${volume}.tar\``,
     );
   const connection = await context.volumeData({ volume, action: 'write', ...at(options.host) });
   const stdout = collect();

@@ -81,7 +81,7 @@ const answers = (host: Host, signal: AbortSignal): Promise<unknown> =>
 /** Makes the mesh on the first host, joins the others, and waits until each sees them all. */
 export const formMesh = async (run: Run, signal: AbortSignal): Promise<void> => {
   const [first, ...others] = run.hosts;
-  if (!first) throw new Error('there is no host to make the mesh');
+  if (!first) throw new Error('there is no host to create the mesh');
   const made = await createClient(first.socket).call('POST /init', { body: {} });
   first.id = made.data.id;
   run.mesh = made.data.mesh;

@@ -19,7 +19,7 @@ export const keepCount = async (run: Run, signal: AbortSignal): Promise<string> 
 };
 
 const visitCounter = (run: Run, signal: AbortSignal): Promise<Required<Reply>> =>
-  until('the counter answers by HTTP', SERVE_MS, signal, async () => {
+  until('the counter answers over HTTP', SERVE_MS, signal, async () => {
     const [endpoint] = await resolveTasks(run.hosts[0]?.dnsPort ?? 0, COUNTER);
     const reply = endpoint && (await fetchTask(endpoint));
     return reply?.visit === undefined ? undefined : { ...reply, visit: reply.visit };

@@ -44,7 +44,7 @@ const processEngine = (why: string): Engine => ({
 /** Reason why the demo's image cannot run on the engine, or null. */
 const obstacleOf = async (docker: Docker): Promise<string | null> => {
   if (process.platform !== 'linux')
-    return `the image holds this machine's Node, which runs only on ${process.platform}`;
+    return `the image contains this machine's Node, which runs only on ${process.platform}`;
   try {
     const { status, text } = await callDocker(docker, 'GET', '/version', { deadlineMs: ASK_MS });
     if (status !== 200) return `it answered ${status}`;
@@ -55,6 +55,6 @@ const obstacleOf = async (docker: Docker): Promise<string | null> => {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     if (code === 'ENOENT') return 'there is no such socket';
     if (code === 'EACCES') return 'this user may not use its socket';
-    return code === 'ECONNREFUSED' ? 'nobody listens there' : textOf(error);
+    return code === 'ECONNREFUSED' ? 'nothing is listening there' : textOf(error);
   }
 };

@@ -21,7 +21,7 @@ export function readFlags(args) {
   }
   const { once = false, engine, help = false } = values;
   if (engine !== undefined && !/^(process:$|unix:\/\/\/|tcp:\/\/[^/:]+:\d+\/?$)/.test(engine)) {
-    throw new Error(`--engine ${engine}: give unix:///path/to/docker.sock, tcp://127.0.0.1:PORT or process:`);
+    throw new Error(`--engine ${engine}: use unix:///path/to/docker.sock, tcp://127.0.0.1:PORT or process:`);
   }
   return { once, engine, help };
 }

@@ -73,7 +73,7 @@ const play = async (
   });
   await step('mesh', async () => {
     await formMesh(run, signal);
-    return `${NAMES[0]} made it, the others joined by its invite, each sees all`;
+    return `${NAMES[0]} created it, the others joined with its invite, and all see each other`;
   });
   const { docker } = engine;
   if (docker) await step('image', async () => `${IMAGE} ${await ensureImage(docker)}`);
@@ -98,7 +98,7 @@ const tellEnd = (host: Host, killedBy: NodeJS.Signals | null): void => {
   if (!host.powered) return;
   const reason = killedBy ?? lastWarnings(host, 1)[0];
   say(
-    `${host.name}'s agent has ended${reason === undefined ? '' : `: ${reason}`}; \`shoal hosts\` on another host shows it`,
+    `${host.name}'s agent has exited${reason === undefined ? '' : `: ${reason}`}; \`shoal host ls\` on another host shows it`,
   );
 };
 

@@ -48,13 +48,13 @@ const killAgent = (host: Host): void => {
 };
 
 const agentEnds = (host: Host): Promise<unknown> =>
-  until(`${host.name}'s agent ends`, END_MS, never, () => (isAgent(host) ? undefined : true));
+  until(`${host.name}'s agent exits`, END_MS, never, () => (isAgent(host) ? undefined : true));
 
 /** Kills the process engine's containers of a host and returns their number. */
 const endContained = async (host: Host): Promise<number> => {
   const doomed = containedIn(host.dir);
   for (const { pid } of doomed) killHard(-pid);
-  await until(`what ${host.name} ran ends`, END_MS, never, () => {
+  await until(`the tasks of ${host.name} stop`, END_MS, never, () => {
     const left = containedIn(host.dir);
     for (const { pid } of left) killHard(-pid);
     return left.length === 0 ? true : undefined;

@@ -17,8 +17,8 @@ export const stay = async (
 ): Promise<void> => {
   const [host] = run.hosts;
   if (!host) throw new Error('there is no host to play with');
-  const url = await until('a task answers by HTTP', SERVE_MS, signal, () => firstUrl(host, SERVICE));
-  const counter = await until('the counter answers by HTTP', SERVE_MS, signal, () => firstUrl(host, COUNTER));
+  const url = await until('a task answers over HTTP', SERVE_MS, signal, () => firstUrl(host, SERVICE));
+  const counter = await until('the counter answers over HTTP', SERVE_MS, signal, () => firstUrl(host, COUNTER));
   const env = { ...process.env, SHOAL_SOCKET: host.socket };
   for (const command of ['hosts', 'ps']) {
     out.write(`\n$ shoal ${command}\n`);
@@ -56,7 +56,7 @@ const playground = (
     ['', 'npx shoal ps; npx shoal scale web=5; npx shoal why web.1'],
     ['', `npx shoal deploy -f ${COMPOSE}`],
     ['Sockets', run.hosts.map(({ socket }) => socket).join(' ')],
-    ['An agent', `kill -9 ${last?.agentPid}   (that of ${last?.name}; its tasks go on serving)`],
+    ['An agent', `kill -9 ${last?.agentPid}   (the agent of ${last?.name}; its tasks keep serving)`],
   ];
   return rows.map(([label, text]) => `${label.padEnd(10)} ${text}`);
 };

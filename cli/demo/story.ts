@@ -28,10 +28,10 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
   let lostAt = 0;
   await step('resolve', async () => {
     await Promise.all(run.hosts.map((host) => resolvesAll(host, signal)));
-    return `${SERVICE}: each of ${run.hosts.length} agents' DNS names all ${REPLICAS} tasks`;
+    return `${SERVICE}: each of ${run.hosts.length} agents' DNS lists all ${REPLICAS} tasks`;
   });
   await step('fetch', async () => {
-    served = await until('every task answers by HTTP', SERVE_MS, signal, () => fetchAll(run.hosts[0]));
+    served = await until('every task answers over HTTP', SERVE_MS, signal, () => fetchAll(run.hosts[0]));
     return served.map((one) => `${one.task} on ${one.host} (${urlOf(one)})`).join(', ');
   });
   await step('restart', () => keepCount(run, signal));
@@ -54,12 +54,12 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
   });
   await step('names', async () => {
     const told = await Promise.all(left.map((host) => checkNames(host, left)));
-    return `DNS of ${left.map(({ name }) => name).join(' and ')} has dropped the lost tasks (after ${span(cleanAt - lostAt)}); all ${told.reduce((sum, count) => sum + count, 0)} endpoints that it names answer`;
+    return `DNS of ${left.map(({ name }) => name).join(' and ')} has dropped the lost tasks (after ${span(cleanAt - lostAt)}); all ${told.reduce((sum, count) => sum + count, 0)} endpoints that it lists answer`;
   });
 };
 
 const resolvesAll = (host: Host, signal: AbortSignal): Promise<unknown> =>
-  until(`${host.name}'s DNS names ${REPLICAS} tasks`, SERVE_MS, signal, async () => {
+  until(`${host.name}'s DNS lists ${REPLICAS} tasks`, SERVE_MS, signal, async () => {
     const [endpoints, addresses] = await Promise.all([resolveTasks(host.dnsPort), resolveName(host.dnsPort)]);
     return endpoints.length === REPLICAS && addresses.length > 0 ? true : undefined;
   });
@@ -103,10 +103,10 @@ const isHealed = async (left: readonly Host[]): Promise<true | undefined> => {
 /** Fetches every endpoint that the host's DNS names and returns their number. Throws if one is dead or on the lost host. */
 const checkNames = async (host: Host, left: readonly Host[]): Promise<number> => {
   const endpoints = await resolveTasks(host.dnsPort);
-  if (endpoints.length !== REPLICAS) throw new Error(`${host.name}'s DNS names ${endpoints.length} tasks`);
+  if (endpoints.length !== REPLICAS) throw new Error(`${host.name}'s DNS lists ${endpoints.length} tasks`);
   for (const named of endpoints) {
     const { task, host: on } = await fetchTask(named);
-    if (!left.some(({ name }) => name === on)) throw new Error(`${host.name}'s DNS names ${task} on ${on}`);
+    if (!left.some(({ name }) => name === on)) throw new Error(`${host.name}'s DNS lists ${task} on ${on}`);
   }
   return endpoints.length;
 };

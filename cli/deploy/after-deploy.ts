@@ -35,11 +35,11 @@ export async function wayBack(
         10,
       ),
     );
-    const parts = [took && `${took} took the release`, waiting && `it still waits in ${waiting}`].filter(
+    const parts = [took && `${took} got the new version`, waiting && `it is still pending in ${waiting}`].filter(
       Boolean,
     );
     return parts.length > 0
-      ? { name, line: `${parts.join(', and ')}: \`shoal rollback ${name}\` takes it back` }
+      ? { name, line: `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back` }
       : null;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;

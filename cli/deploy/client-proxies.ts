@@ -46,7 +46,7 @@ const readProxies = (file: string, tell: Context['tell']): unknown => {
     settings = JSON.parse(text);
   } catch (error) {
     // The parser's message quotes the file, which contains passwords.
-    throw unreadable(file, `it is no JSON${/ \(line \d+ column \d+\)$/.exec(String(error))?.[0] ?? ''}`);
+    throw unreadable(file, `it is not valid JSON${/ \(line \d+ column \d+\)$/.exec(String(error))?.[0] ?? ''}`);
   }
   if (!isObject(settings)) throw unreadable(file, 'expected an object');
   return setting(settings, 'proxies');
@@ -61,7 +61,7 @@ const variablesOf = (file: string, proxies: unknown, daemons: readonly string[])
   const entry = Object(key === undefined ? {} : proxies[key]);
   return Object.entries(VARIABLES).flatMap(([name, variable]): [string, string][] => {
     const value = setting(entry, name) ?? '';
-    if (typeof value !== 'string') throw unreadable(file, `expected text as ${name} of ${key}`);
+    if (typeof value !== 'string') throw unreadable(file, `expected a string as ${name} of ${key}`);
     return value === '' ? [] : [variable, variable.toLowerCase()].map((one) => [one, value]);
   });
 };

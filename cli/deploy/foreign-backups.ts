@@ -25,9 +25,9 @@ export async function foreignBackupNotes(
         deadlineMs: DEADLINE_MS,
       });
       const volume = kind === 'volume' ? name : 'VOLUME';
-      const restore = `\`shoal volume restore ${volume} --at ${data.at} --overwrite\` brings the newest back`;
+      const restore = `\`shoal volume restore ${volume} --at ${data.at} --overwrite\` restores the newest`;
       return data.at
-        ? `${to} has ${count(data.count, 'backup')} of ${name} from another mesh, and a deploy restores no data: ${restore}`
+        ? `${to} has ${count(data.count, 'backup')} of ${name} from another mesh, and a deploy does not restore data: ${restore}`
         : [];
     });
   return (await Promise.all(notes.map((note) => note.catch(() => [])))).flat();

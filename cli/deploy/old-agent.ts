@@ -10,6 +10,6 @@ export async function refuseOldAgent(context: Context): Promise<void> {
   if (!isOlder(agent.version, PREVIOUS_RELEASE)) return;
   const message =
     `the agent of ${agent.host} runs ${versionText(agent)}, and this program deploys only to ${PREVIOUS_RELEASE} or later: ` +
-    `upgrade it with \`shoal host upgrade ${shellWord(agent.host)}\`, or ask another host with -H`;
+    `upgrade it with \`shoal host upgrade ${shellWord(agent.host)}\`, or use another host with -H`;
   throw new CommandError({ code: 'NOT_ALLOWED', message });
 }

@@ -8,7 +8,7 @@ import { planText } from './dry-run.ts';
 
 const unnamedLines = ({ unnamed }: Replacement, verb: string): string[] =>
   unnamed.map(
-    ({ task, path, volume }) => `${task} ${verb} the unnamed volume ${volume.slice(0, 12)} at ${path}`,
+    ({ task, path, volume }) => `${task} ${verb} the anonymous volume ${volume.slice(0, 12)} at ${path}`,
   );
 
 const dryText = (context: Context, stack: string, data: Replacement): string =>
@@ -30,7 +30,7 @@ export const replaceCompose = async (
   const envelope = await showOperation(context, lines, { isDetached });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
-    else context.say(`the replacement goes on: \`shoal ps ${body.stack}\` shows its progress`);
+    else context.say(`the replacement continues: \`shoal ps ${body.stack}\` shows its progress`);
     return EXIT.done;
   }
   const { data } = envelope;
@@ -44,7 +44,7 @@ export const replaceCompose = async (
       context.style.good(`the stack ${body.stack} has replaced the Compose project on ${data.host}`),
     );
     context.tell(
-      'note: `docker compose down` removes the stopped containers; `docker compose up` would start second writers on the data',
+      'note: `docker compose down` removes the stopped containers; `docker compose up` would start a second set of containers that write to the same data',
     );
   }
   return EXIT.done;

@@ -39,7 +39,7 @@ export async function tellUnnamed(
     )
     .map(
       ({ task, path, name, host }) =>
-        `${task} has begun with an empty ${path}: its former files are in volume ${name} on ${host}`,
+        `${task} has started with an empty ${path}: its previous files are in volume ${name} on ${host}`,
     );
   for (const note of new Set([...named, ...left])) context.tell(`note: ${oneLine(note)}`);
 }

@@ -44,17 +44,17 @@ export async function untilOutOfDns(context: Context, host: string): Promise<boo
     const isOut = (zones: ZoneInfo[]): boolean => !timesOf(zones).includes(null);
     const zones = await lookUntil(() => zonesOf(context), isOut, { timeoutMs: 30_000, everyMs: 500 });
     if (!isOut(zones)) {
-      const why = zones.flatMap(({ faults }) => faults)[0] ?? 'no other host can be named there';
-      context.tell(`shoal: ${host} is drained, but public DNS still leads visitors to it: ${oneLine(why)}`);
+      const why = zones.flatMap(({ faults }) => faults)[0] ?? 'no other host can be listed there';
+      context.tell(`shoal: ${host} is drained, but public DNS still sends visitors to it: ${oneLine(why)}`);
       return false;
     }
     const leftMs = Math.max(0, ...timesOf(zones).map(Number));
     if (leftMs === 0) return true;
-    show([`${host} has left public DNS, and resolvers may name it for ${span(leftMs)} more`]);
+    show([`${host} was removed from public DNS, and resolvers may return it for ${span(leftMs)} more`]);
     await sleep(leftMs);
     show([]);
-    context.tell(`the TTL is over: no visitor is sent to ${host}`);
+    context.tell(`the TTL has expired: no visitor is sent to ${host}`);
     return true;
   };
-  return detachable(context, wait, 'shoal domains zone ls');
+  return detachable(context, wait, 'shoal domain zone ls');
 }

@@ -10,7 +10,7 @@ export const certificateText = ({ issuer, until, isOwn }: CertificateInfo): stri
   `${isOwn ? 'your own, ' : ''}from ${oneLine(issuer)}, until ${until.slice(0, 10)}`;
 
 const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
-  certificate ? certificateText(certificate) : orderedBy ? `none yet, ${orderedBy} orders it` : 'none';
+  certificate ? certificateText(certificate) : orderedBy ? `none yet, ${orderedBy} is ordering it` : 'none';
 
 const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
   shownRoutes(domain).map(({ path, service, port, redirect, tasks, access = 'public' }) => [

@@ -40,7 +40,7 @@ const watch = (
         },
         { timeoutMs, everyMs: LOOK_MS },
       ),
-    'shoal domains',
+    'shoal domain ls',
   );
 
 /** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. `replaces`: serial number of a certificate that must go. */
@@ -58,7 +58,7 @@ export async function untilServed(
   else context.say(domainTable(domains, context.style));
   if (late.length === 0) return EXIT.done;
   context.tell(
-    `shoal: not ${replaces === null ? 'served' : 'renewed'} yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domains\` shows how far it is`,
+    `shoal: not ${replaces === null ? 'served' : 'renewed'} yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domain ls\` shows the progress`,
   );
   return EXIT.failed;
 }

@@ -41,7 +41,7 @@ function providerOf(flags: Flags): NewZone['provider'] {
     [...needs, ...allows].some(isGiven),
   );
   if (!named || others.length > 0 || !named[1].needs.every(isGiven))
-    throw new UsageError('name one provider: --cloudflare FILE, or --rfc2136 SERVER with --key FILE');
+    throw new UsageError('specify one provider: --cloudflare FILE, or --rfc2136 SERVER with --key FILE');
   return named[0] as NewZone['provider'];
 }
 
@@ -49,7 +49,7 @@ async function add(context: Context, zone: string, flags: Flags): Promise<void> 
   const { cloudflare, rfc2136, key, apiUrl, ttl } = flags;
   const provider = providerOf(flags);
   if (ttl !== undefined && !/^\d+s?$/.test(ttl))
-    throw new UsageError(`--ttl ${ttl}: write seconds, such as 60`);
+    throw new UsageError(`--ttl ${ttl}: use a number of seconds, such as 60`);
   const body = {
     zone,
     provider,
@@ -60,13 +60,13 @@ async function add(context: Context, zone: string, flags: Flags): Promise<void> 
     isPrivate: flags.private,
   };
   const answer = await context.call('POST /zones', { body, deadlineMs: DEADLINE_MS });
-  const what = flags.certificatesOnly ? 'answers DNS challenges' : 'keeps the records of your domains';
+  const what = flags.certificatesOnly ? 'answers DNS challenges' : 'manages the records of your domains';
   show(context, answer, (data) => `shoal ${what} in the zone ${data.zone}`);
   for (const note of answer.data.notes) context.tell(`note: ${oneLine(note)}`);
 }
 
 function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
-  if (zones.length === 0) return 'no zones: `shoal domains zone add` gives shoal the key of one';
+  if (zones.length === 0) return 'no zones: add one with `shoal domain zone add`';
   const rows = zones.map(({ name, provider, isCertificatesOnly, names, hosts, by }) => [
     name,
     provider ?? '',
@@ -76,7 +76,7 @@ function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
   ]);
   const lines = zones.flatMap(({ name, names, hosts, faults, notes }) => [
     ...(names.length > 0 ? hosts : []).flatMap((host) =>
-      host.whyOut ? oneLine(`${name} leaves out ${host.name}: ${host.whyOut}`) : [],
+      host.whyOut ? oneLine(`${name} omits ${host.name}: ${host.whyOut}`) : [],
     ),
     ...faults.map((fault) => style.bad(oneLine(fault))),
     ...notes.map((note) => `note: ${oneLine(note)}`),
@@ -97,7 +97,7 @@ async function take(context: Context, name: string, isSure: boolean): Promise<nu
     context.tell('nothing was changed');
     return EXIT.failed;
   }
-  show(context, await call(data.before), () => `shoal keeps the records of ${name} from now on`);
+  show(context, await call(data.before), () => `shoal manages the records of ${name} from now on`);
   return EXIT.done;
 }
 
@@ -106,8 +106,8 @@ const list = async (context: Context): Promise<void> =>
 
 async function remove(context: Context, zone: string): Promise<void> {
   const answer = await context.call('DELETE /zones/:zone', { params: { zone } });
-  const result = 'its records stay and follow no host, and its wildcard certificates are not renewed';
-  show(context, answer, ({ removed }) => `forgot the key of ${removed}: ${result}`);
+  const result = 'its records stay but are no longer updated, and its wildcard certificates are not renewed';
+  show(context, answer, ({ removed }) => `removed the key of ${removed}: ${result}`);
 }
 
 export function defineZone(zone: Command, act: Parameters<CommandModule['define']>[1]): void {
@@ -115,7 +115,7 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
   zone.helpCommand('help [command]', 'show the help of a command');
   zone
     .command('ls', { isDefault: true })
-    .description('list the zones, their addresses, and the hosts that are left out')
+    .description('list the zones, their addresses, and the hosts that are omitted')
     .action(() => act(list));
   zone
     .command('add')
@@ -133,7 +133,7 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     .command('take')
     .description("replace a domain's existing DNS records with records that shoal manages")
     .argument('<domain>', 'a domain that a service has')
-    .option('-y, --yes', 'do not ask')
+    .option('-y, --yes', 'do not ask for confirmation')
     .action((name: string, { yes = false }: { yes?: boolean }) =>
       act((context) => take(context, cleanName(name), yes)),
     );

@@ -19,7 +19,7 @@ type Kind = 'config' | 'secret';
 type SetOptions = ReleaseOptions & { standalone?: boolean };
 
 /** Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an empty file. */
-const EMPTY = 'nothing was changed; look whether the command before the pipe has failed';
+const EMPTY = 'nothing was changed; check whether the command before the pipe has failed';
 
 export const tellIfExposed = (context: Context, { exposedTo }: StoredFile): void => {
   if (exposedTo)

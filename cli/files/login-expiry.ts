@@ -36,6 +36,6 @@ export function expiryWarning(registry: string, username: string, password: stri
   const config = JSON.stringify({ credHelpers: { [registry]: kind.helper } });
   const fix = kind.helper
     ? `install docker-credential-${kind.helper} on each host, and write ${config} into root's ~/.docker/config.json there`
-    : 'log in with a token that lasts, or install a credential helper on each host';
+    : 'log in with a long-lived token, or install a credential helper on each host';
   return `this token expires ${kind.life}, and then deploys fail and no host can pull after a failover: ${fix}`;
 }

@@ -18,12 +18,12 @@ export const readContent = async (
   if (file !== undefined && file !== '-') return readFile(resolve(io.cwd, file), `${shown}`);
   if (file === undefined && io.stdin?.isTTY)
     return Buffer.from(await askHidden(context, `Content of ${kind} ${name}`));
-  if (!io.stdin) throw new UsageError('name a file: there is no standard input');
+  if (!io.stdin) throw new UsageError('specify a file: there is no standard input');
   return buffer(io.stdin);
 };
 
 const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file; leave its name out to be asked for the content',
+  ENOENT: 'there is no such file; omit the file name to be prompted for the content',
   EISDIR: 'it is a folder',
   EACCES: 'this user may not read it',
 };

@@ -38,10 +38,10 @@ export const meantName = async (context: Context, kind: Kind, name: string): Pro
   const meant = ofStacks.length === 1 ? ofStacks[0] : ofStacks.find((file) => here.includes(file.name));
   if (!meant)
     throw badRequest(
-      `several stacks have a ${kind} ${name}: write ${ofStacks.map((file) => file.name).join(' or ')}, or add --standalone for a new one of no stack`,
+      `several stacks have a ${kind} ${name}: use ${ofStacks.map((file) => file.name).join(' or ')}, or add --standalone for a new one outside any stack`,
     );
   context.tell(
-    `note: ${name} means ${meant.name} of the stack ${stackOf(meant)}; --standalone stores a ${kind} of no stack instead`,
+    `note: ${name} means ${meant.name} of the stack ${stackOf(meant)}; --standalone stores a ${kind} outside any stack instead`,
   );
   return meant.name;
 };

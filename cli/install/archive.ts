@@ -88,11 +88,11 @@ export async function readPackage(file: string): Promise<Package> {
   const source = createReadStream(file).on('data', (chunk) => hash.update(chunk));
   await pipeline(source, createGunzip(), entries).catch((error) => {
     if (error.code === 'ENOENT') throw new Error('there is no such file');
-    throw new Error(error.syscall ? `it cannot be read (${error.code})` : 'it is damaged, or no package');
+    throw new Error(error.syscall ? `it cannot be read (${error.code})` : 'it is damaged, or not a package');
   });
   const { name, version, build } = JSON.parse(String(starts.get(manifest) ?? '{}'));
-  if (name !== 'shoal') throw new Error('it is no package of shoal');
+  if (name !== 'shoal') throw new Error('it is not a shoal package');
   const processor = processorOf(starts.get(node) ?? Buffer.alloc(0));
-  if (!processor) throw new Error('it brings no Node.js for Linux');
+  if (!processor) throw new Error('it does not include Node.js for Linux');
   return { file, version, build, processor, sha256: hash.digest('hex') };
 }

@@ -21,7 +21,7 @@ async function run(folder: string, command: string, ...args: string[]): Promise<
   } catch (error) {
     const { code, stderr = '' } = Object(error);
     if (code === 'ENOENT') throw new Error(`this machine has no ${command}`);
-    throw new Error(stderr.trim().split('\n')[0] || `${command} ended with ${code}`);
+    throw new Error(stderr.trim().split('\n')[0] || `${command} exited with code ${code}`);
   }
 }
 
@@ -53,7 +53,7 @@ async function fetchLibrary(name: string, pins: Pins, work: string): Promise<Fil
   });
   const archive = join(folder, readdirSync(folder)[0] ?? '');
   if (`sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}` !== integrity)
-    throw new Error(`the registry's ${name} ${version} has another checksum than package-lock.json names`);
+    throw new Error(`the checksum of the registry's ${name} ${version} does not match package-lock.json`);
   return filesOf(await unpack(archive, work));
 }
 

@@ -26,7 +26,7 @@ function makeWorkFolder(folder: string): string {
     mkdirSync(folder, { recursive: true });
     return mkdtempSync(join(folder, '.release-'));
   } catch (error) {
-    throw new Error(`cannot write to ${folder} (${Object(error).code}): give another folder`);
+    throw new Error(`cannot write to ${folder} (${Object(error).code}): choose another folder`);
   }
 }
 

@@ -46,17 +46,17 @@ export function drawHistory(history: HistoryInfo, style: Style): string {
   const silence = ({ host, reason }: HistoryInfo['silent'][number]): string => {
     const by = history.hosts.find((one) => one.host === host)?.seenBy;
     const seen = by ? `, and its own line is what ${by} saw` : '';
-    return `no figures from ${host}: ${oneLine(reason)}; the services lack its tasks${seen}`;
+    return `no metrics from ${host}: ${oneLine(reason)}; the services are missing its tasks${seen}`;
   };
   const from = new Date(history.fromMs).toISOString().replace(/\.\d+/, '');
   const notes = [
     ...history.silent.map((one) => style.bad(silence(one))),
     ...history.faults.map(({ host, reason }) => style.bad(`${host}: ${oneLine(reason)}`)),
-    style.dim(`means since ${from}, in steps of ${span(history.stepMs)}; a peak is the highest step`),
+    style.dim(`averages since ${from}, in steps of ${span(history.stepMs)}; a peak is the highest step`),
   ];
   return [
     ...(hosts.length > 0 ? [tableOf('host', hosts, style)] : []),
-    services.length === 0 ? 'no service was measured in this time' : tableOf('service', services, style),
+    services.length === 0 ? 'no service was measured in this period' : tableOf('service', services, style),
     ...(history.domains?.length
       ? [
           table(

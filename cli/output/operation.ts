@@ -119,7 +119,7 @@ async function cancel(context: Context, operation: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     context.tell(
-      `shoal: operation ${operation} may go on, since it could not be cancelled: ${error.message}`,
+      `shoal: operation ${operation} may still be running, since it could not be cancelled: ${error.message}`,
     );
   }
 }
@@ -129,6 +129,6 @@ export function explained(error: CommandError, id: string | null): CommandError 
   if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;
   return unreachable(
-    `the connection broke: unless the agent has ended, it carries operation ${id} to its end, and its log tells the result`,
+    `the connection was lost: unless the agent has stopped, it finishes operation ${id}, and its log shows the result`,
   );
 }

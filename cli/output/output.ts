@@ -88,7 +88,7 @@ export const since = (date: string | null, now = Date.now()): string => {
 export const mille = (value: number): string => `${(value / 10).toFixed(0)} %`;
 
 const heard = ({ heardMsAgo }: Freshness['hosts'][number]): string =>
-  heardMsAgo === null ? 'never heard' : `heard ${span(heardMsAgo)} ago`;
+  heardMsAgo === null ? 'never reached' : `last reached ${span(heardMsAgo)} ago`;
 
 const silence = (name: string, freshness: Freshness): string => {
   const host = freshness.hosts.find((other) => other.name === name);
@@ -97,13 +97,13 @@ const silence = (name: string, freshness: Freshness): string => {
 
 const STALE_MS = 5_000;
 
-/** `answered by a; news of 2 other hosts, at most 0.8 s old; no answer from c (failed, heard 12 s ago)`. Null: nothing is stale or missing. */
+/** `answered by a; data from 2 other hosts, at most 0.8 s old; no answer from c (failed, last reached 12 s ago)`. Null: nothing is stale or missing. */
 export const freshnessLine = (freshness: Freshness): string | null => {
   const silent = new Set(freshness.silent);
   const others = freshness.hosts.filter(({ name }) => name !== freshness.host && !silent.has(name));
   const oldest = Math.max(...others.map(({ heardMsAgo }) => heardMsAgo ?? 0));
   if (silent.size === 0 && oldest < STALE_MS) return null;
-  const news = `news of ${others.length} other host${others.length === 1 ? '' : 's'}, at most ${span(oldest)} old`;
+  const news = `data from ${others.length} other host${others.length === 1 ? '' : 's'}, at most ${span(oldest)} old`;
   const parts = [`answered by ${freshness.host}`];
   if (others.length > 0) parts.push(news);
   if (silent.size > 0)

@@ -6,7 +6,7 @@ import { table } from './table.ts';
 /** The pairs of eight hosts. Beyond that only those that are not encrypted are listed. */
 const MAX_LISTED = 28;
 
-const WORDS = { encrypted: 'encrypted', changing: 'changing over', down: 'down', 'cut-off': 'cut off' };
+const WORDS = { encrypted: 'encrypted', changing: 'switching over', down: 'down', 'cut-off': 'cut off' };
 
 /** Empty while encryption is off. A pair counts as encrypted only if both directions are. */
 export function encryptionLines({ hosts, pairs }: NetworkInfo, style: Style): string[] {

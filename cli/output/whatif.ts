@@ -15,7 +15,7 @@ const having = (tasks: readonly WhatIfTask[], outcome: Outcome): WhatIfTask[] =>
 const darkRow = ({ type, name, service, isBrief }: Dark): string[] => [
   `${type} ${name}`,
   service,
-  isBrief ? 'until its replacement runs' : 'stays dark',
+  isBrief ? 'until its replacement runs' : 'stays unavailable',
 ];
 
 function frame(answer: WhatIf, parts: string[], notes: string[], verdict: string, style: Style): string {
@@ -23,9 +23,9 @@ function frame(answer: WhatIf, parts: string[], notes: string[], verdict: string
   const waiting = tasks.map(({ task, why }) => [task, why ?? '']);
   return [
     ...parts,
-    ...section('Waiting already today', ['task', 'why'], waiting, style),
+    ...section('Already waiting now', ['task', 'why'], waiting, style),
     ...section(
-      'Dark already today',
+      'Already unavailable now',
       ['name', 'service'],
       dark.map((one) => darkRow(one).slice(0, 2)),
       style,
@@ -46,7 +46,7 @@ export function caseText(answer: WhatIf, style: Style): string {
     );
     return section(HEADINGS[outcome], ['task', 'from', ...(isMoved ? ['to', 'note'] : ['why'])], rows, style);
   });
-  const dark = section('Would be dark', ['name', 'service', 'how long'], one.dark.map(darkRow), style);
+  const dark = section('Would be unavailable', ['name', 'service', 'how long'], one.dark.map(darkRow), style);
   return frame(
     answer,
     [...parts, ...dark],
@@ -89,7 +89,7 @@ function summaryOf({ cases, fits, today }: WhatIf): string {
   const unfit = cases.filter((one) => !one.fits).flatMap(({ lose }) => lose);
   if (unfit.length > 0)
     return `A task would find no host without ${unfit.join(' or ')}: \`shoal whatif --lose ${unfit[0]}\` shows more.`;
-  if (!fits) return `Today no host takes ${count(having(today.tasks, 'no-host').length, 'task')}.`;
+  if (!fits) return `Even now, no host can run ${count(having(today.tasks, 'no-host').length, 'task')}.`;
   const hasData = cases.some(({ tasks }) => having(tasks, 'data').length > 0);
   return `After the loss of any one host, every task${hasData ? ' that does not wait for its data' : ''} would find a host.`;
 }

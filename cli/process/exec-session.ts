@@ -88,7 +88,7 @@ const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<num
     }
   } catch (error) {
     if (error instanceof CommandError) throw error;
-    throw unreachable(`the agent broke off: ${error instanceof Error ? error.message : String(error)}`);
+    throw unreachable(`the connection to the agent was interrupted: ${error instanceof Error ? error.message : String(error)}`);
   }
-  throw unreachable('the agent ended the connection before the command ended; it may still run');
+  throw unreachable('the agent closed the connection before the command exited; it may still be running');
 };

@@ -112,9 +112,9 @@ function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
     other.name.toLowerCase() === name.toLowerCase() && other.id !== facts.agent?.id;
   const twin = mesh?.hosts.find(isTwin);
   if (!twin || (facts.agent?.mesh && facts.agent.host === name)) return;
-  const or = twin.state === 'alive' ? '' : `, or run \`shoal host remove ${twin.name}\` if that host is gone`;
+  const or = twin.state === 'alive' ? '' : `, or run \`shoal host rm ${twin.name}\` if that host is gone`;
   throw badRequest(
-    `the mesh has a host ${twin.name} already, at ${twin.address}: give ${shell.name} another with --name${or}`,
+    `the mesh has a host ${twin.name} already, at ${twin.address}: give ${shell.name} another name with --name${or}`,
   );
 }
 
@@ -144,7 +144,7 @@ async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | u
     const isOn = info?.isOn ?? false;
     if (options.encrypt === !isOn)
       throw badRequest(
-        `the mesh's encryption is ${isOn ? 'on' : 'off'}: leave out the flag, or run \`shoal network encrypt ${isOn ? 'off' : 'on'}\` first`,
+        `the mesh's encryption is ${isOn ? 'on' : 'off'}: omit the flag, or run \`shoal network encrypt ${isOn ? 'off' : 'on'}\` first`,
       );
     return isOn ? "since the mesh's network is encrypted" : undefined;
   }
@@ -195,7 +195,7 @@ async function setUpAgent(host: Addition, packages: Packages): Promise<void> {
   if (!facts.isInstalled && facts.agent) {
     if (flags)
       throw badRequest(
-        `the agent of ${shell.name} was not started by the installer: give it its flags there`,
+        `the agent of ${shell.name} was not started by the installer: set its flags on that host`,
       );
     return;
   }
@@ -222,13 +222,13 @@ async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
   const init = host.encrypts === undefined ? 'init' : 'init --encrypt';
   const command = `shoal ${invite ? 'join -' : init} --json${await natOption(host)}`;
   if (invite) context.tell(`${shell.name}: joining`);
-  shell.doing(invite ? 'joining' : 'making the mesh');
+  shell.doing(invite ? 'joining' : 'creating the mesh');
   const ran = await runWithAgent(shell, command, invite ?? '');
   if (ran.code !== 0) {
     tellFirewall(context, host.facts, mesh?.hosts ?? []);
     const why = reasonOf(ran).includes('--encrypt') ? ` (encryption is needed ${host.encrypts})` : '';
     throw badRequest(
-      `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot make a mesh'}: ${reasonOf(ran)}${why}`,
+      `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot create a mesh'}: ${reasonOf(ran)}${why}`,
     );
   }
   for (const note of dataOf<{ notes?: string[] }>(ran.out)?.notes ?? [])
@@ -242,7 +242,7 @@ function tellFirewall(context: Context, facts: Facts, hosts: readonly HostInfo[]
   const advice = others.length > 0 && firewallAdvice(facts, others);
   if (advice)
     context.tell(
-      `note: ${facts.firewall} is on there. Run \`${advice}\`, and let this host in on the others`,
+      `note: ${facts.firewall} is active on that host. Run \`${advice}\` there, and allow this host in the firewalls of the others`,
     );
 }
 
@@ -257,7 +257,7 @@ id -nG ${user} | tr ' ' '\\n' | grep -qxF "$1" || { usermod -aG "$1" ${user} && 
   const group = oneLine(String(ran.out));
   if (ran.code !== 0)
     context.tell(
-      `warning: ${shell.name} cannot use the agent without sudo, so later commands cannot: ${reasonOf(ran)}`,
+      `warning: ${shell.name} cannot use the agent without sudo, so later commands will fail: ${reasonOf(ran)}`,
     );
   else if (group) {
     context.tell(`${shell.name}: joined the group ${group}, which may use Docker and shoal without sudo`);
@@ -277,7 +277,7 @@ function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): vo
   if (changes.includes('created') && host.encrypts !== undefined)
     context.tell(`note: encryption is on: firewalls between the hosts must let UDP ${WIREGUARD_PORT} pass`);
   if (others.some((other) => versionText(other) !== versionText(agent)))
-    context.tell('note: the hosts differ in version: `shoal host upgrade --all` gives them the same');
+    context.tell('note: the hosts differ in version: `shoal host upgrade --all` brings them to the same one');
 }
 
 async function report(
@@ -315,10 +315,10 @@ async function report(
     context.say(`${agent.host} ${is} the mesh ${agent.mesh}, with shoal ${versionText(agent)}${unchanged}`);
     for (const fault of faults) context.say(context.style.bad(fault));
     if (faults.length === 0 && others.length > 0)
-      context.say(`the paths to and from ${count(others.length, 'other host')} are ok`);
+      context.say(`the connections to and from ${count(others.length, 'other host')} are ok`);
   }
   for (const { name, state } of present.filter((other) => !others.includes(other)))
-    context.tell(`warning: the paths to ${name} were not tried, since its state is ${state}`);
+    context.tell(`warning: the connections to ${name} were not checked, since its state is ${state}`);
   tellNotes(host, agent, others);
   if (faults.length === 0) return EXIT.done;
   tellFirewall(context, facts, others);
@@ -333,7 +333,7 @@ function remember({ io, tell }: Context, mesh: string, url: string): string {
   const { current } = readContexts(io.env);
   const name = rememberHost(io.env, mesh, url);
   if (current !== null && current !== name)
-    tell(`note: the context in use is now ${name}; \`shoal context use ${current}\` goes back`);
+    tell(`note: the context in use is now ${name}; \`shoal context use ${current}\` switches back`);
   return name;
 }
 
@@ -355,7 +355,7 @@ export function addHost(
     if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
     mesh = await meshFor(host);
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
-      throw badRequest('the first host of a mesh is an operator: leave out --role');
+      throw badRequest('the first host of a mesh is an operator: omit --role');
     checkName(host, mesh);
     if (mesh && !host.facts.agent?.mesh) checkRelease(host, mesh, packages);
     host.needsXfs = room !== null && (await planVolumes(host, room)) !== 'none';

@@ -44,13 +44,13 @@ export const isSet = (flag: string, flags: readonly string[], { variables }: Fac
 /** Returns the agent's flags of a command line. Throws UsageError, so that a wrong one reaches no host. */
 export function readFlags({ advertise, name, label = [] }: FlagOptions, more: readonly string[]): string[] {
   if (advertise !== undefined && !isIPv4(advertise))
-    throw new UsageError(`--advertise ${advertise}: give an IPv4 address without a port`);
+    throw new UsageError(`--advertise ${advertise}: use an IPv4 address without a port`);
   if (name !== undefined && !/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i.test(name))
     throw new UsageError(`--name ${name}: use letters, digits and -, at most 63 characters`);
   const wrongLabel = label.find((text) => text.indexOf('=') < 1);
   if (wrongLabel !== undefined) throw new UsageError(`--label ${wrongLabel}: write KEY=VALUE`);
   if (more[0]?.startsWith('--') === false)
-    throw new UsageError(`'${more[0]}' is no flag of the agent: add one host at a time`);
+    throw new UsageError(`'${more[0]}' is not a flag of the agent: add one host at a time`);
   const flags = [
     ...(advertise === undefined ? [] : ['--advertise', advertise]),
     ...(name === undefined ? [] : ['--name', name]),
@@ -60,7 +60,7 @@ export function readFlags({ advertise, name, label = [] }: FlagOptions, more: re
   const odd = flags.find((word) => !/^[\w@%+=:,./-]+$/.test(word));
   if (odd !== undefined)
     throw new UsageError(
-      `'${odd}' has a space or a special character: set it in /etc/default/shoal, or by \`shoal host label\``,
+      `'${odd}' has a space or a special character: set it in /etc/default/shoal, or with \`shoal host label\``,
     );
   if (more.length > 0) checkByAgent(more);
   return flags;

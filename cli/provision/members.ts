@@ -34,7 +34,7 @@ export const isMeshNamed = ({ remote, socket }: Context): boolean =>
 
 export async function readMesh(context: Context): Promise<Mesh> {
   const { mesh, host } = (await context.call('GET /ping', {})).data;
-  if (mesh === null) throw badRequest(`the agent of ${host} is in no mesh: run \`shoal init\` there`);
+  if (mesh === null) throw badRequest(`the agent of ${host} is not in a mesh: run \`shoal init\` there`);
   const { data } = await context.call('GET /hosts', {});
   return { id: mesh, hosts: data.filter(({ state }) => state !== 'left') };
 }
@@ -96,13 +96,13 @@ export async function reachMembers(job: Job, mesh: Mesh, names: string[], user?:
       );
     if (!direct && host.state !== 'alive')
       throw badRequest(
-        `${host.name} is not alive but ${host.state}: bring it back, remove it, or name the other hosts`,
+        `${host.name} is not alive but ${host.state}: bring it back, remove it, or specify the other hosts`,
       );
     const reached =
       direct ??
       (await find(host).catch((error) => {
         if (!(error instanceof CommandError)) throw error;
-        throw badRequest(`${error.message}; add --user, or name the host as USER@HOST`);
+        throw badRequest(`${error.message}; add --user, or specify the host as USER@HOST`);
       }));
     members.set(host.id, { ...reached, host });
   }

@@ -44,7 +44,7 @@ export function checkMachine(name: string, { machine, processor, glibc, freeMega
     );
   if (freeMegabytes < NEEDED_MEGABYTES)
     throw badRequest(
-      `${name} has ${freeMegabytes} MB free in /opt or /var/tmp: make room for ${NEEDED_MEGABYTES} MB`,
+      `${name} has ${freeMegabytes} MB free in /opt or /var/tmp: free up disk space, since shoal needs ${NEEDED_MEGABYTES} MB`,
     );
   return processor;
 }
@@ -62,7 +62,7 @@ export function checkNeighbours(name: string, facts: Facts, flags: readonly stri
   }
   if (listener && !agent && !facts.pids && !isSet('--listen', flags, facts))
     throw badRequest(
-      `port 7946 of ${name} is taken by ${listener === 'dockerd' ? "Docker's Swarm mode" : listener}: end that, or add \`-- --listen 0.0.0.0:7950\``,
+      `port 7946 of ${name} is in use by ${listener === 'dockerd' ? "Docker's Swarm mode" : listener}: stop that, or add \`-- --listen 0.0.0.0:7950\``,
     );
 }
 
@@ -75,7 +75,7 @@ export async function checkChains(shell: Shell, facts: Facts, flags: readonly st
   if (!facts.docker || facts.hasDockerChains || isSet('--engine', flags, facts)) return;
   if (NO_CHAIN.test((await shell.run(TRY_NETWORK)).words))
     throw badRequest(
-      `Docker's own firewall chains are gone on ${shell.name}, so it can make no network: run \`sudo systemctl restart docker\` there, which restarts its containers`,
+      `Docker's own firewall chains are gone on ${shell.name}, so it cannot create networks: run \`sudo systemctl restart docker\` there, which restarts its containers`,
     );
 }
 
@@ -124,7 +124,7 @@ export function lackOf(
     return {
       what: 'has no WireGuard',
       fix: null,
-      advice: 'use version 9 of its system, or a mesh without encryption',
+      advice: 'use version 9 of its distribution, or a mesh without encryption',
     };
   const packages: Record<string, string> = {
     ...(redHat >= 10 && !facts.hasMatches && { xt_addrtype: quote(`kernel-modules-extra-${facts.kernel}`) }),
@@ -145,7 +145,7 @@ export function lackOf(
   const names = missing.map((program) => packages[program] ?? program);
   const what = [
     missing.length > 0 && `has no ${missing.map((program) => SHOWN[program] ?? program).join(', ')}`,
-    isDockerOff && has('dockerd') && has('docker') && 'has a Docker that does not answer',
+    isDockerOff && has('dockerd') && has('docker') && 'has a Docker daemon that does not answer',
   ];
   const steps = [
     names.includes('docker-ce') && DOCKER_REPOSITORY,
@@ -168,7 +168,7 @@ async function runFix(shell: Shell, fix: string): Promise<Ran> {
   for (const end = performance.now() + LOCKED_MS; ; await sleep(3_000)) {
     const ran = await shell.run(`export LC_ALL=C; ${fix}`);
     if (ran.code === 0 || !LOCKED.test(ran.words) || performance.now() > end) return ran;
-    shell.doing('installing packages, once another apt has ended');
+    shell.doing('installing packages, once another apt has finished');
   }
 }
 

@@ -42,7 +42,7 @@ async function readGiven({ context, work, doing }: Job, source: string, index: n
     if (/^https?:\/\/[^/]*@/.test(source))
       throw new Error('a URL with a login is not supported; download it first');
     if (source.startsWith('http:'))
-      context.tell('warning: without https anybody on the way can change the package');
+      context.tell('warning: without https anybody on the network path can modify the package');
     context.tell(`downloading ${shown}`);
     return await readPackage(await download(source, join(work, `given-${index}.tgz`)));
   } catch (error) {
@@ -62,19 +62,19 @@ async function copyFrom(member: Shell, processor: Processor, { context, work }: 
 
 async function make(job: Job, processor: Processor, members: Members): Promise<Package> {
   const { context, work } = job;
-  job.doing(`making the package for linux-${processor}`);
+  job.doing(`building the package for linux-${processor}`);
   try {
     const program = await programOf(ROOT, work);
     const fetching = hasMachineCode(program, processor) ? '' : ', with its Node.js from npm';
-    context.tell(`making the package for linux-${processor}${fetching}`);
+    context.tell(`building the package for linux-${processor}${fetching}`);
     return await readPackage(await makePackage(program, processor, work));
   } catch (error) {
-    const why = `the package for linux-${processor} cannot be made here, since ${messageOf(error)}`;
+    const why = `the package for linux-${processor} cannot be built here, since ${messageOf(error)}`;
     for await (const member of members(processor)) {
       context.tell(`note: ${why}`);
       return copyFrom(member, processor, job);
     }
-    throw badRequest(`${why}: give one with --package FILE or --package URL`);
+    throw badRequest(`${why}: provide one with --package FILE or --package URL`);
   }
 }
 
@@ -87,14 +87,14 @@ export async function openPackages(
   const known: Package[] = [];
   for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
   const versions = new Set(known.map(versionText));
-  if (versions.size > 1) throw badRequest(`--package names ${[...versions].join(' and ')}: give one version`);
+  if (versions.size > 1) throw badRequest(`--package has the versions ${[...versions].join(' and ')}: use only one version`);
   return {
     version: (known[0] ?? OWN).version,
     async get(processor, name) {
       const found = known.find((one) => one.processor === processor);
       if (found) return found;
       if (sources.length > 0)
-        throw badRequest(`${name} needs the package for linux-${processor}: add it with a further --package`);
+        throw badRequest(`${name} needs the package for linux-${processor}: add it with another --package`);
       const made = await make(job, processor, members);
       known.push(made);
       return made;

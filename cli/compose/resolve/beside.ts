@@ -39,7 +39,7 @@ export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
       report,
       mount.at,
       key,
-      `${mount.source} travels with the service${form}; deploy again after a change`,
+      `${mount.source} is copied to the hosts with the service${form}; deploy again after a change`,
     );
     return true;
   };
@@ -67,12 +67,12 @@ const pack = (path: string, most: number, { at, source }: MountDraft, report: Re
     return packed;
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error;
-    const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB together travel with their services, and private ones of ${MOST_OF_KIND.secret / 1024} KB`;
+    const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB in total can be copied with their services, and private ones up to ${MOST_OF_KIND.secret / 1024} KB`;
     note(
       report,
       at,
       'volumes',
-      `${source} stays where it is: ${limit}; put it into a volume or, if everybody may read it, into the image`,
+      `${source} is not copied to the hosts: ${limit}; put it into a volume or, if everybody may read it, into the image`,
     );
     return undefined;
   }

@@ -21,11 +21,11 @@ const checkCount = ({ deploy, scale }: ServiceDraft, key: string, report: Report
 const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, report: Report): void => {
   for (const [network, { at }] of draft.networks ?? []) {
     if (network === 'default' || project.networks?.has(network)) continue;
-    problem(report, at, `${key}.networks`, `no network '${network}': name it under networks of the file`);
+    problem(report, at, `${key}.networks`, `no network '${network}': define it under the top-level networks key`);
   }
   for (const { at, type, source } of draft.volumes ?? []) {
     if (type !== 'volume' || source === '' || project.volumes?.has(source)) continue;
-    problem(report, at, `${key}.volumes`, `no volume '${source}': name it under volumes of the file`);
+    problem(report, at, `${key}.volumes`, `no volume '${source}': define it under the top-level volumes key`);
   }
 };
 
@@ -50,9 +50,9 @@ export const checkService = (
   if (full.length > MAX_NAME)
     problem(report, at, key, `'${full}' is longer than ${MAX_NAME} characters; shorten it`);
   for (const twice of contradictions(draft))
-    problem(report, at, `${key}.${twice}`, 'deploy has another value; keep one');
+    problem(report, at, `${key}.${twice}`, 'conflicts with the value under deploy; keep only one');
   if (pullPolicy === 'build' && !build)
-    problem(report, at, `${key}.pull_policy`, 'build needs the key build; write always, missing or never');
+    problem(report, at, `${key}.pull_policy`, 'the policy build needs a build section; add one, or use always, missing or never');
   checkCount(draft, key, report);
   checkUses(draft, key, project, report);
   noteHiddenTmpfs(draft, key, report);

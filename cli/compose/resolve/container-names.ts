@@ -32,7 +32,7 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     else if (services.has(name)) note(report, at, key, `no effect here: ${name} is another service`);
     else {
       addAliases(draft, [name]);
-      inform(report, at, key, 'containers have names of their own; this one leads to the service in DNS');
+      inform(report, at, key, 'shoal names the containers itself; this name resolves to the service in DNS');
     }
   }
 };
@@ -42,7 +42,7 @@ const linkFault = ({ service, alias }: LinkDraft, project: ProjectDraft): string
   const { services } = project;
   if (!services.has(service)) return missingService(project, service);
   return alias !== service && services.has(alias)
-    ? `${alias} is a service itself; ask for ${service} by another name`
+    ? `${alias} is a service itself; use another alias for ${service}`
     : undefined;
 };
 

@@ -24,14 +24,14 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   const refuse = (key: string, message: string): void => problem(report, at, `x-shoal.drill.${key}`, message);
   const faults = {
     schedule: schedule && calendar.fault(schedule, 'UTC'),
-    timezone: timezone && (schedule ? calendar.fault('@daily', timezone) : 'only with a schedule: remove it'),
+    timezone: timezone && (schedule ? calendar.fault('@daily', timezone) : 'only valid with a schedule: remove it'),
     check: typeof check === 'string' && `name the service that runs it, as in check: {db: COMMAND}`,
   };
   for (const [key, fault] of Object.entries(faults)) if (fault) refuse(key, fault);
   const checks = typeof check === 'string' ? [] : [...check];
   for (const [name] of checks)
     if (!services.has(name) || without.includes(name))
-      refuse('check', `'${name}' is no service of the drill`);
+      refuse('check', `'${name}' is not a service of the drill`);
   if (schedule && checks.length === 0)
     note(
       report,
@@ -41,12 +41,12 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
     );
   for (const name of without)
     if (!services.has(name) && !project.unchosen?.has(name))
-      refuse('without', `'${name}' is no service of the file`);
+      refuse('without', `'${name}' is not a service of the file`);
   for (const name of empty ?? [])
     if (!volumes?.has(name) && !name.includes('/'))
       refuse(
         'empty',
-        `'${name}' is no volume of the file, no absolute path of a bind mount, and no SERVICE:PATH`,
+        `'${name}' is not a volume of the file, the absolute path of a bind mount, or SERVICE:PATH`,
       );
   const settings: DrillSettings = {
     schedule,

@@ -42,7 +42,7 @@ const readPairs = (
 ): Map<string, string> => {
   const path = absolutePath(file.folder, file.path, home);
   if (path === undefined) {
-    problem(report, file.at, key, `write ${file.path} as a path that begins with /`);
+    problem(report, file.at, key, `write ${file.path} as an absolute path`);
     return new Map();
   }
   const name = relative(cwd, path) || '.';

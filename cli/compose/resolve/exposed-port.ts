@@ -29,6 +29,6 @@ export function noteExposedPort(draft: ServiceDraft, key: string, report: Report
   const route = 'why' in routes ? undefined : routes.find((one) => one.port === null && !one.redirect);
   if (!route) return;
   const example = routeText({ ...route, port: other.last === port ? other.first : other.last });
-  const message = `${route.name} leads to the first port, ${port}; for another one write ${example} in ${DOMAINS_LABEL}`;
+  const message = `${route.name} routes to the first port, ${port}; for another one write ${example} in ${DOMAINS_LABEL}`;
   note(report, other.at, `${key}.expose`, message);
 }

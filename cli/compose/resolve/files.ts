@@ -29,7 +29,7 @@ export const readFiles = (project: ProjectDraft, stack: string, caller: Caller):
       const name = fileName(stack, use, project);
       if (!declared) {
         const key = `services.${service}.${kind}s`;
-        problem(caller.report, use.at, key, `no ${kind} '${source}': name it under ${kind}s of the file`);
+        problem(caller.report, use.at, key, `no ${kind} '${source}': define it under the top-level ${kind}s key`);
       } else if (!declared.external && !found.has(`${kind} ${name}`)) {
         const content = contentOf(declared, `${kind}s.${source}`, kind, caller);
         if (content) found.set(`${kind} ${name}`, { kind, name, ...content });
@@ -55,7 +55,7 @@ const contentOf = (
   }
   if (file === undefined) return undefined;
   const path = absolutePath(folder, file, home);
-  const read = path === undefined ? 'write it as a path that begins with /' : readSmall(path, kind);
+  const read = path === undefined ? 'write it as an absolute path' : readSmall(path, kind);
   if (typeof read !== 'string') return { content: read.toString('base64') };
   problem(report, at, `${key}.file`, `${path === undefined ? file : relative(cwd, path)}: ${read}`);
   return undefined;
@@ -73,9 +73,9 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const readSmall = (path: string, kind: FileUseDraft['kind']): Buffer | string => {
   try {
     const found = statSync(path);
-    if (found.isDirectory()) return `a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
+    if (found.isDirectory()) return `this is a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
     if (found.size > MAX_BYTES[kind])
-      return `${found.size} bytes, at most ${MAX_BYTES[kind]} are possible; ${SMALLER[kind]}`;
+      return `${found.size} bytes, but the limit is ${MAX_BYTES[kind]}; ${SMALLER[kind]}`;
     return readFileSync(path);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;

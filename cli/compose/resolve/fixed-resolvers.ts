@@ -17,7 +17,7 @@ export const dropFixedResolvers = ({ services }: ProjectDraft, report: Report): 
     if (fixed === undefined) continue;
     const others = wanted.filter((address) => !owners.has(address));
     draft.options = new Map([...(draft.options ?? []), [RESOLVERS, others]]);
-    const message = `${owners.get(fixed)} has another address here, so the resolvers of the host are asked`;
+    const message = `${owners.get(fixed)} gets a different address in shoal, so the host's DNS resolvers are used instead`;
     note(report, draft.at, `services.${name}.dns`, message);
   }
 };

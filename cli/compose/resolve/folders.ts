@@ -56,7 +56,7 @@ export const resolveFolders = (
         report,
         mount.at,
         `services.${service}.volumes`,
-        `write ${written} as a path that begins with /`,
+        `write ${written} as an absolute path`,
       );
   }
   noteFolders(uses, report);
@@ -105,7 +105,7 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
   add(
     written,
     (services) =>
-      `bind mounts that ${services} may write to stay with the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones travel`}${sharing}`,
+      `bind mounts that ${services} may write to stay on the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones are copied with the service`}${sharing}`,
     relative === '' && sharing === '' ? inform : note,
   );
   add(
@@ -119,6 +119,6 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
   add(
     uses.filter((use) => use.mount.relabel === 'Z' && isShared(use)),
     (_, paths) =>
-      `with SELinux, Z gives ${paths} to the newest container alone: other services, replicas and the old task of an update lose access; write z`,
+      `with SELinux, Z gives only the newest container access to ${paths}: other services, replicas and the old task of an update lose access; use z`,
   );
 };

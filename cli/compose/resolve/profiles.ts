@@ -14,6 +14,6 @@ export const selectProfiles = (project: ProjectDraft, chosen: readonly string[])
 export const missingService = ({ unchosen }: ProjectDraft, name: string): string => {
   const [profile] = unchosen?.get(name) ?? [];
   return profile === undefined
-    ? `no service '${name}' is in the file`
+    ? `there is no service '${name}' in the file`
     : `${name} belongs to a profile: add --profile ${profile}`;
 };

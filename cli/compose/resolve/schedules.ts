@@ -33,7 +33,7 @@ const checkKeys = (draft: ServiceDraft, at: Position, refuse: Refuse): void => {
     refuse(
       at,
       deploy?.restart ? 'deploy.restart_policy' : 'restart',
-      `a scheduled job must end: write ${deploy?.restart ? 'condition: none' : 'restart: "no"'}, or on-failure to repeat a run that fails`,
+      `a scheduled job must exit: write ${deploy?.restart ? 'condition: none' : 'restart: "no"'}, or on-failure to repeat a run that fails`,
     );
   if (port)
     refuse(port.at, 'ports', 'nothing would answer between the runs of a scheduled job: remove ports');

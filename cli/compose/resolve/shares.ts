@@ -20,7 +20,7 @@ const shareFault = (
   circle: ReadonlyMap<string, unknown>,
 ): string | undefined => {
   const other = services.get(service);
-  if (!other) return `no service '${service}' is in the file`;
+  if (!other) return `there is no service '${service}' in the file`;
   if (circle.get(name) === service)
     return `${service} and ${name} wait for each other; remove one of the two keys`;
   const draft = services.get(name)!;
@@ -54,7 +54,7 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
       report,
       share.at,
       `${key}.network_mode`,
-      'networks and network_mode exclude each other; keep one',
+      'networks and network_mode cannot be combined; keep one',
     );
   if (share.service === undefined) {
     if (share.mode === 'bridge' || !ports?.length) return;
@@ -68,7 +68,7 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
     ...OF_NETWORK.flatMap(([place, one]) => (options?.has(place) ? one : [])),
   ];
   for (const one of moved)
-    problem(report, share.at, `${key}.${one}`, `write it at ${share.service}, whose network ${name} uses`);
+    problem(report, share.at, `${key}.${one}`, `move it to ${share.service}, whose network ${name} uses`);
 };
 
 /**

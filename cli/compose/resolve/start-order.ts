@@ -34,6 +34,6 @@ export const resolveStartOrder = (project: ProjectDraft, report: Report): void =
       report,
       first.at,
       `services.${circle[0]}.depends_on`,
-      `services wait for each other in a circle: ${circle.join(' -> ')}`,
+      `services depend on each other in a cycle: ${circle.join(' -> ')}`,
     );
 };

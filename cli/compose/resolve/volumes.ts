@@ -38,7 +38,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   const [first] = made;
   if (!first) return;
   const names = made.map(([name]) => name).join(', ');
-  const message = `tasks with ${names} stay with the host that uses them first`;
+  const message = `tasks with ${names} stay on the host that uses them first`;
   inform(report, first[1].at, 'volumes', message);
 };
 
@@ -47,9 +47,9 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
   const { at, copies } = standby;
   const fault =
     copies === undefined
-      ? 'every, failover, after, max_age and max_pause concern standby copies: add copies: 1'
+      ? 'every, failover, after, max_age and max_pause apply only to standby copies: add copies: 1'
       : options?.get('type') === 'tmpfs'
-        ? 'a tmpfs volume ends with its task: remove copies'
+        ? 'a tmpfs volume is lost when its task stops: remove copies'
         : standbyFault({ ...standby, copies });
   const key = `volumes.${name}.x-shoal`;
   if (fault !== null) problem(report, at, key, fault);
@@ -58,7 +58,7 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
       report,
       at,
       key,
-      'after and max_age have no effect, and no standby takes over by itself: add failover: fenced',
+      'after and max_age have no effect, and there is no automatic failover: add failover: fenced',
     );
 }
 

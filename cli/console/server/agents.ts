@@ -58,7 +58,7 @@ export async function* stateOf(
 ): AsyncGenerator<Heard> {
   const { mesh, host, user, version } = (await client.call('GET /ping', { abandon })).data;
   if (mesh === null)
-    throw unfit(`${host} (${agent.name}) is in no mesh: run \`shoal init\` or \`shoal join\` there`);
+    throw unfit(`${host} (${agent.name}) is not in a mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted) throw unfit(`${host} (${agent.name}) is a member of another mesh`);
   if (isOlder(version, PREVIOUS_RELEASE))
     throw unfit(

@@ -11,10 +11,10 @@ export function refusalOf(
   isSocket: boolean,
   isPublished: boolean,
 ): string | null {
-  if (!isPublished && !LOOPBACK.test(host)) return 'the console answers only as 127.0.0.1 or localhost';
+  if (!isPublished && !LOOPBACK.test(host)) return 'the console only accepts requests for 127.0.0.1 or localhost';
   const isOwn =
     origin === `${isPublished ? 'https' : 'http'}://${host}` || (origin === undefined && !isSocket);
-  return isOwn ? null : 'the console answers only its own page';
+  return isOwn ? null : 'the console only accepts requests from its own page';
 }
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();

@@ -67,7 +67,7 @@ async function listen(server: Server, port: number): Promise<void> {
     await once(server.listen(port, '127.0.0.1'), 'listening');
   } catch (error) {
     const why = Object(error).code === 'EADDRINUSE' ? 'is in use' : `cannot be used (${Object(error).code})`;
-    const message = `port ${port} of 127.0.0.1 ${why}: give another with --port`;
+    const message = `port ${port} of 127.0.0.1 ${why}: choose another with --port`;
     throw new CommandError({ code: 'BAD_REQUEST', message });
   }
 }

@@ -25,5 +25,5 @@ export async function relayShell(connection: Duplex, channel: Channel, over: Abo
       await channel.line(Buffer.from(frame.payload).toString('base64'));
     }
   }
-  throw new Error('the agent ended the connection before the command ended; it may still run');
+  throw new Error('the agent closed the connection before the command exited; it may still be running');
 }

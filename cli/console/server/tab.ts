@@ -21,7 +21,7 @@ const id = z.int();
 const size = z.int().min(0).max(65_535);
 const input = z.object({
   // As a part of a path, `..` would lead to another route.
-  params: z.record(z.string(), z.string().regex(/^(?!\.\.?$)/, 'is no name')).optional(),
+  params: z.record(z.string(), z.string().regex(/^(?!\.\.?$)/, 'is not a valid name')).optional(),
   query: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
   body: z.unknown().optional(),
 });
@@ -30,7 +30,7 @@ const passedOn = (...kinds: RouteKind[]) =>
     Object.entries(ROUTE_TABLE).flatMap(([route, row]) =>
       'inConsole' in row && kinds.includes(row.kind) ? route : [],
     ),
-    'is none that the console passes on',
+    'is not one that the console forwards',
   );
 const MESSAGE = z.discriminatedUnion('type', [
   z.object({ id, type: z.literal('call'), route: passedOn('json'), input }),

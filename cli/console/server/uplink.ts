@@ -63,12 +63,12 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
       const snapshot = change ? applyChange(before, change) : before;
       last = { serving, whole: { snapshot, freshness }, atMs: Date.now() };
       broadcast({ type: 'state', line });
-      if (serving.agent !== preferred) tell(`the console has changed to ${freshness.host}`);
+      if (serving.agent !== preferred) tell(`the console has switched to ${freshness.host}`);
       preferred = serving.agent;
       if (status.status !== 'up') announce({ ...CONNECTING, status: 'up', host: freshness.host, user });
     },
     missed(fault) {
-      const reason = fault ?? `${status.host ?? preferred?.name} is silent`;
+      const reason = fault ?? `${status.host ?? preferred?.name} is not responding`;
       const downSinceMs = status.downSinceMs ?? last?.atMs ?? Date.now();
       if (reason !== status.reason) announce({ ...status, status: 'down', downSinceMs, reason });
     },

@@ -61,7 +61,7 @@ export function Effects({
         <Notice tone="warn">
           <div class="outcome">
             <span>{read.name} has changed since this dialog opened.</span>
-            <Button onClick={readAgain}>Read it again</Button>
+            <Button onClick={readAgain}>Reload</Button>
           </div>
         </Notice>
       )}

@@ -21,10 +21,10 @@ const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
 };
 
 export const ON_FAILURE: Record<ReplacementInfo['onFailure'], string> = {
-  wait: 'The update waits at a task that fails, and goes on if that recovers.',
+  wait: 'The update pauses at a task that fails, and continues if that task recovers.',
   pause: 'The update stops at a task that fails. Tasks that it has not reached keep their version.',
-  continue: 'The update goes on, even if new tasks fail.',
-  rollback: 'The service returns to its present version by itself.',
+  continue: 'The update continues, even if new tasks fail.',
+  rollback: 'The service rolls back to its current version automatically.',
 };
 
 export function orderText(
@@ -43,7 +43,7 @@ export function orderText(
 function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: ReplacementInfo): Effect {
   const { name, running } = service;
   const subject = 'Downtime';
-  if (running === 0) return { subject, text: `No task of ${name} serves now.` };
+  if (running === 0) return { subject, text: `No task of ${name} is serving now.` };
   const left = running - (how.parallelism ?? running);
   if (how.stopsFirst.length > 0 && left <= 0) {
     const isPort = how.stopsFirst.every((reason) => reason === 'port');
@@ -54,19 +54,19 @@ function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: Replace
   const unchecked = 'Without a health check, new tasks get requests before they listen.';
   if (how.stopsFirst.length === 0)
     return { subject, text: checked ? 'None expected.' : `Possible. ${unchecked}` };
-  return { subject, text: `${left} of ${running} tasks serve meanwhile.${checked ? '' : ` ${unchecked}`}` };
+  return { subject, text: `${left} of ${running} tasks keep serving meanwhile.${checked ? '' : ` ${unchecked}`}` };
 }
 
 const OUTSIDE = 'Files outside of volumes are lost with the old container.';
 
 function data({ volumes, unnamed }: ReplacementInfo): Effect {
-  const named = volumes.length > 0 ? `The data in ${listed(volumes)} stays. ` : '';
+  const named = volumes.length > 0 ? `The data in ${listed(volumes)} is kept. ` : '';
   if (unnamed !== 'empty')
     return {
       subject: 'Data',
-      text: `${named}${unnamed ? 'Volumes without a name keep their files. ' : ''}${OUTSIDE}`,
+      text: `${named}${unnamed ? 'Anonymous volumes keep their files. ' : ''}${OUTSIDE}`,
     };
-  const text = `${named}Volumes without a name begin empty, since the service asks for start-first. The former ones stay until they are pruned.`;
+  const text = `${named}Anonymous volumes start empty, since the service asks for start-first. The old ones are kept until they are pruned.`;
   return { subject: 'Data', text, hurts: true };
 }
 
@@ -90,7 +90,7 @@ export function releaseEffects({ service, tasks, all }: Subject, how: Replacemen
   if (service.desired === 0)
     return [{ subject: 'Order', text: 'The service has no tasks. Later ones get this version.' }, ...others];
   if (isJob(service)) {
-    const text = 'The job runs again from its beginning. A run that is under way is stopped first.';
+    const text = 'The job starts over. A run that is in progress is stopped first.';
     return [{ subject: 'Order', text }, data(how), ...others];
   }
   return [
@@ -106,10 +106,10 @@ export function releaseEffects({ service, tasks, all }: Subject, how: Replacemen
 export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: ReplacementInfo): Effect[] {
   const dropped = now.volumes.filter((volume) => !how.volumes.includes(volume));
   const left =
-    dropped.length > 0 ? ` This version does not mount ${listed(dropped)}, whose data stays unused.` : '';
+    dropped.length > 0 ? ` This version does not mount ${listed(dropped)}, whose data is kept but not used.` : '';
   const hasData = how.volumes.length > 0 || how.unnamed === 'kept';
   const unrestored = hasData
-    ? ' A rollback restores no data: the former version finds what the present one wrote.'
+    ? ' A rollback does not restore data: the previous version finds what the current one wrote.'
     : '';
   return releaseEffects(subject, how).map((effect) =>
     effect.subject === 'Data'
@@ -132,7 +132,7 @@ export function restartEffects(
     delayMs: 0,
     unnamed: update.unnamed && 'kept',
   };
-  const stay = amount > 1 ? ' Keep this tab open until the last one has begun.' : '';
+  const stay = amount > 1 ? ' Keep this tab open until the last one has started.' : '';
   return [
     { subject: 'Order', text: orderText(how, amount) + stay },
     downtime(service, tasks, how),
@@ -150,7 +150,7 @@ export function scaleEffects(
   if (replicas > desired) {
     const text = `${count(replicas - desired, 'new task')} will start on the best hosts. The others are left alone.`;
     const empty =
-      'A new task begins with an empty volume of its own, unless it had one before or all share one.';
+      'A new task starts with an empty volume of its own, unless it had one before or all share one.';
     return [{ subject: 'Order', text }, ...(hasData ? [{ subject: 'Data' as const, text: empty }] : [])];
   }
   const ending =
@@ -162,8 +162,8 @@ export function scaleEffects(
           text: `Yes: ${name} does not answer until it is scaled up again.`,
           hurts: true,
         }
-      : { subject: 'Downtime', text: `${count(replicas, 'task')} will stay.` };
-  const kept = hasData ? 'Volumes stay, and tasks find them again when the service is scaled up. ' : '';
+      : { subject: 'Downtime', text: `${count(replicas, 'task')} will remain.` };
+  const kept = hasData ? 'Volumes are kept, and tasks use them again when the service is scaled up. ' : '';
   return [
     { subject: 'Order', text: `${ending} will get no more requests, and then stop.` },
     ...(isJob(service) ? [] : [down]),

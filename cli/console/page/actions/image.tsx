@@ -12,7 +12,7 @@ export function ChangeImage({ service, onClose }: ActionProps) {
   const { id, name, version } = change.read;
   const [text, setText] = useState(service.image);
   const image = text.trim();
-  const fault = image === '' ? 'Write the name of an image, such as nginx:1.31.' : imageFault(image);
+  const fault = image === '' ? 'Enter the name of an image, such as nginx:1.31.' : imageFault(image);
   // An update that leads back to a former version follows `rollback_config`.
   const former = change.history.data?.find(
     ({ details, ...one }) =>
@@ -39,7 +39,7 @@ export function ChangeImage({ service, onClose }: ActionProps) {
     >
       <Field
         label="Image"
-        hint={fault ?? `Now ${change.read.image}. The next deploy of a compose file sets its own image.`}
+        hint={fault ?? `Currently ${change.read.image}. The next deploy of a compose file sets its own image.`}
       >
         <input
           class="mono"

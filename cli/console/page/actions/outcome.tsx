@@ -4,7 +4,7 @@ import './actions.css';
 import { dismiss, type Outcome, outcomes } from './outcomes.ts';
 
 const STATES: Record<Outcome['state'], [Tone, string]> = {
-  waiting: ['busy', 'under way'],
+  waiting: ['busy', 'in progress'],
   done: ['ok', 'done'],
   failed: ['bad', 'failed'],
   late: ['warn', 'not done'],

@@ -68,7 +68,7 @@ function notesOf(answer: Envelope<{ notes?: string[] }>): string[] {
 export function followRelease(title: string, answer: Envelope<DeployResult>): void {
   const { result, id } = answer.data;
   const notes = [
-    ...(result === 'unchanged' ? ['the service was like that already'] : []),
+    ...(result === 'unchanged' ? ['the service was already up to date'] : []),
     ...notesOf(answer),
   ];
   void follow([answer.data], begin(id, title, notes), {}, 0);
@@ -107,7 +107,7 @@ async function followStop(results: readonly DeployResult[], show: Show): Promise
     if (
       !show(
         'waiting',
-        left.map(({ name }) => `${name} still runs`),
+        left.map(({ name }) => `${name} is still running`),
       )
     )
       return;
@@ -120,7 +120,7 @@ async function follow(results: DeployResult[], show: Show, limits: WaitLimits, l
   const found = await Promise.all(results.map(wantedOf));
   const fault = found.find((one) => typeof one === 'string');
   if (fault !== undefined)
-    return void show('late', [`The change was made, but its end is not known: ${fault}`]);
+    return void show('late', [`The change was made, but its result is not known: ${fault}`]);
   const wanted = found.filter((one) => typeof one !== 'string');
   const judge = createWait(wanted, limits);
   for (; ; await pause()) {
@@ -172,7 +172,7 @@ const waitLines = (standing: Standing): string[] =>
 function showEnd(show: Show, wanted: Wanted[], standings: Standing[]): void {
   if (standings.every(({ isDone }) => isDone)) {
     const isEmpty = standings.every(({ running }) => running === 0);
-    show('done', [isEmpty ? 'no task runs' : doneText(standings)], endNotes(wanted, standings));
+    show('done', [isEmpty ? 'no task is running' : doneText(standings)], endNotes(wanted, standings));
     return;
   }
   const { why, advice } = shortfallOf(standings);

@@ -28,7 +28,7 @@ export function Restart({ service, task, onClose }: ActionProps & { task?: strin
       isDanger={hurts(effects)}
     >
       {tasks.length === 0 ? (
-        <Notice tone="warn">No task of {target} runs, so there is nothing to restart.</Notice>
+        <Notice tone="warn">No task of {target} is running, so there is nothing to restart.</Notice>
       ) : (
         <p>
           {tasks.length === 1 ? 'The task gets' : `Each of the ${tasks.length} tasks gets`} a new container of

@@ -40,7 +40,7 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
       isReady={Boolean(effects) && !isGone && !(chosen?.builtId && images.isLoading)}
       isDanger={hurts(effects)}
     >
-      {change.history.data && !chosen && <Notice tone="idle">{name} has no former version.</Notice>}
+      {change.history.data && !chosen && <Notice tone="idle">{name} has no previous version.</Notice>}
       {chosen && (
         <Field label="Version">
           <select value={chosen.number} onChange={(event) => setNumber(Number(event.currentTarget.value))}>

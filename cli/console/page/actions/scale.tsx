@@ -34,8 +34,8 @@ export function Scale({ service, onClose }: ActionProps) {
         label={isJob(service) ? 'Runs to complete' : 'Replicas'}
         hint={
           replicas === null
-            ? 'Write a whole number, 0 or more.'
-            : `Now ${desired}. The next deploy of a compose file may set its own number.`
+            ? 'Enter a whole number, 0 or more.'
+            : `Currently ${desired}. The next deploy of a compose file may set its own number.`
         }
       >
         <input

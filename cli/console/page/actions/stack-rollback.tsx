@@ -29,13 +29,13 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
         <>
           <p>
             Deploy {plan.deploy.number} was made <Age at={plan.deploy.at} />.{' '}
-            {plan.returns.length === 0 && 'It has no containers left to take back.'}
+            {plan.returns.length === 0 && 'It has no containers left to roll back.'}
           </p>
           <Facts
             facts={[
               ...plan.returns.map(({ service, changes }): [string, string] => [
                 service,
-                `goes back: ${changes.join('; ')}`,
+                `rolls back: ${changes.join('; ')}`,
               ]),
               ...[...Map.groupBy(plan.stays, ({ service }) => service)].map(
                 ([service, all]): [string, string] => [
@@ -48,7 +48,7 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
           {isRisky && (
             <Notice tone="warn">
               {listed(plan.asks)} would get another image or other mounts, while the data stays as the new
-              release has left it.
+              version left it.
             </Notice>
           )}
         </>

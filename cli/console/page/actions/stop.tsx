@@ -6,7 +6,7 @@ import { Button, Confirm } from '../parts/index.ts';
 import { followAll } from './outcomes.ts';
 
 const SAID = {
-  stop: 'The tasks end, each service after those that depend on it. Replicas, domains and volumes stay, and scheduled jobs rest.',
+  stop: 'The tasks stop, each service after those that depend on it. Replicas, domains and volumes are kept, and scheduled jobs do not run.',
   start:
     'The tasks start in the order of depends_on, with the stopped services that they need. Finished jobs do not run again.',
 };

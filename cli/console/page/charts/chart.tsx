@@ -50,7 +50,7 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
     const value = values[step] ?? null;
     return value === null ? 'not measured' : figure.text(value);
   };
-  const when = step === null ? (figure.isCount ? 'in all' : 'mean') : timeText(fromMs + step * stepMs);
+  const when = step === null ? (figure.isCount ? 'in total' : 'mean') : timeText(fromMs + step * stepMs);
   return (
     <figure class="chart">
       <figcaption>
@@ -79,7 +79,7 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
           aria-label={inWords(figure, usage, range)}
         />
       ) : (
-        <p class="chart-none">Not measured in this time</p>
+        <p class="chart-none">Not measured in this period</p>
       )}
     </figure>
   );

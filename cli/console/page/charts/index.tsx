@@ -95,7 +95,7 @@ function Charts({ host, service }: Subject) {
           )}
         </div>
       ) : (
-        <Empty title={`No figures in the last ${words}`}>
+        <Empty title={`No metrics in the last ${words}`}>
           Hosts measure every 15 seconds. Wait a moment, or choose a longer range.
         </Empty>
       )}
@@ -110,9 +110,9 @@ function Gaps({ history: { silent, faults, hosts }, isHost }: { history: History
     ? by
       ? ` The charts show what ${by} saw of it.`
       : ''
-    : ' The charts lack the tasks that ran there.';
+    : ' The charts are missing the tasks that ran there.';
   const lines = [
-    ...silent.map(({ host, reason }) => `No figures from ${host}: ${reason}.`),
+    ...silent.map(({ host, reason }) => `No metrics from ${host}: ${reason}.`),
     ...faults.map(({ host, reason }) => `${host}: ${reason}.`),
   ];
   if (lines.length === 0) return null;

@@ -24,8 +24,8 @@ const SILENT_MS = 6_000;
 const CONNECT_MS = 30_000;
 const IS_PUBLISHED = location.protocol === 'https:';
 const ENDED = IS_PUBLISHED
-  ? 'The host does not answer, and the page tries again: reload it if your sign-in has ended'
-  : '`shoal console` does not answer: start it again, and open the link that it prints';
+  ? 'The host is not responding, and the page keeps retrying: reload it if your sign-in has expired'
+  : '`shoal console` is not responding: start it again, and open the link that it prints';
 const REFUSED = 'This tab has no valid token: open the link that `shoal console` has printed';
 
 /** The state of the mesh; null before the first snapshot. The last state stays while the link is down. */

@@ -16,7 +16,7 @@ import { downSinceMs, hasView, isChangingHost } from './view.ts';
 
 function withState(name: string): string {
   const host = mesh.value?.hosts.find((one) => one.name === name && one.state !== 'left');
-  return `${name} ${host && host.state !== 'alive' ? hostTone(host)[1] : 'does not answer'}`;
+  return `${name} ${host && host.state !== 'alive' ? hostTone(host)[1] : 'is not responding'}`;
 }
 
 export function ViewAge() {
@@ -27,7 +27,7 @@ export function ViewAge() {
     return (
       <div class="view-age">
         {isChangingHost.value ? (
-          <State tone="busy">Changing host</State>
+          <State tone="busy">Switching host</State>
         ) : (
           <State tone="bad">Not connected</State>
         )}
@@ -41,7 +41,7 @@ export function ViewAge() {
       {silent.length > 0 && (
         <span title={listed(silent, 20)}>
           <State tone="warn">
-            {silent.length > 2 ? `${silent.length} hosts do not answer` : silent.map(withState).join(', ')}
+            {silent.length > 2 ? `${silent.length} hosts are not responding` : silent.map(withState).join(', ')}
           </State>
         </span>
       )}
@@ -64,7 +64,7 @@ export function LinkNotice() {
           title={
             status === 'refused'
               ? 'The console has refused this tab'
-              : 'No host answers. This page tries again by itself.'
+              : 'No host is responding. This page retries automatically.'
           }
         >
           {why}
@@ -79,7 +79,7 @@ export function LinkNotice() {
         <span aria-live="off">
           <Age at={downSinceMs.value} />
         </span>
-        , and may be wrong by now.
+        , and may be out of date.
       </strong>{' '}
       {why}
     </Notice>

@@ -36,7 +36,7 @@ function stackOfScreen(): string | null | undefined {
 
 /** null: changes are possible */
 export const whyNoChange = computed(() => {
-  if (!isLive.value) return 'No host answers now';
+  if (!isLive.value) return 'No host is responding';
   if (link.value.isReadOnly) return 'This console is read-only';
   return isOwnStack(stackOfScreen()) ? null : 'Only an admin may do this';
 });

@@ -70,7 +70,7 @@ export function Confirm({ verb, command, run, isDanger, isReady = true, children
       <form onSubmit={submit}>
         {children}
         <div class="field">
-          <small>The same in a terminal</small>
+          <small>Equivalent command</small>
           <Command words={command} />
         </div>
         {error && (

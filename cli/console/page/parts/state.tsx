@@ -21,7 +21,7 @@ export const State = ({ tone, children }: Toned) => (
 /** The mesh counts a task as running while only the agent of its host is down, but nothing confirms that. */
 export const TaskStatus = ({ state, host }: Pick<TaskInfo, 'state' | 'host'>) =>
   state === 'running' && silentHosts.value.has(host) ? (
-    <State tone="warn">was running, its host does not answer</State>
+    <State tone="warn">was running, its host is not responding</State>
   ) : (
     <State tone={TASK_TONES[state]}>{state}</State>
   );

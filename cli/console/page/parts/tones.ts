@@ -27,7 +27,7 @@ export const TASK_TONES: Record<TaskState, Tone> = {
 
 const HOSTS: Record<HostState, [Tone, string]> = {
   alive: ['ok', 'alive'],
-  unknown: ['warn', 'not heard yet'],
+  unknown: ['warn', 'not reached yet'],
   suspect: ['warn', 'may be down'],
   stalled: ['warn', 'stalled'],
   'agent-down': ['warn', 'agent down'],
@@ -79,6 +79,6 @@ export function serviceTone(
   if (update === 'updating') return ['busy', `${counts}, updating`];
   if (wentBack) return ['warn', `${counts}, rolled back`];
   const unsure = tasks.filter(({ state, host }) => state === 'running' && silent.has(host)).length;
-  if (unsure > 0) return ['warn', `${counts}, ${unsure} not heard`];
+  if (unsure > 0) return ['warn', `${counts}, ${unsure} unreachable`];
   return [running < desired ? 'warn' : 'ok', `${counts} running`];
 }

@@ -29,9 +29,9 @@ const REFRESH_MS = 5000;
 const PAUSE_MS = 3_600_000;
 
 const EFFECTS = {
-  Test: 'The host that answers sends one test message.',
-  Pause: 'The target gets no alerts for an hour. Then it is told what is still wrong.',
-  Resume: 'The target gets alerts again, and is told what is still wrong.',
+  Test: 'The host that the console is connected to sends one test message.',
+  Pause: 'The target gets no alerts for an hour. Then it is notified of the remaining problems.',
+  Resume: 'The target gets alerts again, and is notified of the remaining problems.',
 };
 type Verb = keyof typeof EFFECTS;
 
@@ -43,7 +43,7 @@ function Status({ pausedUntil, error, waiting, exposedTo }: ListedTarget) {
       {waiting > 0 && <div class="muted">{count(waiting, 'message')} to be sent</div>}
       {exposedTo.length > 0 && (
         <div>
-          <State tone="bad">the removed {listed(exposedTo)} could read its address: replace it</State>
+          <State tone="bad">{listed(exposedTo)} could read its address before being removed: replace it</State>
         </div>
       )}
     </div>
@@ -104,7 +104,7 @@ function Targets() {
           rows={data}
           keyOf={({ name }) => name}
           columns={[...COLUMNS, { title: '', cell: buttons }]}
-          empty={<Empty title="Alerts are sent to nobody" command={['shoal', 'notify', 'add']} />}
+          empty={<Empty title="No alert targets" command={['shoal', 'notify', 'add']} />}
         />
       )}
       {asked && (
@@ -126,8 +126,8 @@ export function Screen() {
   const troubles = (mesh.value?.troubles ?? []).toSorted((a, b) => a.severity.localeCompare(b.severity));
   return (
     <Page title="Alerts">
-      <Section title="Wrong now">
-        {troubles.length === 0 && <Empty title="Nothing is wrong" />}
+      <Section title="Current problems">
+        {troubles.length === 0 && <Empty title="No problems" />}
         {troubles.map((trouble) => (
           <TroubleNotice key={trouble.key} trouble={trouble} />
         ))}

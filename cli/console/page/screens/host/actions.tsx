@@ -52,8 +52,8 @@ function ConfirmAvailability({ host: { name }, to, onClose }: Asked & { to: 'act
     >
       <p>
         {to === 'pause'
-          ? `${name} keeps its tasks and takes no new ones, until you activate it.`
-          : `${name} takes new tasks again. Tasks that run on other hosts stay there.`}
+          ? `${name} keeps its tasks and accepts no new ones, until you activate it.`
+          : `${name} accepts new tasks again. Tasks that run on other hosts stay there.`}
       </p>
     </Confirm>
   );
@@ -74,7 +74,7 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       run={() => drain(name, withData, limit)}
       onClose={onClose}
     >
-      <p>The tasks of {name} move to other hosts, and it takes no new ones until you activate it.</p>
+      <p>The tasks of {name} move to other hosts, and it accepts no new ones until you activate it.</p>
       {volumes.length > 0 && (
         <label class="field">
           <span class="row">

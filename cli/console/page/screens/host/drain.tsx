@@ -56,7 +56,7 @@ export const drain = (host: string, withData: boolean, limit: number): Promise<v
           else if ('error' in line) finish('bad', line.error.message);
           else if (!('result' in line)) tell(Object.values(line).join(' '));
           else if (line.shortfall) finish('warn', line.shortfall.message);
-          else finish('ok', `${host} runs nothing more`);
+          else finish('ok', `${host} no longer runs any tasks`);
         },
         end(error) {
           if (isDraining(host)) finish('bad', error?.message ?? 'The drain has ended without a result');

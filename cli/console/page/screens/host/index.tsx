@@ -38,7 +38,7 @@ export function Screen({ name }: ScreenProps) {
   if (!host)
     return (
       <Page title={name} kind="Host" crumbs={CRUMBS}>
-        <Empty title="The mesh has no such host" command={['shoal', 'hosts']}>
+        <Empty title="The mesh has no such host" command={['shoal', 'host', 'ls']}>
           The map shows all hosts.
         </Empty>
       </Page>
@@ -82,14 +82,14 @@ export function Screen({ name }: ScreenProps) {
           rows={tasksOf(host, mesh.value!)}
           keyOf={({ key }) => key}
           columns={TASK_COLUMNS}
-          empty={<Empty title={`No task runs on ${host.name}`}>{whyEmpty(host)}</Empty>}
+          empty={<Empty title={`No task is running on ${host.name}`}>{whyEmpty(host)}</Empty>}
         />
       </Section>
       <Section title="Past usage">
         <UsageCharts host={host.name} />
       </Section>
       <div class="columns">
-        <Section title="Facts">
+        <Section title="Details">
           <HostFacts host={host} />
         </Section>
         <Observers host={host} />
@@ -107,15 +107,15 @@ function tasksOf({ id }: HostInfo, { tasks, volumes }: MeshState) {
 }
 
 function whyEmpty({ state, availability }: HostInfo): string {
-  if (state !== 'alive') return 'The host takes tasks again once its agent answers.';
+  if (state !== 'alive') return 'The host accepts tasks again once its agent answers.';
   return availability === 'active'
-    ? 'The host bids for every new task.'
-    : 'Activate the host to let it take tasks again.';
+    ? 'The host is considered for every new task.'
+    : 'Activate the host to let it accept tasks again.';
 }
 
 const TRAFFIC = {
   encrypted: 'encrypted',
-  mixed: 'changing over',
+  mixed: 'switching over',
   plain: 'not encrypted',
   'cut-off': 'cut off, since the host cannot encrypt',
 };
@@ -185,11 +185,11 @@ const Observers = ({ host }: { host: HostInfo }) => (
       keyOf={(observer) => observer.host}
       columns={[
         { title: 'Host', cell: (observer) => <a href={links.host(observer.host)}>{observer.host}</a> },
-        { title: 'Says', cell: ({ says }) => says },
+        { title: 'Reports', cell: ({ says }) => says },
       ]}
       empty={
         <Empty title="No other host observes this one" command={['shoal', 'host', 'add', 'USER@ADDRESS']}>
-          With a second host, tasks outlive the loss of this one.
+          With a second host, tasks survive the loss of this one.
         </Empty>
       }
     />

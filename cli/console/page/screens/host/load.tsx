@@ -45,10 +45,10 @@ export function LoadBars({ host, isBrief }: { host: HostInfo; isBrief?: boolean 
 
 export function LastHeard({ host }: { host: HostInfo }) {
   const msAgo = freshness.value?.hosts.find(({ id }) => id === host.id)?.heardMsAgo ?? null;
-  if (msAgo === null) return <span>Not heard since {freshness.value?.host} started</span>;
+  if (msAgo === null) return <span>Not reached since {freshness.value?.host} started</span>;
   return (
     <span>
-      Last heard <Age at={heardAtMs.value! - msAgo} />
+      Last reached <Age at={heardAtMs.value! - msAgo} />
     </span>
   );
 }

@@ -26,7 +26,7 @@ const REFRESH_MS = 5000;
 const COLUMNS: Column<InviteInfo>[] = [
   { title: 'ID', cell: ({ id }) => <strong>{id}</strong> },
   { title: 'Role', cell: ({ role, isToken }) => (isToken ? `${role} (join token)` : role) },
-  { title: 'Made on', isMinor: true, cell: ({ by }) => by },
+  { title: 'Created on', isMinor: true, cell: ({ by }) => by },
   { title: 'Expires', cell: ({ expiresAt }) => `in ${duration(expiresAt - now.value)}` },
   { title: 'Used', cell: ({ hosts, uses }) => `${hosts.length}${uses === null ? '' : ` of ${uses}`}` },
   { title: 'Hosts', isMinor: true, cell: ({ hosts }) => hosts.join(', ') },
@@ -53,7 +53,7 @@ export function Screen() {
           <Sentence text={note} />
         </Notice>
       ))}
-      <Section title="Neither expired nor removed" note="their texts are never shown">
+      <Section title="Active invites" note="the invites themselves are never shown">
         {error && <Failed error={error} retry={reload} />}
         {!error && !data && <Loading />}
         {data && (
@@ -76,8 +76,8 @@ export function Screen() {
           onClose={() => setAsked(null)}
         >
           <p>
-            No more hosts can join by it. This cannot be undone.
-            {asked.hosts.length > 0 && ` Hosts that have joined stay: ${listed(asked.hosts)}.`}
+            No more hosts can join with it. This cannot be undone.
+            {asked.hosts.length > 0 && ` Hosts that have already joined stay in the mesh: ${listed(asked.hosts)}.`}
           </p>
         </Confirm>
       )}

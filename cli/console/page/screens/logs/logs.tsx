@@ -82,7 +82,7 @@ function summaryOf(kept: Kept, shown: readonly Line[], { search, since, isDeep }
   if (kept.dropped > 0) return `${found} · ${count(kept.dropped, 'older line')} dropped`;
   if (isDeep) return `${found} so far`;
   const tail = periodMs(since) === null ? FIRST_LINES : MAX_LINES;
-  return kept.lines.length < tail ? found : `${found} · began with the last ${tail} of each task`;
+  return kept.lines.length < tail ? found : `${found} · started with the last ${tail} of each task`;
 }
 
 const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
@@ -103,7 +103,7 @@ const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
       value={filter.isEnded ? 'ended' : ''}
       options={[
         ['', 'All tasks'],
-        ['ended', 'Ended tasks'],
+        ['ended', 'Exited tasks'],
       ]}
       onChange={(tasks) => onFilter({ ...filter, isEnded: tasks === 'ended' })}
     />
@@ -113,7 +113,7 @@ const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
 function Missing({ reading, hasLines }: { reading: Reading; hasLines: boolean }) {
   if (reading.is === 'broken' && hasLines)
     return (
-      <Notice tone="warn">New lines do not arrive: {reading.error.message}. The console tries again.</Notice>
+      <Notice tone="warn">New lines are not arriving: {reading.error.message}. The console keeps retrying.</Notice>
     );
   const silent = freshness.value?.silent ?? [];
   if (silent.length === 0) return null;
@@ -134,7 +134,7 @@ function Nothing({ reading, filter }: { reading: Reading; filter: LogFilter }) {
       </Empty>
     );
   if (filter.isEnded)
-    return <Empty title="No output of ended tasks">Choose all tasks to see those that run.</Empty>;
+    return <Empty title="No output from exited tasks">Choose all tasks to see those that are running.</Empty>;
   return (
     <Empty title="No output yet">
       Lines appear here as soon as a task writes to its standard output or error.

@@ -58,10 +58,10 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   if (took)
     return {
       tone: isAllServed(mesh) ? 'ok' : 'warn',
-      title: `${lost}, ${isAllServed(mesh) ? 'everything' : `${its} tasks`} served again ${took}`,
+      title: `${lost}, ${isAllServed(mesh) ? 'everything' : `${its} tasks`} running again ${took}`,
       detail: `${listed(hosts)} ran ${count(tasks, 'task')}. The other hosts have taken over.`,
     };
-  const served = `${tasks - waiting.length} of ${count(tasks, 'task')} served again`;
+  const served = `${tasks - waiting.length} of ${count(tasks, 'task')} running again`;
   const stuck = waiting.filter(obstacleOf);
   const [first] = stuck;
   const names = listed((first ? stuck : waiting).map(({ name }) => name));
@@ -74,7 +74,7 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   if (!first)
     return {
       tone: 'busy',
-      title: `${lost}, ${count(waiting.length, 'task')} on the way`,
+      title: `${lost}, ${count(waiting.length, 'task')} being replaced`,
       detail: detail(names),
     };
   const isOne = stuck.length === 1;
@@ -83,7 +83,7 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   );
   return {
     tone: 'bad',
-    title: `${lost}, ${names} ${isOne ? 'waits' : 'wait'}${isData ? ` for ${isOne ? 'its' : 'their'} data` : ''}`,
+    title: `${lost}, ${names} ${isOne ? 'is waiting' : 'are waiting'}${isData ? ` for ${isOne ? 'its' : 'their'} data` : ''}`,
     detail: detail(`${first.name}: ${obstacleOf(first)}`),
     command: commandLine(['shoal', 'why', first.name]),
   };
@@ -107,23 +107,23 @@ function ofCalm({ hosts, services, tasks }: MeshState): Said {
   if (services.length === 0)
     return {
       tone: 'idle',
-      title: `${alive}, and nothing runs yet`,
+      title: `${alive}, and nothing is running yet`,
       detail: 'Deploy a compose file, and its tasks appear here.',
       command: 'shoal deploy -f compose.yaml shop',
     };
   const detail = `${count(running, 'task')} of ${count(services.length, 'service')}${stacks > 0 ? ` in ${count(stacks, 'stack')}` : ''}, on ${alive}`;
   if (open.length > 0) return { tone: 'busy', title: `Waiting for ${count(open.length, 'task')}`, detail };
   const stopped = services.filter((one) => one.stopped).length;
-  if (running === 0) return { tone: 'idle', title: 'No task runs now', detail };
+  if (running === 0) return { tone: 'idle', title: 'No task is running', detail };
   const title =
-    stopped > 0 ? `Nothing is wrong; ${count(stopped, 'service')} stopped` : 'Everything is served';
+    stopped > 0 ? `Nothing is wrong; ${count(stopped, 'service')} stopped` : 'Everything is running';
   return { tone: 'ok', title, detail };
 }
 
 const ofOldView = ({ title }: Said): Said => ({
   tone: isChangingHost.value ? 'busy' : 'idle',
   title: isChangingHost.value
-    ? `${link.value.host} does not answer, looking for another host`
+    ? `${link.value.host} is not responding, looking for another host`
     : 'Not connected',
   detail: <>Last known: {title}</>,
 });

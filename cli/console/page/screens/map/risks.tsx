@@ -15,7 +15,7 @@ export function Risks() {
   const dismiss = (name: string) =>
     call('POST /status/dismiss', { body: { name, isDismissed: true } }).then(reload);
   return (
-    <Section title="Risks" note="what would hurt on a bad day">
+    <Section title="Risks" note="what could hurt you if something fails">
       {risks.map((risk) => (
         <div key={risk.kind} class="risk tone-idle">
           <Icon name="warn" />
@@ -34,7 +34,7 @@ export function Risks() {
           run={() => dismiss(asked.kind)}
           onClose={() => setAsked(null)}
         >
-          <p>The map and the status no longer say that {asked.text}.</p>
+          <p>The map and the status will no longer warn that {asked.text}.</p>
         </Confirm>
       )}
     </Section>

@@ -56,7 +56,7 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
           </Button>
         </div>
         {others.length > 0 && (
-          <fieldset class="row" aria-label="Further hosts">
+          <fieldset class="row" aria-label="Additional hosts">
             <span class="muted">together with</span>
             {others.map((name) => (
               <Button key={name} aria-pressed={more.includes(name)} onClick={() => toggle(name)}>
@@ -68,7 +68,7 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
       </div>
       <WhatIfResult {...question} />
       <div class="field">
-        <small>Nothing is changed. The same in a terminal</small>
+        <small>Nothing is changed. Equivalent command</small>
         <Command words={['shoal', 'whatif', `--${kind}`, hosts.join(',')]} />
       </div>
     </Dialog>
@@ -108,7 +108,7 @@ function Answer({ answer, one }: { answer: WhatIf; one: WhatIfCase }) {
       <Notice tone={toneOf(answer, one)}>
         {supposing(one)}, {verdictOf(one, answer)}.{!isLive.value && ' This answer may be out of date.'}
       </Notice>
-      <Darkness title="Would be dark" dark={one.dark} />
+      <Darkness title="Would be unavailable" dark={one.dark} />
       {groups.map(([outcome, title]) => (
         <Tasks
           key={outcome}
@@ -117,8 +117,8 @@ function Answer({ answer, one }: { answer: WhatIf; one: WhatIfCase }) {
           tasks={one.tasks.filter((task) => task.outcome === outcome)}
         />
       ))}
-      <Tasks title="Waiting already today" tone="warn" tasks={answer.today.tasks} />
-      <Darkness title="Dark already today" dark={answer.today.dark} />
+      <Tasks title="Already waiting now" tone="warn" tasks={answer.today.tasks} />
+      <Darkness title="Already unavailable now" dark={answer.today.dark} />
       {notes.length > 0 && (
         <ul class="whatif-notes muted">
           {notes.map((note) => (
@@ -163,7 +163,7 @@ const Darkness = ({ title, dark }: { title: string; dark: Dark[] }) =>
             <a href={links.service(service)}>{name}</a>
             <span>
               {type === 'service' ? type : `${type} of ${service}`},{' '}
-              {isBrief ? 'until its replacement runs' : 'stays dark'}
+              {isBrief ? 'until its replacement runs' : 'stays unavailable'}
             </span>
           </li>
         ))}

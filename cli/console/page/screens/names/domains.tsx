@@ -33,17 +33,17 @@ function RouteState({ domain, route, checked }: Row) {
     return <State tone="bad">no task</State>;
   if (checked?.state === 'failed') return <State tone="bad">failed</State>;
   if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
-  if (!domain.isPlain && !domain.certificate) return <State tone="busy">waits for its certificate</State>;
-  if (domain.records?.pointsTo.length === 0) return <State tone="busy">waits for its records</State>;
+  if (!domain.isPlain && !domain.certificate) return <State tone="busy">waiting for its certificate</State>;
+  if (domain.records?.pointsTo.length === 0) return <State tone="busy">waiting for its DNS records</State>;
   if (!checked) return <State tone="idle">not checked</State>;
-  if (checked.state === 'waiting') return <State tone="busy">waits for proxies</State>;
+  if (checked.state === 'waiting') return <State tone="busy">waiting for proxies</State>;
   return <State tone="ok">ready on {count(checked.hosts.length, 'host')}</State>;
 }
 
 function Certificate({ domain: { isPlain, certificate, orderedBy } }: Row) {
   if (!certificate)
     return (
-      <span class="muted">{isPlain ? 'plain HTTP' : orderedBy ? `${orderedBy} orders it` : 'none'}</span>
+      <span class="muted">{isPlain ? 'plain HTTP' : orderedBy ? `${orderedBy} is ordering it` : 'none'}</span>
     );
   const { issuer, until, isOwn } = certificate;
   const leftMs = Date.parse(until) - now.value;
@@ -60,7 +60,7 @@ function Certificate({ domain: { isPlain, certificate, orderedBy } }: Row) {
 const COLUMNS: Column<Row>[] = [
   { title: 'Domain', cell: ({ domain, route }) => <strong>{domain.name + route.path}</strong> },
   {
-    title: 'Leads to',
+    title: 'Routes to',
     cell: ({ route: { service, port, redirect } }) =>
       service === '' ? (
         port === NO_PORT ? (
@@ -121,7 +121,7 @@ export function Domains({ domains }: { domains: KnownDomain[] }) {
           keyOf={({ domain, route }) => domain.name + route.path}
           columns={COLUMNS}
           empty={
-            <Empty title="No domains" command={['shoal', 'expose', 'shop_web', 'shop.example.com']}>
+            <Empty title="No domains" command={['shoal', 'domain', 'add', 'shop_web', 'shop.example.com']}>
               Give a service a domain, and every host serves it with HTTPS:
             </Empty>
           }

@@ -51,7 +51,7 @@ const EXPOSED: Column<StoredFile> = {
   title: 'Exposed',
   cell: ({ exposedTo }) =>
     exposedTo && (
-      <State tone="bad">{`the removed ${exposedTo.join(', ')} could read it: set a new value`}</State>
+      <State tone="bad">{`${exposedTo.join(', ')} could read it before being removed: set a new value`}</State>
     ),
 };
 
@@ -67,7 +67,7 @@ function Files({ kind, files }: { kind: keyof typeof KINDS; files: StoredFile[] 
         columns={kind === 'config' ? [...COLUMNS, SIZE] : [...COLUMNS, ...exposed]}
         empty={
           <Empty title={`No ${kind}s`} command={command}>
-            Name one in a compose file, or store one:
+            Define one in a compose file, or store one:
           </Empty>
         }
       />

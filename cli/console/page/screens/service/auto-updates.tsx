@@ -28,7 +28,7 @@ export function AutoUpdatesOf({ services }: { services: readonly ServiceInfo[] }
   const rows = data.filter((one) => services.some(({ name }) => one.services.includes(name)));
   if (rows.length === 0) return null;
   return (
-    <Section title="Automatic updates" note="A digest that has failed or was taken back is not tried again">
+    <Section title="Automatic updates" note="A digest that has failed or was rolled back is not tried again">
       <Table
         label="Automatic updates"
         rows={rows}

@@ -40,8 +40,8 @@ export function Screen({ name, ...rest }: ScreenProps) {
   if (service) return <Service key={service.id} service={service} {...rest} />;
   return (
     <Page title={name} kind="Service" crumbs={[{ label: 'Services', href: links.stack('') }]}>
-      <Empty title="There is no such service" command={['shoal', 'services']}>
-        The service may have been removed. The <a href={links.timeline({ service: name })}>timeline</a> tells
+      <Empty title="There is no such service" command={['shoal', 'service', 'ls']}>
+        The service may have been removed. The <a href={links.timeline({ service: name })}>timeline</a> shows
         what has happened.
       </Empty>
     </Page>

@@ -14,7 +14,7 @@ import { TroublesOf, Update } from './troubles.tsx';
 const MODES: Record<ServiceInfo['mode'], string> = {
   replicated: 'replicated',
   global: 'global: one task on each host',
-  'replicated-job': 'job: its tasks run to their end',
+  'replicated-job': 'job: its tasks run to completion',
   'global-job': 'global job: one run on each host',
 };
 
@@ -89,7 +89,7 @@ export function Overview({
 }
 
 function VolumeState({ volume }: { volume: VolumeInfo }) {
-  if (volume.lostOn !== undefined) return <State tone="bad">lost: waits for a restore</State>;
+  if (volume.lostOn !== undefined) return <State tone="bad">lost: waiting for a restore</State>;
   const used = volume.copies.filter(({ isUsed }) => isUsed);
   const away = used.find(({ state, isMissing }) => state !== 'alive' || isMissing);
   if (away) return <State tone="bad">{copyText(volume, away)}</State>;

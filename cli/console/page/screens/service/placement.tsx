@@ -40,8 +40,8 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
     <>
       <div class="placement-head">
         <p class="muted">
-          Hosts that can take a task bid for it, and the highest score wins. The scores are those of that
-          moment.
+          Each host that can run a task gets a score, and the highest score wins. The scores are from the time
+          of placement.
         </p>
         <select
           aria-label="Task"
@@ -89,7 +89,7 @@ function Why({ why }: { why: WhyInfo }) {
         .map((bid) => (
           <Bid key={`${bid.host} ${bid.term}`} bid={bid} load={loads.find(({ host }) => host === bid.host)} />
         ))}
-      {bids.length === 0 && <p class="muted">No host has bid.</p>}
+      {bids.length === 0 && <p class="muted">No host has offered to run it.</p>}
       {[...reasons].map(([reason, hosts]) => (
         <div key={reason} class="refusal">
           <State tone="idle">
@@ -106,7 +106,7 @@ function Why({ why }: { why: WhyInfo }) {
       ))}
       {bids.length > 0 && quiet.length > 0 && (
         <p class="muted bid-detail">
-          {listed(quiet, 6)} did not bid: a host waits for those that rank better.
+          {listed(quiet, 6)} made no offer: a host waits for those that rank better.
         </p>
       )}
     </Section>
@@ -122,7 +122,7 @@ function Bid({ bid, load }: { bid: WhyInfo['bids'][number]; load: WhyInfo['loads
   const terms = parts.map((part) => `${part.name}\u00a0${share(part.score)}`).join(' + ');
   return (
     <div class={won ? 'plain-bars bid' : 'plain-bars bid is-lost'}>
-      <Bar label={`${host} ${won ? 'won' : 'was outbid'}`} share={score / BEST_SCORE} text={share(score)} />
+      <Bar label={`${host} ${won ? 'was chosen' : 'was not chosen'}`} share={score / BEST_SCORE} text={share(score)} />
       <p class="muted bid-detail">{terms || had}</p>
     </div>
   );

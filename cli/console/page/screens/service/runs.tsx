@@ -64,7 +64,7 @@ export function Runs({ service: { id, name } }: { service: ServiceInfo }) {
   return (
     <Section
       title="Runs"
-      note="times by the clock of this browser"
+      note="times are in this browser's time zone"
       actions={<a href={links.service(name, 'logs')}>Output</a>}
     >
       {error && <Failed error={error} retry={reload} />}
@@ -102,7 +102,7 @@ export function RunNow({ service: { id, name }, onClose }: ActionProps) {
       run={run}
       onClose={onClose}
     >
-      <p>The job runs once, and its schedule stays. A scheduled run is skipped while this one lasts.</p>
+      <p>The job runs once, and its schedule is unchanged. A scheduled run is skipped while this one is running.</p>
     </Confirm>
   );
 }

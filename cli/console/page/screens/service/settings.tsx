@@ -33,7 +33,7 @@ export function Settings({ service }: { service: ServiceInfo }) {
               ['Command', code(words(container.Args))],
               ['Directory', code(container.Dir)],
               ['User', code(container.User)],
-              ['Health check', code(words(container.Healthcheck?.Test)) ?? 'as the image says'],
+              ['Health check', code(words(container.Healthcheck?.Test)) ?? 'defined by the image'],
               ['Limits', amountText(Resources?.Limits) || 'none'],
               ['Reserved', amountText(Resources?.Reservations)],
             ]}
@@ -61,7 +61,7 @@ export function Settings({ service }: { service: ServiceInfo }) {
       <Pairs title="Labels" pairs={Object.entries(spec.Labels ?? {})} />
       <Pairs title="Container labels" pairs={Object.entries(container.Labels ?? {})} />
       <details class="whole-spec">
-        <summary>The whole specification</summary>
+        <summary>The complete specification</summary>
         <pre>{JSON.stringify(spec, null, 2)}</pre>
       </details>
     </>

@@ -53,7 +53,7 @@ export function Tasks({ services, onRestart }: TasksProps) {
   const toggle = (
     <label class="row muted">
       <input type="checkbox" checked={hasEnded} onChange={() => setHasEnded(!hasEnded)} />
-      Show ended tasks
+      Show exited tasks
     </label>
   );
   return (
@@ -79,7 +79,7 @@ function NoTasks({ services: [first] }: Pick<TasksProps, 'services'>) {
   if (first.schedule !== undefined)
     return <Empty title="No tasks">{first.name} has tasks only while it runs.</Empty>;
   return isGlobal(first) ? (
-    <Empty title="No tasks" command={['shoal', 'hosts']}>
+    <Empty title="No tasks" command={['shoal', 'host', 'ls']}>
       No active host meets the constraints of {first.name}.
     </Empty>
   ) : (
@@ -134,7 +134,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       isMinor: true,
       cell: ({ version, isFormer, image }) => (
         <span class="one-line" title={image}>
-          {version} {isFormer && <span class="muted">former</span>}
+          {version} {isFormer && <span class="muted">previous</span>}
         </span>
       ),
     },

@@ -25,7 +25,7 @@ export function Update({ service, title }: { service: ServiceInfo; title: string
   const [tone, word] =
     update === 'paused'
       ? (['warn', 'paused'] as const)
-      : (['busy', wentBack ? 'rolling back' : 'under way'] as const);
+      : (['busy', wentBack ? 'rolling back' : 'in progress'] as const);
   return (
     <Section title={title}>
       <div class="row">
@@ -34,7 +34,7 @@ export function Update({ service, title }: { service: ServiceInfo; title: string
       </div>
       {update === 'paused' && (
         <p class="muted">
-          Tasks that the update has not reached keep their version. Roll back, or deploy a release that works.
+          Tasks that the update has not reached keep their version. Roll back, or deploy a version that works.
         </p>
       )}
       <div class="plain-bars">

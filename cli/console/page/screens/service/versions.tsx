@@ -16,7 +16,7 @@ export function Versions({ service, onRollback }: VersionsProps) {
   if (error) return <Failed error={error} retry={reload} />;
   if (!data) return <Loading />;
   return (
-    <Section title="Versions" note="The last ten are kept. Scaling makes no new version">
+    <Section title="Versions" note="The last ten are kept. Scaling does not create a version">
       <ol class="versions">
         {data.map((version) => (
           <Version key={version.number} version={version} service={service} onRollback={onRollback} />
@@ -52,7 +52,7 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Ve
         <Differences differences={differences} />
         {differences.length === 0 && (
           <p class="muted">
-            {changes.join('; ') || (number === 1 ? 'The first version' : 'No former version to compare with')}
+            {changes.join('; ') || (number === 1 ? 'The first version' : 'No previous version to compare with')}
           </p>
         )}
       </div>

@@ -85,7 +85,7 @@ function Status({ state }: { state: ShellState }) {
   if (state.is === 'open') return <State tone="ok">connected</State>;
   if (state.is === 'lost') return <State tone="bad">connection lost</State>;
   if (state.is !== 'ended') return <State tone="busy">connecting</State>;
-  return <State tone={state.code === 0 ? 'idle' : 'warn'}>ended with exit code {state.code}</State>;
+  return <State tone={state.code === 0 ? 'idle' : 'warn'}>exited with code {state.code}</State>;
 }
 
 function Remark({ state, target, again }: { state: ShellState; target: string; again(): void }) {
@@ -99,7 +99,7 @@ function Remark({ state, target, again }: { state: ShellState; target: string; a
   if (state.is === 'lost')
     return (
       <Notice tone="bad">
-        The shell was cut off: {state.error.message}. Its last command may still run.
+        The shell was disconnected: {state.error.message}. Its last command may still be running.
       </Notice>
     );
   if (state.is !== 'open' || state.hasTerminal) return null;

@@ -19,7 +19,7 @@ const NO_SHELL = /^sh: there is no such command/;
 const NO_TERMINALS = /engine has no terminals/;
 /** Output beyond this many bytes that the terminal has not drawn yet is left out. */
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
-const LEFT_OUT = '\r\n[output was left out: it came faster than the terminal can draw]\r\n';
+const LEFT_OUT = '\r\n[output was dropped: it came faster than the terminal can draw]\r\n';
 
 /** Opens a terminal inside `box`, and a shell in it. The returned function closes both. */
 export function openShell(box: HTMLElement, target: string, tell: (state: ShellState) => void): () => void {

@@ -47,7 +47,7 @@ export function Deploys({ stack, services }: Props) {
   if (!data) return <Loading />;
   const empty = <Empty title="No deploy is recorded">Each service has its own versions.</Empty>;
   return (
-    <Section title="Deploys" note="those that have changed something">
+    <Section title="Deploys" note="only those that changed something">
       <Table
         label="Deploys"
         rows={data}
@@ -70,7 +70,7 @@ export function ComposeFile({ stack, services }: Props) {
   if (!isAsked)
     return (
       <Section title="Compose file">
-        <Empty title="The file has the values of variables">
+        <Empty title="The file contains the values of variables">
           <Button changes onClick={() => setAsked(true)}>
             Show the file
           </Button>

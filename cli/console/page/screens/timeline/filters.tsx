@@ -10,8 +10,8 @@ export type EventFilter = Record<'q' | 'host' | 'service' | 'kind' | 'since', st
 
 const KINDS = [
   ['', 'All events'],
-  ['trouble', 'Troubles'],
-  ['asked', 'Asked for'],
+  ['trouble', 'Problems'],
+  ['asked', 'User actions'],
   ['host', 'Hosts'],
   ['service', 'Services'],
   ['task', 'Tasks'],

@@ -95,7 +95,7 @@ function Missing({ reading, events, silent, isCut }: Read) {
     <>
       {reading.is === 'broken' && events.length > 0 && (
         <Notice tone="warn">
-          New events do not arrive: {reading.error.message}. The console tries again.
+          New events are not arriving: {reading.error.message}. The console keeps retrying.
         </Notice>
       )}
       {names && (

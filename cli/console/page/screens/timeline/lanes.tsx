@@ -125,7 +125,7 @@ export const Legend = () => (
       </span>
     ))}
     <span>
-      <i class="outage" /> host away
+      <i class="outage" /> host unreachable
     </span>
   </div>
 );

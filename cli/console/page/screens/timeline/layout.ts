@@ -13,7 +13,7 @@ export interface Axis extends Span {
   ticks: number[];
 }
 
-export const MARKS = { bad: 'trouble', asked: 'asked for', good: 'working', plain: 'other' } as const;
+export const MARKS = { bad: 'problem', asked: 'user action', good: 'working', plain: 'other' } as const;
 export type Mark = keyof typeof MARKS;
 
 const STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200];

@@ -48,7 +48,7 @@ function What({ event }: { event: Folded }) {
       <i class={`event-mark is-${markOf(event)}`} />
       <span>
         {what}
-        {who && <span class="muted"> · asked by {who}</span>}
+        {who && <span class="muted"> · requested by {who}</span>}
         {event.since && (
           <span class="muted">
             {' '}
@@ -84,7 +84,7 @@ export function EventList({ events }: { events: readonly EventInfo[] }) {
       />
       {brief.length < events.length && (
         <Button onClick={() => setWhole(!isWhole)}>
-          {isWhole ? 'Fold repeated events' : 'Show each repeat'}
+          {isWhole ? 'Collapse repeated events' : 'Show each repeat'}
         </Button>
       )}
       {shown.length > rows.length && <Button onClick={() => setPages(pages + 1)}>Show earlier events</Button>}

@@ -24,7 +24,7 @@ const COLUMNS: Column<UserInfo>[] = [
   { title: 'Stacks', cell: ({ role, stacks }) => (role === 'admin' ? 'all' : stacks.join(', ')) },
   { title: 'May add', isMinor: true, cell: ({ domains, mounts }) => [...domains, ...mounts].join(', ') },
   { title: 'Expires', isMinor: true, cell: ({ expiresAt }) => expiresAt?.slice(0, 10) ?? 'never' },
-  { title: 'Admitted on', isMinor: true, cell: ({ hosts }) => listed(hosts) || 'no host' },
+  { title: 'Allowed on', isMinor: true, cell: ({ hosts }) => listed(hosts) || 'no host' },
 ];
 
 export function Screen() {
@@ -33,7 +33,7 @@ export function Screen() {
   const [late, setLate] = useState<string[]>([]);
   const remove = async (name: string) => {
     const answer = await call('DELETE /users/:name', { params: { name } });
-    setLate(answer.data.unconfirmed.map((host) => `${host} may admit ${name} until the removal gets there`));
+    setLate(answer.data.unconfirmed.map((host) => `${host} may still let ${name} in until the removal reaches it`));
     reload();
   };
   const button = ({ name }: UserInfo) => (
@@ -48,7 +48,7 @@ export function Screen() {
           <Sentence text={note} />
         </Notice>
       ))}
-      <Section title="People and CI jobs" note="they come in by ssh keys">
+      <Section title="People and CI jobs" note="they sign in with SSH keys">
         {error && <Failed error={error} retry={reload} />}
         {!error && !data && <Loading />}
         {data && (
@@ -75,7 +75,7 @@ export function Screen() {
           run={() => remove(asked)}
           onClose={() => setAsked(null)}
         >
-          <p>Its open logs and shells end. Its services run on.</p>
+          <p>The user's open logs and shells are closed. Their services keep running.</p>
         </Confirm>
       )}
     </Page>

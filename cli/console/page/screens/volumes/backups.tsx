@@ -36,10 +36,10 @@ const begin = (name: string): Promise<void> =>
   untilFirstStep((listener) => stream('POST /backups/:name/run', { params: { name }, body: {} }, listener));
 
 const remarksOf = ({ error, last, leftOut }: BackupInfo): string[] => [
-  ...(error === null ? [] : [`The last try has failed: ${error}`]),
+  ...(error === null ? [] : [`The last attempt failed: ${error}`]),
   ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
   ...(last?.deleted?.length ? [`The last backup has deleted ${deletedText(last.deleted)}`] : []),
-  ...leftOut.map(({ name, why }) => `${name} is left out, since ${why}`),
+  ...leftOut.map(({ name, why }) => `${name} is skipped, since ${why}`),
 ];
 
 const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [

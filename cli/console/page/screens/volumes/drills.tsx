@@ -88,7 +88,7 @@ export function Drills({ stack }: { stack?: string }) {
         >
           <p>
             An isolated clone starts from the last backup or standby, is checked, and is removed. Meanwhile it
-            takes as much room as the stack.
+            needs as much memory and disk space as the stack.
           </p>
         </Confirm>
       )}

@@ -55,7 +55,7 @@ function rowsOf(volume: VolumeInfo, measured: VolumeInfo | undefined): Row[] {
 
 function CopyState({ volume, copy, standby }: Row) {
   if (standby) return <StandbyState volume={volume} line={standby} />;
-  if (volume.lostOn !== undefined) return <State tone="bad">lost: waits for a restore</State>;
+  if (volume.lostOn !== undefined) return <State tone="bad">lost: waiting for a restore</State>;
   if (!copy) return <State tone="idle">not created yet</State>;
   if (copy.isUsed && moves.value[volume.name]?.outcome === null) return <State tone="busy">moving</State>;
   const isNeeded = copy.isUsed && volume.usedBy.length > 0;
@@ -179,7 +179,7 @@ export function Screen({ query }: ScreenProps) {
           columns={columnsOf(sizes.data !== undefined, setMoved)}
           empty={
             <Empty title={name === null ? 'No service has a volume yet' : 'No volume has this name'}>
-              Name a volume in a compose file. Its tasks then stay on the host that has the data.
+              Define a volume in a compose file. Its tasks then stay on the host that has the data.
             </Empty>
           }
         />

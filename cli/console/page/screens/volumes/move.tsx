@@ -84,7 +84,7 @@ function MoveNotice({ volume, move }: { volume: string; move: Move }) {
         </div>
         {outcome === null ? (
           <Button changes onClick={cancel}>
-            Give up
+            Cancel the move
           </Button>
         ) : (
           <Button kind="quiet" icon="close" aria-label="Dismiss" onClick={() => forgetMove(volume)} />
