@@ -16,7 +16,7 @@ const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
   shownRoutes(domain).map(({ path, service, port, redirect, tasks, access = 'public' }) => [
     `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
     port === NO_PORT
-      ? 'the names that users deploy'
+      ? 'subdomains that users deploy'
       : service === ''
         ? 'the console'
         : redirect === null

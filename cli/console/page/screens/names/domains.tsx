@@ -64,7 +64,7 @@ const COLUMNS: Column<Row>[] = [
     cell: ({ route: { service, port, redirect } }) =>
       service === '' ? (
         port === NO_PORT ? (
-          'the names that users deploy'
+          'subdomains that users deploy'
         ) : (
           'the console'
         )
