@@ -52,7 +52,7 @@ async function run(settings: Settings): Promise<void> {
   if (exposed) log('warn', exposed);
   // Log a forgotten promise and go on: the bug should not take the host out of the mesh.
   process.on('unhandledRejection', (reason) =>
-    log('error', 'an internal error was not handled: the agent goes on', { reason: String(reason) }),
+    log('error', 'an internal error was not handled: the agent keeps running', { reason: String(reason) }),
   );
   const host = await createHost(settings, log);
   const api = await startApi(settings, host, log);
@@ -60,10 +60,10 @@ async function run(settings: Settings): Promise<void> {
   const stopServing = serveServices(host, log);
   const mesh = host.member?.identity.mesh ?? null;
   const next =
-    mesh === null ? ', in no mesh yet: `shoal init` makes one, `shoal join INVITE` enters one' : '';
+    mesh === null ? ', in no mesh yet: `shoal init` creates one, `shoal join INVITE` joins one' : '';
   log('info', `agent is up${next}`, { socket: settings.socket, mesh });
   const stop = async (cause: string): Promise<void> => {
-    log('info', 'the agent stops; containers run on', { cause });
+    log('info', 'the agent is shutting down; containers keep running', { cause });
     for (const server of [...api, http]) server?.close().closeAllConnections();
     stopServing();
     await host.close();

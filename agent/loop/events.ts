@@ -83,7 +83,7 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
         isComplained = false;
       } catch (error) {
         if (!isComplained)
-          log('warn', 'events cannot be written to disk: they are lost when the agent stops', {
+          log('warn', 'events cannot be written to disk: they will be lost when the agent stops', {
             file,
             reason: String(error),
           });

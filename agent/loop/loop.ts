@@ -297,7 +297,7 @@ function answerFailed(
   error: string,
   code: 'READ_ONLY' | 'INTERNAL' = 'READ_ONLY',
 ): void {
-  const cause = code === 'READ_ONLY' ? 'this host could not store it' : 'this is a fault in shoal';
+  const cause = code === 'READ_ONLY' ? 'this host could not store it' : 'this is a bug in shoal';
   const message = `nothing was done: ${cause} (${error.split('\n')[0]})`;
   for (const event of events) {
     if (event.kind !== 'command') continue;

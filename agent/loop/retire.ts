@@ -86,5 +86,5 @@ export async function stopOwnContainers({ engine, loop }: Leaving, log: Log): Pr
     loop.read(stopNew);
   }
   if (left() > 0)
-    log('warn', `${left()} containers did not stop in time and still run: stop them with docker`);
+    log('warn', `${left()} containers did not stop in time and are still running: stop them with docker`);
 }

@@ -53,12 +53,12 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
   } catch (error) {
     if (causeCode(error) === 'LEVEL_LOCKED') {
       throw new Error(
-        `${path} is in use: another shoal agent runs on this data directory (stop it, or give --data-dir)`,
+        `${path} is in use: another shoal agent is running on this data directory (stop it, or use --data-dir)`,
       );
     }
     if (!isCorruption(error))
       throw new Error(
-        `cannot open ${path}: ${causeText(error)} (check that the folder is writable and the disk has room)`,
+        `cannot open ${path}: ${causeText(error)} (check that the folder is writable and the disk has free space)`,
       );
     log('error', 'the store is damaged and is being repaired', { path, reason: causeText(error) });
   }
@@ -66,12 +66,12 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
     // Only the Level of Node.js can repair, so the types of the package leave the method out.
     await (Level as unknown as { repair(path: string): Promise<void> }).repair(path);
     const level = await openChecked(path);
-    log('warn', 'the store was repaired; other hosts send the rows that it lost', { path });
+    log('warn', 'the store was repaired; other hosts will send the rows that it lost', { path });
     return level;
   } catch (error) {
     const aside = freeName(`${path}.damaged`);
     renameSync(path, aside);
-    log('error', 'the store cannot be repaired: it was set aside, and other hosts refill an empty one', {
+    log('error', 'the store cannot be repaired: it was set aside, and other hosts will refill an empty one', {
       aside,
       reason: causeText(error),
     });
@@ -132,7 +132,7 @@ async function readHeld(level: Database, log: Log): Promise<Held> {
     try {
       rows.push(decodeRow(value, MAX_BODY_BYTES));
     } catch (error) {
-      log('error', 'a stored row is damaged and was left out: other hosts send it again', {
+      log('error', 'a stored row is damaged and was skipped: other hosts will send it again', {
         key,
         reason: causeText(error),
       });

@@ -19,13 +19,13 @@ export function checkWritable(flag: string, dir: string, mode: number): void {
     let there = resolve(dir);
     while (!existsSync(there)) there = dirname(there);
     accessSync(there, constants.W_OK);
-    if (/^\/(proc|sys)(\/|$)/.test(there)) throw new Error('no file can be made there');
+    if (/^\/(proc|sys)(\/|$)/.test(there)) throw new Error('no file can be created there');
     mkdirSync(dir, { recursive: true, mode });
     accessSync(dir, constants.W_OK);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     const why = REASONS[code] ?? (error instanceof Error ? error.message : String(error));
-    const text = `--${flag} ${dir} cannot be used: ${why}; run as root or give another folder`;
+    const text = `--${flag} ${dir} cannot be used: ${why}; run as root or use another folder`;
     // A wrong flag needs an operator, so the service manager must not retry. A full or failing disk may recover.
     throw ['EROFS', 'ENOSPC', 'EIO'].includes(code) ? new Error(text) : new SettingsError(text);
   }
@@ -42,7 +42,7 @@ const STICKY = 0o1000;
 export function makePrivate(dir: string): string | null {
   const { mode } = statSync(dir);
   if ((mode & 0o777) === 0o700) return null;
-  const open = `other users can enter --data-dir ${dir}`;
+  const open = `other users can access --data-dir ${dir}`;
   if (mode & STICKY || SHARED.test(realpathSync(dir)))
     return `${open}, which other programs need too: give the agent a folder of its own`;
   try {
@@ -65,6 +65,6 @@ export async function claimDataDir(dir: string): Promise<void> {
   const { holder } = await claim(`shoal-data-${dev}-${ino}`);
   if (holder !== null)
     throw new Error(
-      `another agent${holder} runs on --data-dir ${dir}: stop it first, or give this one a folder of its own`,
+      `another agent${holder} is running on --data-dir ${dir}: stop it first, or give this one a folder of its own`,
     );
 }

@@ -55,7 +55,7 @@ export function createDrivers(parts: {
     },
     reload: (done) => {
       store.held().then(done, (error) => {
-        log('error', 'the store cannot be read: the agent stops, and repairs it at its next start', {
+        log('error', 'the store cannot be read: the agent is stopping, and will repair it at its next start', {
           reason: String(error),
         });
         process.exitCode = 1;
@@ -80,7 +80,7 @@ export function createDrivers(parts: {
     dial: ({ address, port }) => {
       mesh
         .dial(address, port)
-        .catch((error) => log('info', `another host was not reached: ${String(error)}`));
+        .catch((error) => log('info', `another host could not be reached: ${String(error)}`));
     },
     heartbeat: (feed) => {
       const { starts } = feed;

@@ -97,7 +97,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     if (member) {
       throw new ApiError(
         'ALREADY_A_MEMBER',
-        'this host is a member of a mesh already: run `shoal leave` first',
+        'this host is already a member of a mesh: run `shoal leave` first',
       );
     }
     changing = true;
@@ -139,7 +139,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       await takeNamesAway(settings);
       forget(settings.dataDir);
       const why = error instanceof Error ? error.message : String(error);
-      if (addresses.length === 0) throw new ApiError('INTERNAL', `no mesh was made: ${why}`);
+      if (addresses.length === 0) throw new ApiError('INTERNAL', `no mesh was created: ${why}`);
       throw new ApiError('UNREACHABLE', `not joined: ${why}`);
     }
     member = started;

@@ -242,7 +242,7 @@ function memberOf(
     },
     close: async () => {
       member.operations.close();
-      closing.abort(new Error('the agent is ending'));
+      closing.abort(new Error('the agent is shutting down'));
       docker?.close();
       for (const stop of stops) stop();
       loop.stop();

@@ -31,7 +31,7 @@ export const FLAGS = {
   'run-dir': { type: 'string', help: 'folder for run-time files; a reboot empties it', value: 'DIR' },
   'users-dir': {
     type: 'string',
-    help: `home of the account for users; with the usual --run-dir, ${USERS_DIR}`,
+    help: `home of the SSH account for users; with the default --run-dir, ${USERS_DIR}`,
     value: 'DIR',
   },
   name: { type: 'string', help: "this host's name", value: 'NAME' },
@@ -58,7 +58,7 @@ export const FLAGS = {
   dns: {
     type: 'string',
     multiple: true,
-    help: `more addresses for DNS besides ${LINK_LOCAL}:53 and ${HOST_ONLY}:53, repeatable; none: leave these two out`,
+    help: `more addresses for DNS besides ${LINK_LOCAL}:53 and ${HOST_ONLY}:53, repeatable; none disables these two`,
     value: 'HOST:PORT',
   },
   domain: { type: 'string', help: 'DNS domain of services and hosts', value: 'NAME' },
@@ -71,21 +71,21 @@ export const FLAGS = {
   mtu: { type: 'string', help: 'MTU of the network between the hosts', value: 'BYTES' },
   rebalance: {
     type: 'string',
-    help: 'whether tasks move from and to this host to even out the hosts',
+    help: 'whether tasks move from and to this host to balance the hosts',
     value: 'on|off',
   },
   monitor: {
     type: 'string',
-    help: 'how long new tasks are watched by default, instead of 10 s for the first and 5 s for the others',
+    help: 'default monitoring period of new tasks, instead of 10 s for the first and 5 s for the others',
     value: 'SECONDS',
   },
   'challenge-delay': {
     type: 'string',
-    help: 'wait before the CA checks a DNS challenge that the name servers show',
+    help: 'delay before the CA checks a DNS challenge, once the name servers serve it',
     value: 'SECONDS',
   },
   'log-level': { type: 'string', help: 'lowest level to log: debug, info, warn or error', value: 'LEVEL' },
-  help: { type: 'boolean', help: 'show this', value: '' },
+  help: { type: 'boolean', help: 'show this help', value: '' },
 } as const;
 
 export const DEFAULTS = {
@@ -115,7 +115,7 @@ export function helpText(): string {
     '',
     ...lines,
     '',
-    'Each is also a variable: --data-dir is SHOAL_DATA_DIR.',
+    'Each flag is also an environment variable: --data-dir is SHOAL_DATA_DIR.',
   ].join('\n');
 }
 
@@ -232,14 +232,14 @@ function checkMtu(text: string): number {
   const mtu = /^\d+$/.test(text) ? Number(text) : 0;
   if (mtu >= MTU.min && mtu <= MTU.max) return mtu;
   throw new SettingsError(
-    `--mtu ${text}: give a number of bytes from ${MTU.min} to ${MTU.max}, such as 1400`,
+    `--mtu ${text}: use a number of bytes from ${MTU.min} to ${MTU.max}, such as 1400`,
   );
 }
 
 function seconds(flag: string, text: string): number {
   const [, number] = /^(\d{1,5}(?:\.\d+)?)s?$/.exec(text) ?? [];
   if (number !== undefined) return Math.round(Number(number) * 1000);
-  throw new SettingsError(`${flag} ${text}: give a number of seconds, such as 30`);
+  throw new SettingsError(`${flag} ${text}: use a number of seconds, such as 30`);
 }
 
 function seed(text: string, port: number): Address {
@@ -272,7 +272,7 @@ function dnsAddress(text: string): Address {
   const at = address('--dns', text, '10.0.0.5:53');
   const isOne = isIP(at.address) !== 0 && !/^[0:.]+$/.test(at.address);
   if (isOne) return at;
-  throw new SettingsError(`--dns ${text}: give one numeric address, such as 10.0.0.5:53`);
+  throw new SettingsError(`--dns ${text}: use one numeric address, such as 10.0.0.5:53`);
 }
 
 /** UDP ports that heartbeats cannot use: the multicast port and the overlay network's VXLAN port. */
@@ -283,7 +283,7 @@ function listenAddress(text: string): Address {
   const listen = address('--listen', text);
   if (OTHER_PORTS.includes(listen.port))
     throw new SettingsError(
-      `--listen ${text}: agents use UDP ${listen.port} for something else; write another port, such as 0.0.0.0:7950`,
+      `--listen ${text}: agents use UDP ${listen.port} for something else; choose another port, such as 0.0.0.0:7950`,
     );
   if (isIP(listen.address) !== 0 && listen.port > 0) return listen;
   throw new SettingsError(
@@ -294,7 +294,7 @@ function listenAddress(text: string): Address {
 function checkAdvertised(text: string): string {
   if (isIP(text) !== 0 && text !== '0.0.0.0' && text !== '::') return text;
   throw new SettingsError(
-    `--advertise ${text}: give the numeric address other hosts reach this one at, without a port`,
+    `--advertise ${text}: use the numeric address other hosts reach this one at, without a port`,
   );
 }
 
@@ -334,14 +334,14 @@ function checkDomain(domain: string): string {
   const isMulti = trimmed.split('.').length >= 2;
   if (isMulti && trimmed.split('.').every((part) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(part)))
     return trimmed;
-  throw new SettingsError(`--domain ${domain}: give a domain of at least two labels, such as shoal.internal`);
+  throw new SettingsError(`--domain ${domain}: use a domain of at least two labels, such as shoal.internal`);
 }
 
 function checkRange(text: string): Range {
   const range = parseRange(text);
   if (range && isPrivate(range)) return range;
   throw new SettingsError(
-    `--network-range ${text}: give a private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
+    `--network-range ${text}: use a private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
   );
 }
 

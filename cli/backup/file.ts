@@ -57,7 +57,7 @@ const parse = (path: string, text: string): unknown => {
   } catch {
     const isCut = text.trimStart().startsWith('{');
     throw badRequest(
-      isCut ? `${path} is damaged: it is cut short or was edited` : `${path} is not a backup of shoal`,
+      isCut ? `${path} is damaged: it is truncated or was edited` : `${path} is not a shoal backup`,
     );
   }
 };

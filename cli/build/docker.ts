@@ -44,7 +44,7 @@ export const runDocker = async (
   child.stdin.on('error', () => undefined);
   child.stdin.end(input);
   const code = await new Promise<number>((resolve, reject) => {
-    child.once('error', () => reject(new NoDocker('the program `docker` does not start')));
+    child.once('error', () => reject(new NoDocker('the program `docker` cannot be started')));
     child.once('close', (ended) => resolve(ended ?? 1));
   });
   return { code, ...texts };
@@ -54,7 +54,7 @@ export const runDocker = async (
 export const mustDocker = async (io: Io, options: RunOptions, subject: string): Promise<string> => {
   const { code, out, err } = await runDocker(io, options);
   if (code === 0) return out;
-  const message = `${subject}: ${lastLine(err) || lastLine(out) || `docker ended with code ${code}`}`;
+  const message = `${subject}: ${lastLine(err) || lastLine(out) || `docker exited with code ${code}`}`;
   throw new CommandError({ code: 'BAD_SPEC', message });
 };
 

@@ -197,7 +197,7 @@ export const buildImages = async (
       if (mode === 'never' || mode === 'dry') return null;
       const names = builds.map((one) => one.image).join(', ');
       const advice =
-        'deploy where Docker runs, write --no-build to keep the present image, or push it and name it by image';
+        'deploy where Docker runs, use --no-build to keep the current image, or push it and refer to it with `image`';
       throw unbuilt(
         names,
         `must be built, but no Docker answers on this machine (${oneLine(error.message)}): ${advice}`,
@@ -216,7 +216,7 @@ export const buildImages = async (
     const held = found && exact ? { exact, id: found.id } : await presentImage(context, services, image);
     if (!held && mode === 'dry') context.tell(`note: ${image} would be built`);
     else if (!held && wanted.isNamed) continue;
-    else if (!held) throw unbuilt(image, 'was never built: leave out --no-build');
+    else if (!held) throw unbuilt(image, 'was never built: omit --no-build');
     services = withImage(services, image, held?.exact ?? image, held?.id ?? 'none');
   }
   return services;

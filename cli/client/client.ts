@@ -96,11 +96,11 @@ const isOfSystemd = (name: string): boolean => name === DEFAULT_SOCKET && exists
 const howToStart = (name: string): string =>
   isOfSystemd(name)
     ? 'systemd runs the agent, and may be starting it: see `systemctl status shoal` and `journalctl -u shoal`'
-    : 'start the agent with `shoal agent`, or give its socket with --socket PATH or SHOAL_SOCKET';
+    : 'start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET';
 
 const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
   ENOENT: `there is no such socket; ${howToStart(name)}`,
-  ECONNREFUSED: `no agent listens there; ${howToStart(name)}`,
+  ECONNREFUSED: `no agent is listening there; ${howToStart(name)}`,
   ENOTSOCK: `this is not a socket; ${howToStart(name)}`,
   ECONNRESET: `it closed the connection; ${isOfSystemd(name) ? '`journalctl -u shoal`' : 'its log'} says why`,
 });
@@ -135,7 +135,7 @@ const connectionError = (
   if (error instanceof CommandError) return error;
   if (!signal.aborted) return connectionFault(error, name);
   const message = `the agent at ${name} did not answer ${route} within ${ms / 1000} s`;
-  const advice = isChange(route) ? '; it may still do it, so check the result before you repeat it' : '';
+  const advice = isChange(route) ? '; it may still complete the request, so check the result before you repeat it' : '';
   return new ConnectionFault({ code: 'TIMED_OUT', message: message + advice });
 };
 

@@ -26,18 +26,18 @@ function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
   const head =
     rows.length > 0
       ? table(['rule', 'allow', 'users', 'ask', 'locks'], rows, style)
-      : 'no access rules: `shoal access set` makes one';
+      : 'no access rules: `shoal access set` creates one';
   return [head, ...faults.map((line) => style.bad(oneLine(line)))].join('\n');
 }
 
 async function passwordOf(context: Context, name: string, isPiped = false): Promise<string> {
   if (!isPiped && !context.io.stdin?.isTTY)
-    throw new UsageError('there is no terminal to ask for the password: give it with --password-stdin');
-  if (!isPiped) return askHidden(context, `Password of ${name}`);
+    throw new UsageError('there is no terminal to ask for the password: pass it with --password-stdin');
+  if (!isPiped) return askHidden(context, `Password for ${name}`);
   try {
     return decodeText(await readContent(context, { kind: 'secret', name, file: '-' })).replace(/\r?\n$/, '');
   } catch (error) {
-    throw error instanceof TextFileError ? badRequest('the password is no text in UTF-8') : error;
+    throw error instanceof TextFileError ? badRequest('the password is not valid UTF-8') : error;
   }
 }
 
@@ -46,7 +46,7 @@ const wordsIn = (values: string[] | undefined) => values?.flatMap((one) => one.m
 async function set(context: Context, name: string, flags: Flags): Promise<number> {
   const [login, ...more] = flags.user ?? [];
   if (more.length > 0 || (flags.passwordStdin && login === undefined))
-    throw new UsageError('a password is for one user: give --user once');
+    throw new UsageError('a password is for one user: use --user only once');
   const user =
     login === undefined
       ? undefined
@@ -63,7 +63,7 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
   show(context, answer, () => `stored the access rule ${name}`);
   for (const note of answer.data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
   if (flags.rmUser)
-    context.tell('note: open WebSockets and streams of a service stay, until `shoal restart SERVICE`');
+    context.tell('note: existing WebSockets and streams of a service stay open until you run `shoal restart SERVICE`');
   return untilLocked(context, ({ rule }) => rule === name);
 }
 
@@ -96,7 +96,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--password-stdin', 'read that password from standard input')
     .option('--rm-user <name>', 'remove a user (repeatable)', collect)
     .option('--ask <service>', "SERVICE:PORT[/PATH] that must answer each request with 2xx; '' for none")
-    .option('--header <name>', 'a header of that answer that tasks get (repeatable)', collect)
+    .option('--header <name>', 'a header of that answer to pass on to tasks (repeatable)', collect)
     .action((name: string, flags: Flags) => act((context) => set(context, name, flags)));
   command
     .command('rm')

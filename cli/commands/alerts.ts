@@ -36,7 +36,7 @@ export const define: CommandModule['define'] = (command, act) => {
     command
       .command(name)
       .description(description)
-      .argument('<name>', 'the host, service, domain or kind of a trouble');
+      .argument('<name>', 'the host, service, domain or kind of a problem');
   named('mute', 'stop sending alerts about a known problem for a while')
     .option('--for <duration>', 'how long; by default 1d', duration(MAX_PAUSE_MS, '30d'))
     .action((name: string, options: { for?: number }) =>

@@ -24,13 +24,13 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
     throw new UsageError(
       `did you mean \`shoal backups ${file}\`? \`shoal backup\` writes a file without the data of volumes: name it ./${file} if you want that`,
     );
-  if (more.length > 0) throw new UsageError('too many arguments: name one file');
+  if (more.length > 0) throw new UsageError('too many arguments: specify one file');
   const { backupText, writeBackup } = await import('../backup/file.ts');
   const { data, freshness } = await context.call('GET /backup', { query: { keys }, deadlineMs: DEADLINE_MS });
   for (const { name, unnamed = [] } of data.services)
     for (const path of unnamed)
       context.tell(
-        `note: ${name} keeps ${path} in a volume without a name, so a restored service starts empty and waits for no data: mount a named volume there`,
+        `note: ${name} keeps ${path} in an anonymous volume, so a restored service starts empty and does not wait for its data: mount a named volume there`,
       );
   const volumes = (data.volumes ?? []).map(({ name }) => name);
   if (volumes.length > 0)
@@ -53,7 +53,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
   if (data.keys) {
     const root = data.keys.root === null ? '' : ' and the root key of the mesh';
     context.tell(
-      `the file holds the private keys of ${data.host}${root}: whoever reads it can act as this host`,
+      `the file contains the private keys of ${data.host}${root}: anyone who reads it can act as this host`,
     );
   }
   const missing = [

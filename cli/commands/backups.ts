@@ -15,10 +15,10 @@ const stateCell = ({ state }: BackupInfo, { good, bad }: Style): Cell =>
 
 const remarksOf = ({ name, error, last, leftOut }: BackupInfo): string[] =>
   [
-    ...(error === null ? [] : [`the last try has failed: ${error}`]),
+    ...(error === null ? [] : [`the last attempt failed: ${error}`]),
     ...(last?.warning ? [`old backups were not deleted: ${last.warning}`] : []),
-    ...(last?.deleted?.length ? [`the last backup has deleted ${deletedText(last.deleted)}`] : []),
-    ...leftOut.map((one) => `${one.name} is left out, since ${one.why}`),
+    ...(last?.deleted?.length ? [`the last backup deleted ${deletedText(last.deleted)}`] : []),
+    ...leftOut.map((one) => `${one.name} is not included, since ${one.why}`),
   ].map((line) => oneLine(`${name}: ${line}`));
 
 function overview(all: readonly BackupInfo[], style: Style): string {
@@ -61,7 +61,7 @@ async function list(context: Context, name: string | undefined): Promise<void> {
   const { style } = context;
   if (name === undefined)
     return show(context, await context.call('GET /backups', {}), (all) =>
-      all.length === 0 ? 'no stack or volume has backups on a schedule' : overview(all, style),
+      all.length === 0 ? 'no stack or volume has scheduled backups' : overview(all, style),
     );
   const envelope = await context.call('GET /backups/:name', { params: { name } });
   show(context, { ...envelope, data: [envelope.data] }, () => details(envelope.data, style));

@@ -21,7 +21,7 @@ async function clone(context: Context, stack: string, as: string, options: Optio
   if (!context.json) {
     tellClone(context, data);
     context.say(
-      `${as} is a clone of ${stack}: it reaches only itself and DNS. \`shoal rm --stack ${as}\` removes it`,
+      `${as} is a clone of ${stack}: it can reach only itself and DNS. \`shoal stack rm ${as}\` removes it`,
     );
     tellFreshness(context, answer.freshness);
   }
@@ -32,12 +32,12 @@ async function clone(context: Context, stack: string, as: string, options: Optio
 
 export const withCloneOptions = (command: Command): Command =>
   command
-    .option('--without <service>', 'leave this service out; repeatable', collect)
+    .option('--without <service>', 'omit this service; repeatable', collect)
     .option('--empty <volume>', 'start this volume or bind mount without data; repeatable', collect);
 
 export const examples: CommandModule['examples'] = [
   ['shoal clone shop staging', 'start a copy of shop with its current data'],
-  ['shoal clone shop old --from backup --without proxy', 'look into the last backup'],
+  ['shoal clone shop old --from backup --without proxy', 'start a copy from the last backup'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -17,14 +17,14 @@ async function greet(socket: Socket, key: string): Promise<void> {
     answer += chunk;
     if (answer.endsWith('\r\n\r\n')) return;
   }
-  throw unreachable('this key has too many open connections: end some logs or shells');
+  throw unreachable('this key has too many open connections: close some logs or shells');
 }
 
 /** `key`: set by `authorized_keys` of the account for users, whose clients cannot choose the command. */
 const join = async ({ socket: path, io }: Context, key: string | undefined): Promise<number | undefined> => {
   const asked = key === undefined ? CONNECT : io.env['SSH_ORIGINAL_COMMAND'];
   if (asked !== CONNECT && asked !== 'docker system dial-stdio')
-    throw badRequest('this account has no shell and runs no command: use it by `shoal -H ssh://shoal@HOST`');
+    throw badRequest('this account has no shell and does not run commands: use it with `shoal -H ssh://shoal@HOST`');
   const socket = connect(path);
   try {
     await once(socket, 'connect');

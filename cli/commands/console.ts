@@ -17,7 +17,7 @@ interface Options {
 
 function parsePort(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
-  throw new InvalidArgumentError('give a number from 1 to 65535, or 0 for any free port');
+  throw new InvalidArgumentError('use a number from 1 to 65535, or 0 for any free port');
 }
 
 async function serve(context: Context, named: Named, { port, readOnly = false }: Options): Promise<void> {
@@ -50,7 +50,7 @@ async function publish(
   const answer = await context.call('POST /console', { body: { domain: name, rule: options.access } });
   const { domain, rule } = answer.data;
   context.tell(
-    `note: everybody whom the rule ${rule} admits can read the mesh, and the logs of all services`,
+    `note: everybody whom the rule ${rule} allows can read the mesh, and the logs of all services`,
   );
   const text = `the console is at https://${domain}, read-only`;
   const served = await untilServed(context, { answer, text }, [domain], options);
@@ -61,7 +61,7 @@ const unpublish = async (context: Context): Promise<void> =>
   show(
     context,
     await context.call('DELETE /console', {}),
-    ({ removed }) => `${removed} no longer has the console`,
+    ({ removed }) => `${removed} no longer serves the console`,
   );
 
 export const examples: CommandModule['examples'] = [
@@ -88,7 +88,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withWaitOptions(
     command.command('publish').description('let the operator hosts serve the console, read-only'),
   )
-    .argument('<domain>', 'a name that no service has')
+    .argument('<domain>', 'a domain that no service uses')
     .requiredOption('--access <rule>', 'an access rule that signs people in')
     .action((name: string, options: WaitOptions & { access: string }) =>
       act((context) => publish(context, name, options)),

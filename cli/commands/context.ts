@@ -16,7 +16,7 @@ import { readSshAddress } from '../ssh/address.ts';
 import { bySsh } from '../ssh/way.ts';
 import type { CommandModule } from './command.ts';
 
-const NONE = 'there are no contexts yet: `shoal host add USER@HOST` makes one';
+const NONE = 'there are no contexts yet: `shoal host add USER@HOST` creates one';
 
 const list = (context: Context): void => {
   const { current, contexts } = readContexts(context.io.env);
@@ -34,9 +34,9 @@ const list = (context: Context): void => {
 /** A user who has chosen a context must not believe that commands go there while something else decides. */
 const tellOverruled = ({ io, socket, tell }: Context): void => {
   const variable = ['SHOAL_HOST', 'SHOAL_SOCKET'].find((name) => io.env[name]);
-  if (variable) tell(`note: commands use no context while ${variable} is set`);
+  if (variable) tell(`note: commands ignore contexts while ${variable} is set`);
   else if (existsSync(socket))
-    tell('note: commands use no context, since this machine has an agent of its own');
+    tell('note: commands ignore contexts, since this machine has an agent of its own');
 };
 
 const named = ({ contexts }: Contexts, name: string): Remembered => {
@@ -55,7 +55,7 @@ async function add(context: Context, addresses: string[]): Promise<void> {
   });
   const [mesh, ...others] = new Set(pings.map(({ data }) => data.mesh));
   if (!mesh || others.length > 0)
-    throw badRequest('these hosts are not all members of one mesh: name only such hosts');
+    throw badRequest('these hosts are not all members of one mesh: list only hosts of the same mesh');
   use(context, addresses.map((address) => rememberHost(env, mesh, address))[0] ?? '');
 }
 
@@ -66,7 +66,7 @@ const use = (context: Context, name: string): void => {
     return chosen;
   });
   if (context.json) sayJson(context, { data });
-  else context.say(`commands go to ${name}: ${data.hosts.join(', ')}`);
+  else context.say(`commands now go to ${name}: ${data.hosts.join(', ')}`);
   tellOverruled(context);
 };
 
@@ -77,7 +77,7 @@ const remove = (context: Context, name: string): void => {
     if (all.current === name) all.current = null;
   });
   if (context.json) sayJson(context, { data: { removed: name } });
-  else context.say(`removed the context ${name}; its mesh runs on`);
+  else context.say(`removed the context ${name}; its mesh keeps running`);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -41,10 +41,10 @@ const sinkOf = (tar: PassThrough): Sink => ({
 const copyOut = async (context: Context, { target, path }: InTask, to: string): Promise<void> => {
   const { io } = context;
   const source = await lookThere(context, target, pathThere(path));
-  if (!source) throw new CommandError({ code: 'NOT_FOUND', message: `${target} has no ${pathThere(path)}` });
+  if (!source) throw new CommandError({ code: 'NOT_FOUND', message: `${target} does not have ${pathThere(path)}` });
   const request = { target, path: pathThere(path), action: 'read' } as const;
   if (to === '-') {
-    if (io.stdout.isTTY) throw new UsageError('a terminal cannot show a tar: send it to a file or a program');
+    if (io.stdout.isTTY) throw new UsageError('cannot write a tar to a terminal: redirect it to a file or a program');
     return copyThere(context, request, { stdout: io.stdout });
   }
   const place = placeFor({ ...source, isContents: isContents(path) }, targetHere(io.cwd, to));
@@ -62,7 +62,7 @@ const copyIn = async (context: Context, from: string, { target, path }: InTask):
   if (from === '-') {
     const { path: folder, found } = await targetThere(context, target, path);
     if (!found?.isFolder)
-      throw badRequest(`${target} has no folder ${folder}: name one to unpack the tar in`);
+      throw badRequest(`${target} has no folder ${folder}: specify an existing one to unpack the tar in`);
     return copyThere(context, { target, path: folder, action: 'write' }, { stdin: io.stdin });
   }
   const source = sourceHere(io.cwd, from);

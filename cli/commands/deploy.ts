@@ -184,7 +184,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal deploy --prune -f shop.yml', 'also remove services that the file no longer has'],
   ['shoal deploy --dry-run -f shop.yml', 'show what would change and where it would run, and change nothing'],
   ['shoal deploy --replace-compose', "replace this folder's running Compose project, and keep its data"],
-  ['shoal deploy -d -f shop.yml', 'do not wait until the tasks run'],
+  ['shoal deploy -d -f shop.yml', 'do not wait until the tasks are running'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -201,11 +201,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--build', 'build all images, also those that this machine has')
     .option('--no-build', 'build no images, and use the existing ones')
     .addOption(pullOption())
-    .option('--replace-compose', 'stop the Compose project of this name; it returns if the tasks fail')
+    .option('--replace-compose', 'stop the Compose project of this name; it is restarted if the tasks fail')
     .addOption(
       new Option(
         '--expires <duration>',
-        'delete this new stack and its volumes this long after its last deploy, such as 7d; never cancels the expiry',
+        'delete this new stack and its volumes this long after its last deploy, such as 7d; `never` cancels the expiry',
       )
         .argParser((text) => (text === 'never' ? text : parseExpiry(text)))
         .conflicts('replaceCompose'),

@@ -45,13 +45,13 @@ async function tryFrom(docker: Connection, container: string, targets: AddressTa
       )
       .map(
         ({ service, address, client }) =>
-          `${client} reaches the tasks of ${service}, but not by its address ${address}: see the agent's log there, and \`shoal dns ${address}\``,
+          `${client} can reach the tasks of ${service}, but not through its virtual IP ${address}: see the agent's log there, and \`shoal dns ${address}\``,
       );
   } catch (error) {
     // An agent in a container cannot enter the namespaces of other containers.
     return textOf(error).includes('cannot open')
       ? []
-      : [`addresses of services were not tried: ${textOf(error)}`];
+      : [`the virtual IPs of services were not checked: ${textOf(error)}`];
   }
 }
 

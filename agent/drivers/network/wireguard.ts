@@ -91,7 +91,7 @@ export function openWireGuard(
         if (trouble !== '' && usesWireGuard(plan)) log('info', 'WireGuard works again');
         trouble = '';
       } catch (error) {
-        const line = `no encrypted packets reach other hosts: ${causeOf(error)}`;
+        const line = `encrypted packets cannot reach other hosts: ${causeOf(error)}`;
         if (line !== trouble) log('warn', line);
         trouble = line;
       }
@@ -118,7 +118,7 @@ function newsOf(found: Found, { key }: Keys): Pick<HostNetwork, 'wireGuard' | 'w
 
 const causeOf = (error: unknown): string =>
   /already in use/i.test(textOf(error))
-    ? `another program has UDP ${WIREGUARD_PORT}: give it another port (\`ss -ulpn\` names it)`
+    ? `another program is using UDP ${WIREGUARD_PORT}: move it to another port (\`ss -ulpn\` shows which program)`
     : textOf(error);
 
 /** Writes the configuration if it is new or the device holds another one. Returns the peers that have made a handshake. */

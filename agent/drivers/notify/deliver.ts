@@ -43,7 +43,7 @@ const titleAlone = ({ items, ...message }: AlertMessage): AlertMessage => ({
   items: items.slice(0, 1).map((item) => ({
     ...item,
     cause: null,
-    done: 'the target has refused the whole message',
+    done: 'the target rejected the full message',
     command: 'shoal alerts',
   })),
 });

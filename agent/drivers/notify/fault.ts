@@ -13,21 +13,21 @@ export class Refusal extends Error {
 }
 
 const FAULTS: [code: RegExp, words: string][] = [
-  [/^ENOTFOUND$/, 'the name of its server has no address in DNS'],
-  [/^ECONNREFUSED$/, 'its server refuses the connection'],
-  [/^(ECONNRESET|EPIPE|ECONNECTION)$/, 'its server has closed the connection'],
+  [/^ENOTFOUND$/, 'the name of its server does not resolve in DNS'],
+  [/^ECONNREFUSED$/, 'its server refused the connection'],
+  [/^(ECONNRESET|EPIPE|ECONNECTION)$/, 'its server closed the connection'],
   [/^(EHOSTUNREACH|ENETUNREACH|ETIMEDOUT)$/, 'its server cannot be reached'],
   [/^CERT_HAS_EXPIRED$/, 'the certificate of its server has expired'],
   [/ALTNAME/, 'the certificate of its server is for another name'],
   [
     /CERT|SIGNATURE/,
-    'the certificate of its server is not trusted: give the agents its CA by NODE_EXTRA_CA_CERTS',
+    'the certificate of its server is not trusted: give the agents its CA with NODE_EXTRA_CA_CERTS',
   ],
-  [/^(EPROTO|ERR_SSL_\w+)$/, 'the TLS handshake has failed: check the scheme and the port'],
+  [/^(EPROTO|ERR_SSL_\w+)$/, 'the TLS handshake failed: check the scheme and the port'],
   [/^(HPE_\w+|EPROTOCOL)$/, 'its server speaks another protocol: check the scheme and the port'],
 ];
 
 export function faultOf(error: unknown): string {
   const code = /^[A-Z][A-Z\d_]{0,60}$/.exec(String(Object(error).code))?.[0] ?? 'no code';
-  return FAULTS.find(([pattern]) => pattern.test(code))?.[1] ?? `the connection has failed (${code})`;
+  return FAULTS.find(([pattern]) => pattern.test(code))?.[1] ?? `the connection failed (${code})`;
 }

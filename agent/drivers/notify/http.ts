@@ -41,7 +41,7 @@ export async function send(
 }
 
 function adviceFor(status: number): string {
-  if (status >= 300 && status < 400) return ': shoal follows no redirect, so give the final address';
+  if (status >= 300 && status < 400) return ': shoal does not follow redirects, so use the final address';
   return [401, 403, 404, 410].includes(status) ? ': check the address and its token' : '';
 }
 

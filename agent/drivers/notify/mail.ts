@@ -11,7 +11,7 @@ import { Refusal } from './fault.ts';
 import { longBodyOf, titleOf } from './text.ts';
 
 const CONNECT_MS = 10_000;
-const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: clouds often block the ports 25 and 465, so try smtp:// with 587`;
+const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud providers often block ports 25 and 465, so try smtp:// with port 587`;
 
 /** Returns a warning if the server has refused some recipients. Another try would repeat the mail for the others. */
 export async function sendMail(
@@ -51,7 +51,7 @@ export async function sendMail(
       .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
     const { rejected = [] } = await within(sent, signal);
     return rejected.length > 0
-      ? `its server has refused ${rejected.length} of ${to.length} recipients`
+      ? `its server rejected ${rejected.length} of ${to.length} recipients`
       : null;
   } finally {
     connection.destroy();
@@ -68,10 +68,10 @@ const mailOf = (message: AlertMessage, from: string, to: string[]) => ({
 });
 
 const REFUSED: Record<string, string> = {
-  EAUTH: 'its server has refused the user name or password',
-  EENVELOPE: 'its server has refused the sender or all recipients',
-  EMESSAGE: 'its server has refused the mail',
-  ETLS: 'its server offers no STARTTLS that works: use smtps://, or add ?tls=off to send in plain text',
+  EAUTH: 'its server rejected the user name or password',
+  EENVELOPE: 'its server rejected the sender or all recipients',
+  EMESSAGE: 'its server rejected the mail',
+  ETLS: 'its server does not offer working STARTTLS: use smtps://, or add ?tls=off to send in plain text',
 };
 
 /** nodemailer replaces the code of a socket's error, so only the text tells of a certificate. */
@@ -79,10 +79,10 @@ function refusalOf(error: unknown): Refusal | null {
   const { code, responseCode, message } = Object(error);
   if (['ESOCKET', 'ETLS'].includes(code) && /certificate/i.test(message))
     return new Refusal(
-      'the certificate of its server is not valid: give the agents its CA by NODE_EXTRA_CA_CERTS, or add ?tls=off to send in plain text',
+      'the certificate of its server is not valid: give the agents its CA with NODE_EXTRA_CA_CERTS, or add ?tls=off to send in plain text',
     );
   const hasCode = Number.isInteger(responseCode);
-  const words = REFUSED[code] ?? (hasCode ? 'its server has refused the connection' : undefined);
+  const words = REFUSED[code] ?? (hasCode ? 'its server refused the connection' : undefined);
   if (!words) return null;
   return new Refusal(
     hasCode ? `${words} (SMTP ${responseCode})` : words,

@@ -27,7 +27,7 @@ export function readTarget(given: Given): Target | { why: string } {
   const url = /[\s\p{Cc}]/u.test(given.url) ? null : URL.parse(given.url);
   if (!url?.hostname || !(isMail(url) || ['http:', 'https:'].includes(url.protocol)))
     return {
-      why: `the address is no URL that begins with https://, http://, smtp:// or smtps://; ${ENCODE}`,
+      why: `the address is not a URL that begins with https://, http://, smtp:// or smtps://; ${ENCODE}`,
     };
   const { kind = kindOf(url, given), to, from = to?.[0], everyMs } = given;
   const why = loginFault(url) ?? (kind === 'mail' ? mailFault(url, given) : httpFault(url, kind, given));
@@ -45,7 +45,7 @@ function loginFault({ username, password }: URL): string | null {
     decodeURIComponent(`${username}:${password}`);
     return null;
   } catch {
-    return `the login in the address has a % that encodes nothing: ${ENCODE}`;
+    return `the login in the address has a % that is not a valid escape: ${ENCODE}`;
   }
 }
 
@@ -54,17 +54,17 @@ function httpFault(url: URL, kind: TargetKind, { to, from }: Given): string | nu
   if (to || from !== undefined)
     return '--to and --from are only for mail, whose address begins with smtp:// or smtps://';
   if (kind === 'ntfy' && url.pathname === '/')
-    return 'the address names no topic: write https://SERVER/TOPIC';
+    return 'the address has no topic: write https://SERVER/TOPIC';
   return null;
 }
 
 function mailFault(url: URL, { to = [], from }: Given): string | null {
   const isPlain = url.protocol === 'smtp:' && url.search === '?tls=off';
   if (!isMail(url) || url.pathname.length > 1 || url.hash || (url.search && !isPlain))
-    return `write the mail server as smtps://USER:PASSWORD@SERVER:PORT, or with smtp:// and perhaps ?tls=off; ${ENCODE}`;
+    return `write the mail server as smtps://USER:PASSWORD@SERVER:PORT, or with smtp:// and optionally ?tls=off; ${ENCODE}`;
   if (!url.username !== !url.password)
     return 'give the mail server both a user name and a password, or neither';
-  if (to.length === 0) return 'mail needs a recipient: give --to NAME@DOMAIN';
+  if (to.length === 0) return 'mail needs a recipient: add --to NAME@DOMAIN';
   if (!to.every((one) => MAIL_ADDRESS.test(one)))
     return '--to: write one address as NAME@DOMAIN, and repeat --to for more';
   return from === undefined || MAIL_ADDRESS.test(from) ? null : '--from: write one address as NAME@DOMAIN';
@@ -76,6 +76,6 @@ export function notesOn({ url: address }: Target): string[] {
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');
   if (isLocal)
-    return ['any operator host may be the one that sends, and this address leads each of them to itself'];
+    return ['any operator host may send the alerts, and on each of them this address points to the host itself'];
   return isPlain ? ['the messages, and any token or password in the address, travel unencrypted'] : [];
 }

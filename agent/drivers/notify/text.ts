@@ -35,7 +35,7 @@ interface Form {
 /** Returns the whole text if it fits. Otherwise the last items lose their details, and then they are only counted. */
 export function bodyOf({ items, from, at }: AlertMessage, { fits, escaped = (text) => text }: Form): string {
   const foot = escaped(
-    `Told by ${line(from, 100)} at ${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC`,
+    `Sent by ${line(from, 100)} at ${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC`,
   );
   const blocks = items.slice(0, MAX_ITEMS).map((item) => [headOf(item), ...detailsOf(item)].map(escaped));
   for (;;) {

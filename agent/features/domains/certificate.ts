@@ -18,7 +18,7 @@ export function certificatesIn(text: string, what: string): X509Certificate[] {
   const blocks = blocksIn(text, 'CERTIFICATE');
   const begun = text.split('-----BEGIN CERTIFICATE').length - 1;
   if (begun === 0)
-    throw new Error(`${what} has no certificate: give a file in PEM, with a line BEGIN CERTIFICATE`);
+    throw new Error(`${what} has no certificate: use a PEM file, with a line BEGIN CERTIFICATE`);
   try {
     return Array.from({ length: begun }, (_, at) => new X509Certificate(blocks[at] ?? ''));
   } catch {
@@ -32,7 +32,7 @@ function keyIn(text: string): KeyObject {
   try {
     return createPrivateKey(blocksIn(text, '(?:RSA |EC )?PRIVATE KEY')[0] ?? '');
   } catch {
-    throw new Error('the key cannot be read: give a file in PEM, with a line BEGIN PRIVATE KEY');
+    throw new Error('the key cannot be read: use a PEM file, with a line BEGIN PRIVATE KEY');
   }
 }
 
@@ -49,16 +49,16 @@ export function readCertificate(name: string, pair: Pair, authority: string | nu
   const key = keyIn(pair.key);
   const leaf = all.find((one) => one.checkPrivateKey(key));
   if (!leaf)
-    throw new Error('the key does not belong to the certificate: give the key that it was ordered with');
-  if (!isKnownKey(key)) throw new Error('Caddy does not know this kind of key: use RSA, P-256 or P-384');
+    throw new Error('the key does not match the certificate: use the key that it was ordered with');
+  if (!isKnownKey(key)) throw new Error('Caddy does not support this kind of key: use RSA, P-256 or P-384');
   const names = (leaf.subjectAltName ?? '').toLowerCase().replaceAll('dns:', '');
   if (!(isWildcard(name) ? names.split(', ').includes(name) : leaf.checkHost(name, { subject: 'never' })))
     throw new Error(
-      `the certificate is for ${names || 'no name'}: give one with ${name} in its subjectAltName`,
+      `the certificate is for ${names || 'no name'}: use one with ${name} in its subjectAltName`,
     );
   const notAfter = leaf.validToDate.getTime();
   if (authority === null && notAfter < Date.now())
-    throw new Error(`the certificate has expired on ${minuteText(notAfter)}: give a valid one`);
+    throw new Error(`the certificate expired on ${minuteText(notAfter)}: use a valid one`);
   return {
     chain: [leaf, ...all.filter((one) => one !== leaf)].join(''),
     key: String(key.export({ type: 'pkcs8', format: 'pem' })),

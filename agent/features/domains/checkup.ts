@@ -51,14 +51,14 @@ async function tryProxy(host: Target, names: EntryTargets['names']): Promise<str
   const secure = names.filter(({ serial }) => serial !== null);
   const ports = secure.length > 0 ? [80, 443] : [80];
   const blocked = (
-    await Promise.all(ports.map((port) => tryPort(host, port, 'its proxy does not run')))
+    await Promise.all(ports.map((port) => tryPort(host, port, 'its proxy is not running')))
   ).flat();
   if (blocked.length > 0) return blocked;
   const shown = await Promise.all(secure.map(({ name }) => serialAt(host, name)));
   return secure
     .filter(({ serial }, at) => shown[at] !== serial)
     .map(
-      ({ name }) => `port 443 of ${host.name} does not show the certificate that the mesh has for ${name}`,
+      ({ name }) => `port 443 of ${host.name} does not serve the certificate that the mesh has for ${name}`,
     );
 }
 
@@ -102,6 +102,6 @@ export async function refusedPorts({ backends }: EntryTargets): Promise<{ name: 
     .filter((_, at) => outcomes[at] === 'refused')
     .map(({ name, service, port }) => ({
       name,
-      fault: `${service} does not listen on 0.0.0.0:${port}: write its port behind the name, as in ${name}:3000`,
+      fault: `${service} does not listen on 0.0.0.0:${port}: add its port after the name, as in ${name}:3000`,
     }));
 }

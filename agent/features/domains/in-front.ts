@@ -38,23 +38,23 @@ export function judgeAnswers(
   if (last?.text === mesh) {
     if (domain.orderedBy !== null && !isUpgraded && http?.text !== mesh)
       return fault(
-        `${address} leads to this mesh on port 443 only: forward port 80 too, for the CA's challenges`,
+        `${address} reaches this mesh on port 443 only: forward port 80 too, for the CA's challenges`,
       );
     return untrusted(last, last === https && !domain.isPlain);
   }
   if (isIP(address) === 6 && NO_ROUTE.some((code) => code === answers.http))
-    return { faults: [], notes: ['this host cannot try the IPv6 addresses of the name'] };
+    return { faults: [], notes: ['this host cannot check the IPv6 addresses of the name'] };
   if (isCloudflare) return fault(cloudflareFault(domain, last));
-  const outcome = last ? `answers with status ${last.status} in place of this mesh` : 'does not answer';
-  const forward = 'let it forward ports 80 and 443 to the hosts, /.well-known/ included';
+  const outcome = last ? `answers with status ${last.status} instead of forwarding to this mesh` : 'does not answer';
+  const forward = 'make it forward ports 80 and 443 to the hosts, /.well-known/ included';
   if (isIn(trusted, address) || http?.text === mesh)
     return fault(`the proxy in front at ${address} ${outcome}: ${forward}`);
   if (last || trusted.length > 0)
     return fault(
-      `DNS leads to ${address}, which ${outcome}: if that is your CDN or load balancer, ${forward}; otherwise correct the record`,
+      `DNS points to ${address}, which ${outcome}: if that is your CDN or load balancer, ${forward}; otherwise correct the record`,
     );
   return fault(
-    `DNS leads to ${address}, where no proxy of this mesh answers on port 80: correct the record, or forward the port`,
+    `DNS points to ${address}, where no proxy of this mesh answers on port 80: correct the record, or forward the port`,
   );
 }
 
@@ -65,20 +65,20 @@ function untrusted({ headers }: Answer, needsTls: boolean): Findings {
   const [who, entry] = isIn(CLOUDFLARE, sender)
     ? ['Cloudflare', 'cloudflare']
     : [`the proxy in front at ${sender}`, sender];
-  const fix = `add ${entry} to \`shoal domains set --trusted-proxies\``;
+  const fix = `add ${entry} to \`shoal domain set --trusted-proxies\``;
   return needsTls && scheme === 'http'
-    ? fault(`${who} ends TLS and is not trusted, so its clients get status 403: ${fix}`)
+    ? fault(`${who} terminates TLS and is not trusted, so its clients get status 403: ${fix}`)
     : { faults: [], notes: [`tasks see the address of ${who}, not that of their clients: ${fix}`] };
 }
 
 function cloudflareFault({ isPlain, orderedBy }: Visited, answer: Answer | null): string {
   if (answer === null)
-    return 'DNS leads to Cloudflare, which gave no answer in time: check that it reaches ports 80 and 443 of the hosts';
+    return 'DNS points to Cloudflare, which did not answer in time: check that it can reach ports 80 and 443 of the hosts';
   if (!TLS_STATUSES.includes(answer.status))
-    return `Cloudflare answers with status ${answer.status} in place of this mesh: check that its records name the hosts, and that its rules let /.well-known/ through`;
+    return `Cloudflare answers with status ${answer.status} instead of forwarding to this mesh: check that its records point to the hosts, and that its rules let /.well-known/ through`;
   if (isPlain)
-    return 'Cloudflare asks by HTTPS, but the domain has only HTTP: set its SSL mode to Flexible, or expose the domain without http://';
+    return 'Cloudflare connects over HTTPS, but the domain has only HTTP: set its SSL mode to Flexible, or add the domain without http://';
   const mode =
     orderedBy === null ? '' : 'set its SSL mode to Full, not strict, until the CA has issued one, or ';
-  return `Cloudflare does not accept the certificate of the hosts (status ${answer.status}): ${mode}store an origin certificate with \`shoal domains cert\``;
+  return `Cloudflare does not accept the certificate of the hosts (status ${answer.status}): ${mode}store an origin certificate with \`shoal domain cert\``;
 }

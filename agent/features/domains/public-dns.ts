@@ -26,13 +26,13 @@ export async function lookUpName(
   const name = domain.name.replace('*', 'any-name');
   const addresses = await addressesOf(name);
   if (addresses === null)
-    return { addresses: [], faults: ['the DNS server of this host gives no answer for the name'], notes: [] };
+    return { addresses: [], faults: ['the DNS server of this host did not answer for the name'], notes: [] };
   if (addresses.length === 0) {
     const record =
       around.trusted.length > 0
-        ? 'a record that leads to your CDN or load balancer'
+        ? 'a record that points to your CDN or load balancer'
         : 'an A record for each host';
-    return { addresses, faults: [`DNS does not know the name: add ${record}`], notes: [] };
+    return { addresses, faults: [`the name does not resolve in DNS: add ${record}`], notes: [] };
   }
   const found = await Promise.all(
     addresses.slice(0, MAX_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around)),
@@ -62,7 +62,7 @@ async function addressesOf(name: string): Promise<string[] | null> {
 async function findingsAt(address: string, domain: Visited, around: Surroundings): Promise<Findings> {
   const known = around.hosts.get(address);
   if (known !== undefined)
-    return { faults: known ? [`DNS leads to ${address}, but ${known}`] : [], notes: [] };
+    return { faults: known ? [`DNS points to ${address}, but ${known}`] : [], notes: [] };
   const request = { host: address, path: MESH_PATH, headers: { host: domain.name } };
   // The request has no secret, and the domain may have no certificate yet.
   const secure = { ...request, protocol: 'https:', servername: domain.name, rejectUnauthorized: false };

@@ -25,7 +25,7 @@ export function rangeFault(range: string): string | null {
 export function allowFault(range: string): string | null {
   const { address = '', bits } = parse(range) ?? {};
   if (bits === undefined) return `'${range}': write an address, or a range such as 198.51.100.0/24`;
-  if (bits === 0) return `'${range}' would admit everybody: name the ranges of your visitors`;
+  if (bits === 0) return `'${range}' would allow everybody: list the address ranges of your visitors`;
   const number = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
   const first =
     isIP(address) === 4
@@ -35,7 +35,7 @@ export function allowFault(range: string): string | null {
         : address.replace(/:[\da-f]+$/i, ':').replace(/(?<!:):$/, '::');
   return first === address
     ? null
-    : `'${range}' is no whole range: write ${address} for that address, or ${first}/${bits}`;
+    : `'${range}' is not the start of a range: write ${address} for that address, or ${first}/${bits}`;
 }
 
 export function isIn(ranges: readonly string[], address: string): boolean {

@@ -80,14 +80,14 @@ async function lookUp(domain: KnownDomain, around: Surroundings, published: stri
   if (!domain.records || domain.records.state === 'foreign') return lookUpName(domain, around);
   if (domain.records.pointsTo.length === 0) return undefined;
   const found = await lookUpName(domain, { ...around, hosts: new Map(published.map((one) => [one, null])) });
-  const notes = ['the zone has the name, but the DNS server of this host does not know it yet'];
+  const notes = ['the zone has the name, but the DNS server of this host does not resolve it yet'];
   return found.addresses.length > 0 ? found : { ...found, faults: [], notes };
 }
 
 function turnNotes(state: State): string[] {
   const names = renewingHosts(state).map((host) => hostName(state, host));
   return names.length > 0
-    ? [`the proxies get ${settingsOf(state).image} one at a time; still to come: ${names.join(', ')}`]
+    ? [`the proxies are being updated to ${settingsOf(state).image} one at a time; still to come: ${names.join(', ')}`]
     : [];
 }
 
@@ -97,7 +97,7 @@ const imageNotes = (proxies: readonly { host: string; image: string | undefined 
     .filter(([image]) => image !== undefined && image !== DEFAULT_PROXY_IMAGE)
     .map(
       ([image, all]) =>
-        `${image} still runs on ${all.map(({ host }) => host).join(', ')}: \`shoal domains set --image ${DEFAULT_PROXY_IMAGE}\` gives all hosts the default version, and restarts those proxies`,
+        `${image} is still running on ${all.map(({ host }) => host).join(', ')}: \`shoal domain set --image ${DEFAULT_PROXY_IMAGE}\` switches all hosts to the default version, and restarts those proxies`,
     );
 
 function surroundingsOf(state: State): Surroundings {
@@ -113,6 +113,6 @@ function surroundingsOf(state: State): Surroundings {
 function whyNotServing(state: State, host: HostId): string | null {
   const [name, verdict] = [hostName(state, host), hostState(state, host)];
   if (verdict === 'failed' || verdict === 'left')
-    return `${name} has ${verdict}: remove that record if it stays away`;
+    return `${name} has ${verdict}: remove that record if the host is not coming back`;
   return hasProxy(state, host) ? null : `${name} has the label ${INGRESS_LABEL}=false: remove that record`;
 }

@@ -97,7 +97,7 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
   const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
   const meant = tasks.filter(({ name }) => isMeant(name));
   const why = service.schedule
-    ? `it runs on a schedule; \`shoal run ${service.name} -- COMMAND\` has its settings`
+    ? `it runs on a schedule; \`shoal run ${service.name} -- COMMAND\` runs a command with its settings`
     : 'it is scaled to 0';
   if (meant.length === 0 && isAtStop(service)) return failure('NOT_RUNNING', stoppedText(service.name));
   if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);
@@ -107,7 +107,7 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
   const [best] = running.sort((a, b) => rank(a) - rank(b));
   if (best) return best;
   const reason = meant[0]?.message ? `: ${meant[0].message}` : '';
-  return failure('NOT_RUNNING', `${target} does not run, it is ${meant[0]?.state ?? 'gone'}${reason}`);
+  return failure('NOT_RUNNING', `${target} is not running, it is ${meant[0]?.state ?? 'gone'}${reason}`);
 }
 
 /** A message names at most this many tasks of a service. */

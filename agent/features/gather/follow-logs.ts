@@ -147,7 +147,7 @@ async function beginning(following: Following): Promise<LogLine[]> {
   await lines.return(undefined);
   const isWhole = first < service.createdAt + FIRST_LINE_MS && ended.length < KEPT_CONTAINERS;
   if (isWhole || !(first > query.sinceMs)) return [];
-  const line = `there are lines only from ${isoText(first)} on`;
+  const line = `logs are only available from ${isoText(first)} on`;
   return [{ task: service.name, host: oldest.host, stream: 'shoal', line, at: null }];
 }
 

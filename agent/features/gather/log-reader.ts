@@ -167,7 +167,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
       yield* trouble(source, error);
       return;
     }
-    const broken = query.follow ? 'broke off and is opened again' : 'is not complete';
+    const broken = query.follow ? 'was interrupted and is being reopened' : 'is not complete';
     const what = progress.at === '' ? 'cannot be read' : broken;
     if (!progress.failed) yield say(source, `its log ${what}: ${textOf(error)}`);
     progress.failed = true;
@@ -176,7 +176,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
   function* trouble(source: Origin, error: unknown): Generator<LogLine> {
     if (silent.has(source.hostId)) return;
     silent.add(source.hostId);
-    const then = query.follow ? 'continue when it answers' : 'are not complete';
+    const then = query.follow ? 'will continue when it answers' : 'are not complete';
     yield say(source, `${source.host} cannot be read (${textOf(error)}): the logs of its tasks ${then}`);
   }
 

@@ -123,7 +123,7 @@ async function askAll(member: Inspecting, images: string[]): Promise<Asked<HostP
     Object.groupBy(presentHosts(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
   );
   const asked = await platformsCall.ask(member, alive, HOSTS_MS, { images });
-  return [...asked, ...away.map((host) => ({ host, reason: 'it is away' }))];
+  return [...asked, ...away.map((host) => ({ host, reason: 'it is unreachable' }))];
 }
 
 /** Hosts may have different images under one name, so all copies count. A silent host may have one for its own processor. */

@@ -59,7 +59,7 @@ export function openHistory({ dataDir, measure, events, log }: Sources): History
     // Only one tick is written at a time: each call to a hung disk blocks one of Node's few IO threads.
     if (tick === lastTick || isBusy) return;
     [lastTick, isBusy] = [tick, true];
-    const now = await record(tick - 1).catch((error) => `usage is not kept in ${path}: ${oneLineOf(error)}`);
+    const now = await record(tick - 1).catch((error) => `usage history cannot be saved in ${path}: ${oneLineOf(error)}`);
     if (now !== null && fault === null) log('warn', now);
     [fault, isBusy] = [now, false];
   }
@@ -92,7 +92,7 @@ function samplesOf(figures: Map<string, Figures>, restarts: Map<string, number>)
 function noRoom(leftOut: string[]): string | null {
   const names = leftOut.filter((name) => name.startsWith(SERVICE)).map((name) => name.slice(SERVICE.length));
   if (names.length === 0) return null;
-  return `the usage of ${fewOf(names, 1)} is not kept, since a host has room for ${MAX_SERIES} series: run fewer services on it`;
+  return `the usage of ${fewOf(names, 1)} is not recorded, since a host stores at most ${MAX_SERIES} series: run fewer services on it`;
 }
 
 async function readFile(path: string, range: Range, names: string[] | null): Promise<Kept['series']> {

@@ -143,7 +143,7 @@ function dueImages(parts: Parts): string[] {
 
 function waitLine({ read }: Parts): string[] {
   const why = read(whyIncomplete);
-  return why === null ? [] : [`removes no image now: ${why}`];
+  return why === null ? [] : [`is not removing images for now: ${why}`];
 }
 
 const needsOf = ({ find, ledger }: Parts, { id, names }: StoredImage): Need[] =>
@@ -211,7 +211,7 @@ async function removeIfDue(
   if (info.use === 'history')
     log(
       'warn',
-      `the disk is tight: removed image ${name} of an older version of ${info.services.join(', ')}`,
+      `disk space is low: removed image ${name} of an older version of ${info.services.join(', ')}`,
     );
   else log('info', `removed image ${name}, which no version needs`);
   return info;

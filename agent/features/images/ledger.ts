@@ -50,7 +50,7 @@ function read(file: string, log: Log): Brought[] {
     if (Object(error).code !== 'ENOENT')
       log(
         'warn',
-        `${file} cannot be read, so the images that this host has now stay: remove old ones with docker rmi`,
+        `${file} cannot be read, so the images that this host has now will not be cleaned up: remove old ones with docker rmi`,
       );
     return [];
   }

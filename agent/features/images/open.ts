@@ -60,7 +60,7 @@ export function openImages(
     platforms: (images) => hostPlatforms(connection, images),
     async nameAgain(image) {
       const isFound = await nameById(store, ledger, read, image);
-      if (isFound) log('info', `image ${image} had lost its name, and has it again`);
+      if (isFound) log('info', `image ${image} had lost its tag, and was tagged again`);
       return isFound;
     },
     close() {

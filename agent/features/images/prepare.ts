@@ -81,7 +81,7 @@ export function prepareAt(
 ): Promise<Partial<Image>> {
   const step = { call: 'prepareImage', body, here: prepareImage(member, body), failure: asItIs };
   return stepAt<Partial<Image>>(member, host, step, report, member.closing).catch((error) => {
-    const fault = `${peerOf(member, host).name} did not get image ${withoutDigest(body.image)}`;
+    const fault = `${peerOf(member, host).name} could not get image ${withoutDigest(body.image)}`;
     // A host that was not asked pulls when its task starts.
     const isUnasked = error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code);
     if (!isUnasked && !(error instanceof Unsure))

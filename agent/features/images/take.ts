@@ -35,8 +35,8 @@ export function takeImage(
     },
     endInput: () => {
       if (!hasTrailer || tail.isWhole()) layers.end();
-      else layers.destroy(new Error('the image was cut or damaged in transit'));
+      else layers.destroy(new Error('the image was truncated or damaged in transit'));
     },
-    close: () => layers.destroy(new Error('the connection broke')),
+    close: () => layers.destroy(new Error('the connection was lost')),
   };
 }

@@ -20,5 +20,5 @@ export const labelsField = z
   .record(z.string(), z.string())
   .refine(
     (labels) => readStored(labelsCheck, labels, ''),
-    'give at most 200 labels of up to 4096 characters',
+    'use at most 200 labels of up to 4096 characters',
   );

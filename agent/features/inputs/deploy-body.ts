@@ -8,8 +8,8 @@ import { fileBody } from './file-input.ts';
 export const lifetime = z
   .number()
   .int()
-  .min(1, 'give a time in the future')
-  .max(3_650 * 86_400_000, 'give at most 3650 days');
+  .min(1, 'use a time in the future')
+  .max(3_650 * 86_400_000, 'use at most 3650 days');
 
 /** The core checks each specification; this schema only requires at least one. */
 export const deployBody = z.strictObject({

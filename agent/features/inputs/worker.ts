@@ -4,5 +4,5 @@ import type { Core } from '../../loop/core.ts';
 
 export function refuseWorker(member: Core): void {
   if (member.loop.read((state) => state.identity.role) === 'operator') return;
-  throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+  throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: run the command on an operator host');
 }

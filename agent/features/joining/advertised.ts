@@ -99,7 +99,7 @@ export function openAdvertised(settings: Settings, log: Log, moved: (address: st
   if (own.kept.device !== undefined && deviceOf(own.address) === undefined)
     log(
       'warn',
-      `no device has this host's address ${own.address}: the mesh waits for ${own.kept.device} to come up`,
+      `no network interface has this host's address ${own.address}: the mesh is waiting for ${own.kept.device} to come up`,
     );
   const present = (): string => currentAddress({ advertise: own.address, listen });
   return {

@@ -114,8 +114,8 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
       closed &&
         `this host cannot reach ${closed}: all hosts must reach each other, so open the port, put them on one network or VPN, or start agents behind NAT with --advertise PUBLIC_ADDRESS`,
       silent &&
-        `heartbeats do not pass between this host at ${own}:${port} and ${silent}, though TCP does: allow UDP to these ports in both directions, or start the agent with --advertise ADDRESS if its address is wrong`,
-      busy && `no answer came from ${busy}, whose agent is too busy or hangs`,
+        `heartbeats do not get through between this host at ${own}:${port} and ${silent}, though TCP does: allow UDP to these ports in both directions, or start the agent with --advertise ADDRESS if its address is wrong`,
+      busy && `no answer came from ${busy}, whose agent is too busy or hung`,
     ].filter((line) => line !== '');
   };
   const down = namesOf(open.filter(({ standing }) => standing === 'down'));
@@ -123,7 +123,7 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
     fault: lines('live').join('; ') || null,
     notes: [
       ...lines('starting'),
-      ...(down ? [`the way to ${down} was not checked, since the other hosts miss it too`] : []),
+      ...(down ? [`the connection to ${down} was not checked, since the other hosts cannot reach it either`] : []),
     ],
   };
 }

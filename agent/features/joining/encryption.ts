@@ -28,7 +28,7 @@ export async function cutOffText(member: Encrypting): Promise<string | null> {
 /** Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from the beginning. */
 export async function beginEncrypted(member: Encrypting): Promise<void> {
   const lack = await lackOf(member);
-  if (lack !== null) throw new Error(`--encrypt cannot hold, since ${lack}`);
+  if (lack !== null) throw new Error(`--encrypt cannot be used, since ${lack}`);
   await commandAt(member, {
     command: 'putObject',
     type: encryption.type,

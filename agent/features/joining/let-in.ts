@@ -80,7 +80,7 @@ export function openAdmitter(
       try {
         writePrivateFile(pathOf(dataDir), `${JSON.stringify(kept)}\n`);
       } catch (error) {
-        log('warn', `hosts that are away now may refuse this host until they hear of it: ${textOf(error)}`);
+        log('warn', `hosts that are offline now may refuse this host until they learn that it has joined: ${textOf(error)}`);
       }
     },
   };

@@ -25,11 +25,11 @@ const BUSY_PAUSE_MS = 4_000;
 /** A connection that brings no list in this time is made again, since the request for the list may have been lost. */
 const LIST_MS = 20_000;
 
-const BUSY = 'its port is open, but its agent is too busy or hangs';
+const BUSY = 'its port is open, but its agent is too busy or hung';
 const CLOSED = {
-  refused: 'nothing listens there: check that the agent runs',
-  timeout: 'no answer: check that the agent runs there and that its port is open',
-  unreachable: 'no answer: no route leads there',
+  refused: 'nothing is listening there: check that the agent is running',
+  timeout: 'no answer: check that the agent is running there and that its port is open',
+  unreachable: 'no answer: no route to host',
 };
 
 /** One address of the invite, and the result of its last try. */

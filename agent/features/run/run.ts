@@ -47,7 +47,7 @@ interface Run {
 const removers = new Map<string, AbortController>();
 
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
-  exitCode === 0 ? null : failure('NOT_RUNNING', `the command ended with code ${exitCode}`);
+  exitCode === 0 ? null : failure('NOT_RUNNING', `the command exited with code ${exitCode}`);
 
 export function beginRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
   const wanted = readBody(runBody, request.body);
@@ -82,7 +82,7 @@ export function resumeRun(member: Logging, request: RouteRequest, routes: OwnRou
   if (!isOneOff(service))
     throw new ApiError(
       'BAD_REQUEST',
-      `${name} is no one-off command: give the service that POST /run has named`,
+      `${name} is not a one-off command: use the service that POST /run returned`,
     );
   return {
     title: `wait for ${name}`,
@@ -101,10 +101,10 @@ async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Prom
   cancelled.throwIfAborted();
   const over = new AbortController();
   const stop = AbortSignal.any([cancelled, over.signal]);
-  removers.get(name)?.abort(new ApiError('CANCELLED', 'another operation waits for the command now'));
+  removers.get(name)?.abort(new ApiError('CANCELLED', 'another operation is now waiting for the command'));
   removers.set(name, over);
   run.report({ service: name });
-  void awaitDesertion(run, stop).then(() => over.abort(new ApiError('CANCELLED', 'its client is gone')));
+  void awaitDesertion(run, stop).then(() => over.abort(new ApiError('CANCELLED', 'its client has disconnected')));
   try {
     return { data: { exitCode: await job(stop) } };
   } finally {
@@ -159,6 +159,6 @@ async function remove({ routes, name, report }: Run): Promise<void> {
     await routes.call('DELETE /services/:service', { params: { service: name } });
   } catch (error) {
     if (error instanceof ApiError && error.failure.code === 'NOT_FOUND') return;
-    report({ note: `${name} could not be removed (${firstLineOf(error)}): run \`shoal rm ${name}\`` });
+    report({ note: `${name} could not be removed (${firstLineOf(error)}): run \`shoal service rm ${name}\`` });
   }
 }

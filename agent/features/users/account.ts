@@ -33,8 +33,8 @@ const textOf = (file: string): string => tryOr('', () => readFileSync(file, 'utf
 function whyNoAccount(): string {
   const install = 'run `sh /opt/shoal/current/cli/install/install.sh --installed` there';
   return /^shoal:/m.test(textOf('/etc/passwd'))
-    ? `it has an account shoal that the installer has not made: rename that, and ${install}`
-    : `it has no account shoal: ${install}, unless its agent runs in a container`;
+    ? `it has an account named shoal that the installer did not create: rename that, and ${install}`
+    : `it has no account named shoal: ${install}, unless its agent runs in a container`;
 }
 
 export function openAccount({ loop }: Core, home: string | null): Account {

@@ -51,7 +51,7 @@ export async function askAccounts(member: Admitting, has: (stamps: Stamps) => bo
       .flatMap((one) => ('answer' in one && has(one.answer.stamps) ? [] : nameOf(one.host)))
       .sort(),
     notes: answers
-      .flatMap(({ host, fault }) => (fault === null ? [] : `${host} admits no users: ${fault}`))
+      .flatMap(({ host, fault }) => (fault === null ? [] : `${host} does not accept user logins: ${fault}`))
       .sort(),
   };
 }

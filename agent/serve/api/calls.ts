@@ -150,7 +150,7 @@ export const CALLS: Record<string, Call> = {
   ),
   reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
   users: forAdmins('ask other hosts for their users', onceStarted(usersCall.serve)),
-  keepEvents: forAdmins('tell what users have done', onceStarted(keepEventsCall.serve)),
+  keepEvents: forAdmins('report what users have done', onceStarted(keepEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
@@ -200,7 +200,7 @@ const FIRST_MS = 10_000;
 function admit(context: CallContext, from: HostId, request: unknown, stream: CallStream): Promise<void> {
   const { call: name, caller } = named(request, 'request');
   const call = Object.hasOwn(CALLS, name) ? CALLS[name] : undefined;
-  if (!call) return refuse(stream, 'BAD_REQUEST', `this agent does not know the call ${name}: update it`);
+  if (!call) return refuse(stream, 'BAD_REQUEST', `this agent does not support the call ${name}: upgrade it`);
   const right = context.isOperator(from) ? 'admin' : 'read';
   if (call.needs === 'admin' && right !== 'admin')
     return refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
@@ -210,7 +210,7 @@ function admit(context: CallContext, from: HostId, request: unknown, stream: Cal
 
 /** Answers one request stream of a peer. Never throws. */
 export async function serveCall(context: CallContext, from: HostId, stream: CallStream): Promise<void> {
-  const late = setTimeout(() => stream.abort('no request came'), FIRST_MS);
+  const late = setTimeout(() => stream.abort('no request arrived'), FIRST_MS);
   try {
     const first = await stream.read();
     clearTimeout(late);
@@ -218,7 +218,7 @@ export async function serveCall(context: CallContext, from: HostId, stream: Call
     await admit(context, from, decode(first), stream);
   } catch (error) {
     const why = textOf(error);
-    context.log('debug', 'a call of another host failed', { from, reason: why });
+    context.log('debug', 'a call from another host failed', { from, reason: why });
     // The caller would take a reset for an agent that is too old to know the call.
     if (error instanceof StillStarting)
       await refuse(stream, 'UNREACHABLE', why).catch(() => stream.abort(why));

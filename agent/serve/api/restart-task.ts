@@ -36,9 +36,9 @@ export async function restartTask(request: Request<Asking>): Promise<{ restartin
 
 function findPlace(state: State, name: string): Place {
   const { service, slot } = orFail(findTarget(state, name));
-  if (slot === null) throw new ApiError('BAD_REQUEST', `${name} is a service: name one of its tasks`);
+  if (slot === null) throw new ApiError('BAD_REQUEST', `${name} is a service: specify one of its tasks`);
   const task = tasksOf(state, service).find((other) => other.name === `${service.name}.${slot}`);
   if (!task?.hostId || !task.host || task.containerId === null)
-    throw new ApiError('NOT_RUNNING', `${name} does not run now`);
+    throw new ApiError('NOT_RUNNING', `${name} is not running`);
   return { task: task.name, slot: slotOf(service.id, task.slot), hostId: task.hostId };
 }

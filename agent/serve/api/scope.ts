@@ -38,7 +38,7 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
     const user = limited(caller.user);
     // That service may have been root.
     if (user && gone)
-      orFail(refusal(user, `read the file of ${stack}, which has the removed ${gone}`, 'deploy it again'));
+      orFail(refusal(user, `read the file of ${stack}, which has the removed service ${gone}`, 'deploy it again'));
     return { services, verb: 'read the file of' };
   },
   service: (state, { params, body }) => ({
@@ -77,7 +77,7 @@ function refuseOperation(request: Scoped, user: User): Failure | null {
   const found = memberOf(request)
     .operations.list()
     .find(({ id }) => id === operation);
-  return !found || found.user === user.name ? null : refusal(user, 'cancel the operation of another');
+  return !found || found.user === user.name ? null : refusal(user, 'cancel the operation of another user');
 }
 
 /** Throws ApiError. */

@@ -105,7 +105,7 @@ function serveUsers(home: string, parts: Pick<Context, 'host' | 'log' | 'engine'
       usersSocket(home),
       { ...parts, gate, isMounted: false, caller: { name: null, right: 'read' } },
       0o666,
-    ).catch((error) => void parts.log('warn', `this host admits no users: ${firstLineOf(error)}`));
+    ).catch((error) => void parts.log('warn', `this host does not accept user logins: ${firstLineOf(error)}`));
   };
   const stopLooking = everySeconds(2, look);
   look();
@@ -153,13 +153,13 @@ async function clearSocket(socket: string): Promise<void> {
   mkdirSync(dirname(socket), { recursive: true });
   const there = lstatSync(socket, { throwIfNoEntry: false });
   if (!there) return;
-  if (!there.isSocket()) throw new Error(`--socket ${socket}: this file is not a socket; give another path`);
+  if (!there.isSocket()) throw new Error(`--socket ${socket}: this file is not a socket; use another path`);
   const answered = await new Promise<boolean>((resolve) => {
     const probe = connect(socket, () => resolve(true)).on('error', () => resolve(false));
     probe.unref().on('connect', () => probe.destroy());
   });
   if (answered)
-    throw new Error(`--socket ${socket}: another agent answers there (stop it, or give another --socket)`);
+    throw new Error(`--socket ${socket}: another agent is listening there (stop it, or use another --socket)`);
   unlinkSync(socket);
 }
 
@@ -238,7 +238,7 @@ function streamCounter(): Context['countStream'] {
     if (open >= MAX_STREAMS)
       throw new ApiError(
         'BUSY',
-        `this host already serves ${MAX_STREAMS} logs, events and commands: end some of them first`,
+        `this host already serves ${MAX_STREAMS} logs, events and commands: close some of them first`,
       );
     open += 1;
     return () => {
@@ -272,7 +272,7 @@ async function upgrade(
     if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params, caller } = admit(context, message, pathname);
-    if (!isKind(route, 'upgrade')) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
+    if (!isKind(route, 'upgrade')) throw new ApiError('BAD_REQUEST', `${pathname} does not accept a connection upgrade`);
     if (message.headers.upgrade !== EXEC_PROTOCOL)
       throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);

@@ -56,7 +56,7 @@ const hosts = gauge(
   'hosts of the mesh as this host sees them, by state: alive, unknown, suspect, stalled, agent-down, failed or left',
   'state',
 );
-const heard = gauge('host_heard_seconds', 'seconds since another host was last heard', 'host');
+const heard = gauge('host_heard_seconds', 'seconds since another host was last heard from', 'host');
 const roundTrip = gauge(
   'host_round_trip_seconds',
   'seconds for a round trip between this host and another',
@@ -66,10 +66,10 @@ const clock = gauge('host_clock_offset_seconds', "another host's clock minus thi
 const cpu = gauge('host_cpu_ratio', 'CPU use of a host, 0 to 1', 'host');
 const memory = gauge('host_memory_ratio', 'memory use of a host, 0 to 1', 'host');
 const disk = gauge('host_disk_ratio', 'use of the fullest disk that the host needs, 0 to 1', 'host');
-const tasks = gauge('host_tasks', 'tasks that run on a host', 'host');
+const tasks = gauge('host_tasks', 'tasks running on a host', 'host');
 const running = gauge(
   'service_tasks_running',
-  'tasks of a service that run, or are jobs that have finished',
+  'tasks of a service that are running, or are jobs that have finished',
   'service',
 );
 const desired = gauge('service_tasks_desired', 'tasks that a service should run', 'service');
@@ -86,12 +86,12 @@ const updateWait = gauge(
 );
 const jobFailed = gauge(
   'job_last_run_failed',
-  '1 if the last run of a scheduled job has failed, timed out or was lost; absent before its first',
+  '1 if the last run of a scheduled job failed, timed out or was lost; absent before its first run',
   'service',
 );
 const jobEnded = gauge(
   'job_last_run_seconds',
-  'seconds since the last run of a scheduled job has ended',
+  'seconds since the last run of a scheduled job finished',
   'service',
 );
 const jobNext = gauge('job_next_run_seconds', 'seconds until the next run of a scheduled job', 'service');
@@ -105,9 +105,9 @@ const ofDomain = (name: string, help: string): Counter<'name'> =>
 const requests = ofDomain('requests', "requests for a domain at this host's proxy since its agent started");
 const failedRequests = ofDomain(
   'failed_requests',
-  'those of them that hung, or ended with a status of 500 or more',
+  'requests for a domain that hung, or ended with a status of 500 or more',
 );
-const requestSeconds = ofDomain('request_seconds', 'the sum of the times until their answers began');
+const requestSeconds = ofDomain('request_seconds', 'total time to first byte of the requests for a domain, in seconds');
 const questions = gauge(
   'dns_questions',
   'DNS queries since this agent started, by outcome: reply, forward or drop',
@@ -115,7 +115,7 @@ const questions = gauge(
 );
 const stale = gauge(
   'dns_stale_seconds',
-  'longest time since the last scrape that DNS answered without news from the agent',
+  'longest time since the last scrape that DNS answered without an update from the agent',
 );
 
 export type HttpParts = {

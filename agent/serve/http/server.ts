@@ -65,9 +65,9 @@ async function answer(
   const path = request.url?.split('?', 1)[0] ?? '';
   const page = Object.hasOwn(PAGES, path) ? PAGES[path] : undefined;
   const known = Object.keys(PAGES).join(', ');
-  if (!page) return write(response, { status: 404, type: PLAIN, text: `there is only ${known}\n` });
+  if (!page) return write(response, { status: 404, type: PLAIN, text: `the only paths are ${known}\n` });
   if (request.method !== 'GET' && request.method !== 'HEAD')
-    return write(response, { status: 405, type: PLAIN, text: `${path}: only GET\n` });
+    return write(response, { status: 405, type: PLAIN, text: `${path}: only GET is allowed\n` });
   write(response, await page(host));
 }
 

@@ -40,7 +40,7 @@ export function needsRight({ user }: Caller, needs: Right, method: string, path:
       : `this request is read-only (${RIGHT_HEADER}: read)`;
   return new ApiError(
     'NOT_ALLOWED',
-    `${method} ${path} is refused: it needs the right ${user ? needs : 'admin'}, and ${why}`,
+    `${method} ${path} is refused: it needs the ${user ? needs : 'admin'} permission, and ${why}`,
   );
 }
 

@@ -6,7 +6,7 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   if (text === null) return undefined;
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new ApiError('BAD_REQUEST', `${name}=${text}: give a whole number`);
+  throw new ApiError('BAD_REQUEST', `${name}=${text}: use a whole number`);
 }
 
 /** Reads how long a command wants new tasks watched. */

@@ -132,6 +132,6 @@ async function reasonOf(client: acme.Client, order: acme.Order): Promise<string>
   const failed = challenges.find(({ error }) => error);
   if (failed?.type === 'dns-01') return `the DNS challenge failed (${Object(failed.error).detail})`;
   return failed
-    ? `the challenge failed (${Object(failed.error).detail}): port 80 of the domain must lead to your hosts, directly or through a CDN or load balancer`
+    ? `the challenge failed (${Object(failed.error).detail}): port 80 of the domain must reach your hosts, directly or through a CDN or load balancer`
     : (Object(order.error).detail ?? 'the order has expired');
 }

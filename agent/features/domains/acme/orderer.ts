@@ -118,7 +118,7 @@ async function storeSafely(orderer: Orderer, write: (at: number) => Command): Pr
     const { others, of } = await carryOut(orderer, write(Date.now()));
     if (others > 0 || of === 0) return;
   }
-  throw new Error('no other host has confirmed that it stores the order');
+  throw new Error('no other host has confirmed that it stored the order');
 }
 
 /** Returns the key of the mesh's account, which is made with the first order, and again if a removed host has it. */
@@ -187,7 +187,7 @@ function failed(before: Order, error: unknown): Order {
     return { ...order, url: null, refusals: order.refusals + 1, fault: faultOf('the CA refused') };
   if (error instanceof RateLimit)
     return { ...order, limitedUntil: error.until, fault: faultOf('the CA asks to retry later') };
-  const fault = faultOf(`the order at ${new URL(order.authority).host} broke off`);
+  const fault = faultOf(`the order at ${new URL(order.authority).host} was interrupted`);
   return { ...order, breaks: order.breaks + 1, fault };
 }
 
@@ -225,7 +225,7 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
     if (way instanceof Error) throw way;
     if (way === 'hidden')
       throw new Error(
-        `a DNS challenge would hide the names that a wildcard record further up answers: ${name} needs a record of its own`,
+        `a DNS challenge would hide the names that a wildcard record further up covers: ${name} needs a record of its own`,
       );
     const publish = async (value: string): Promise<void> => {
       await publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
@@ -233,7 +233,7 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
     };
     const withdraw = (value: string) =>
       removeText(zone!, challengeOf(name, value)).catch((error) =>
-        log('warn', `the challenge of ${name} stays in its zone: ${oneLineOf(error)}`),
+        log('warn', `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`),
       );
     const proof = { challenge: `${way}-01`, hasZone: zone !== null } as const;
     const request = { name, settings, accountKey, order, ...proof };

@@ -18,21 +18,21 @@ export function askedOrder(state: State, name: string): Order | Failure {
   if (order.limitedUntil > state.wall)
     return failure(
       'BUSY',
-      `${faultText(order)} (the order goes on by itself on ${minuteText(order.limitedUntil)})`,
+      `${faultText(order)} (the order resumes automatically on ${minuteText(order.limitedUntil)})`,
     );
   return { ...order, fault: null, at: 0, replaces: certificateOf(state, name)?.serial };
 }
 
 function whyNotOrdered(state: State, name: string): string | null {
   const domain = domainsOf(state).find((one) => one.name === name);
-  if (!domain) return `no service has the domain ${name}: \`shoal domains\` shows all names`;
+  if (!domain) return `no service has the domain ${name}: \`shoal domain ls\` shows all names`;
   if (domain.isPlain) return `${name} is served without HTTPS, so it needs no certificate`;
   if (!isOrdered(state, domain))
-    return `the certificate of ${name} does not come from the CA: store a new one with \`shoal domains cert\``;
+    return `the certificate of ${name} does not come from the CA: store a new one with \`shoal domain cert\``;
   const certificate = certificateOf(state, name);
   if (!certificate || certificate.notAfter < state.wall) return null;
   const { staging } = AUTHORITIES;
   if (settingsOf(state).authority === staging && certificate.authority !== staging)
-    return `browsers would refuse a certificate of the staging CA for ${name}: run \`shoal domains set --authority letsencrypt\` first`;
+    return `browsers would reject a certificate from the staging CA for ${name}: run \`shoal domain set --authority letsencrypt\` first`;
   return null;
 }

@@ -4,7 +4,7 @@ import { type Lock, SEGMENT } from '../../../../protocol/base/formats/access.ts'
 import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
 import { answer, type Context, proxyTo, SECOND } from './upstream.ts';
 
-const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule of this name.\n')] };
+const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule for this domain.\n')] };
 
 export function lockRoutes({ rule: name, except }: Lock, setting: Context): object[] {
   const rule = setting.rules.get(name);
@@ -13,7 +13,7 @@ export function lockRoutes({ rule: name, except }: Lock, setting: Context): obje
   const stranger = { not: [{ [isBehindProxy ? 'client_ip' : 'remote_ip']: { ranges: rule.allow } }] };
   const routes = [
     ...(rule.allow.length > 0
-      ? [{ match: [stranger], handle: [answer(403, 'This name is not open to your address.\n')] }]
+      ? [{ match: [stranger], handle: [answer(403, 'Access to this domain is not allowed from your address.\n')] }]
       : []),
     { handle: [...passwords(rule), ...asking(rule, setting)] },
   ];

@@ -75,5 +75,5 @@ export async function loadedId(folder: string): Promise<string | null> {
 /** Throws Caddy's message if Caddy refuses the configuration. Caddy then keeps its previous configuration. */
 export async function load(folder: string, id: string, apps: object): Promise<void> {
   const { status, text } = await ask(folder, '/load', configOf(id, apps));
-  if (status !== 200) throw new Error(`Caddy refuses its configuration: ${text}`);
+  if (status !== 200) throw new Error(`Caddy rejected its configuration: ${text}`);
 }

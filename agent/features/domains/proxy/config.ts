@@ -90,7 +90,7 @@ const redirect = (origin: string): object => ({
   headers: { Location: [`${origin}{http.request.uri}`] },
 });
 
-const NOT_FOUND = { handle: [answer(404, 'No service has this name and path.\n')] };
+const NOT_FOUND = { handle: [answer(404, 'No service is configured for this domain and path.\n')] };
 
 /** Caddy allows 16 KiB since 2.11.5, which large sign-in cookies exceed. Its former 1 MiB let visitors use up its memory. */
 const MAX_HEADER_BYTES = 128 * 1024;
@@ -139,7 +139,7 @@ const challengeRoute = (host: string[], thumbprint: string): object => ({
 const WAS_HTTPS = { header_regexp: { 'X-Forwarded-Proto': { pattern: '(?i)^(https|wss)\\b' } } };
 const UNTRUSTED = answer(
   403,
-  `This request came through a proxy at ${SENDER} that ends TLS and is not trusted: see \`shoal domains set --trusted-proxies\`.\n`,
+  `This request came through a proxy at ${SENDER} that terminates TLS and is not trusted: see \`shoal domain set --trusted-proxies\`.\n`,
 );
 
 /** Routes of an HTTPS domain on port 80. A client that has used HTTPS already would be redirected for ever. */
@@ -159,7 +159,7 @@ const toHttps = ({ certificate }: Site): object => ({
   handle: [
     certificate
       ? redirect('https://{http.request.host}')
-      : answer(503, 'This name has no certificate yet.\n'),
+      : answer(503, 'This domain has no certificate yet.\n'),
   ],
 });
 

@@ -59,7 +59,7 @@ async function attempt(place: Place, one: Try): Promise<void> {
     one.fault = null;
     one.isDone = true;
   } catch (error) {
-    one.fault = `image ${one.image} ${verdict}: ${textOf(error)}; \`shoal domains set --image\` names another`;
+    one.fault = `image ${one.image} ${verdict}: ${textOf(error)}; choose another with \`shoal domain set --image\``;
     one.nextAt = performance.now() + PAUSE_MS;
   }
 }
@@ -75,7 +75,7 @@ async function runOnce({ docker, name: proxy }: Place, Image: string): Promise<v
     await ask((engine) => engine.createContainer(withBody(body, { name })));
     await ask((engine) => engine.getContainer(name).start());
     const { StatusCode } = await ask((engine) => engine.getContainer(name).wait());
-    if (StatusCode !== 0) throw new Error(`\`caddy version\` ends with code ${StatusCode}`);
+    if (StatusCode !== 0) throw new Error(`\`caddy version\` exited with code ${StatusCode}`);
   } finally {
     await remove();
   }

@@ -102,7 +102,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     try {
       if (caddy) await bring(caddy, plan);
       else if (plan.sites.length > 0)
-        throw new Error('a proxy needs a Docker engine on the machine of its agent');
+        throw new Error('a proxy needs a Docker engine on the same machine as its agent');
       serveConsole?.(consoleRuleOf(plan));
       fault = null;
     } catch (error) {

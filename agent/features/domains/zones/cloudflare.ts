@@ -33,13 +33,13 @@ async function call<T>(url: string, token: string, body?: object): Promise<Reply
     redirect: 'error',
     signal: AbortSignal.timeout(ANSWER_MS),
   }).catch((error) => {
-    throw new Error(`Cloudflare's API gives no answer (${error.cause?.code ?? error.name})`);
+    throw new Error(`Cloudflare's API did not answer (${error.cause?.code ?? error.name})`);
   });
   const reply: Reply<T> = Object(await answer.json().catch(() => null));
   if (answer.ok && reply.success) return reply;
   const why = reply.errors?.map(({ code, message }) => `${message} (${code})`).join(', ');
   const error = new Error(
-    oneLine(`Cloudflare answers ${answer.status}${why ? `: ${why}` : ''}`.replaceAll(token, '(key)')),
+    oneLine(`Cloudflare answered ${answer.status}${why ? `: ${why}` : ''}`.replaceAll(token, '(key)')),
   );
   const seconds = Number(answer.headers.get('retry-after')) || BLOCKED_SECONDS;
   throw answer.status === 429 ? Object.assign(error, { retryAfterMs: seconds * 1000 }) : error;
@@ -50,7 +50,7 @@ async function zoneAddress(api: string, zone: string, token: string): Promise<st
   const base = `${api.replace(/\/+$/, '')}/zones`;
   const [found] = (await call<{ id: string }[]>(`${base}?name=${zone}`, token)).result;
   if (found) return `${base}/${encodeURIComponent(found.id)}`;
-  const missing = `the token has no zone ${zone} at Cloudflare: give it the permission Zone, DNS, Edit for that zone`;
+  const missing = `the token has no access to a zone ${zone} at Cloudflare: give it the permission Zone, DNS, Edit for that zone`;
   const mayBeSubdomain = zone.split('.').length > 2;
   throw new Error(
     mayBeSubdomain
@@ -61,7 +61,7 @@ async function zoneAddress(api: string, zone: string, token: string): Promise<st
 
 export async function readAccess(zone: string, given: NewZone): Promise<ZoneAccess> {
   if (given.ttl !== undefined && given.ttl < MIN_TTL)
-    throw new Error('Cloudflare takes a TTL of 60 s or more, and 30 s in its Enterprise plan');
+    throw new Error('Cloudflare requires a TTL of 60 s or more, or 30 s in its Enterprise plan');
   const key = readToken(given.key);
   return { key, server: await zoneAddress(given.server ?? CLOUDFLARE_API, zone, key) };
 }

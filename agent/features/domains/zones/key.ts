@@ -9,7 +9,7 @@ export function readToken(text: string): string {
   const token = /^(?:(?:export +)?\w+ *[=:] *)?["']?(?:Bearer +)?([\w-]{20,200})["']?$/.exec(
     withoutComments(text),
   )?.[1];
-  if (!token) throw new Error('the file has no API token of Cloudflare: put the token alone into it');
+  if (!token) throw new Error('the file does not contain a Cloudflare API token: put only the token in it');
   return token;
 }
 
@@ -27,10 +27,10 @@ export function readTsigKey(given: string): string {
     ];
   if (!name || !/^[A-Za-z\d+/]{8,}={0,2}$/.test(secret) || !/^(?=.{1,253}$)([\w-]{1,63}(\.|$))+$/.test(name))
     throw new Error(
-      'the file has no TSIG key: give the output of `tsig-keygen` or `keymgr -t`, or ALGORITHM:NAME:SECRET',
+      'the file has no TSIG key: use the output of `tsig-keygen` or `keymgr -t`, or ALGORITHM:NAME:SECRET',
     );
   const plain = (word: string): string => word.toLowerCase().replace(/\.$/, '');
   if (!ALGORITHMS.includes(plain(algorithm)))
-    throw new Error('shoal does not sign with the algorithm of this key: make one with hmac-sha256');
+    throw new Error('shoal does not support the algorithm of this key: create one with hmac-sha256');
   return [plain(algorithm), plain(name), secret].join(':');
 }

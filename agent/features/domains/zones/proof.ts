@@ -31,7 +31,7 @@ async function nameServersOf(zone: string): Promise<string[]> {
     ),
   );
   const addresses = found.flatMap(([first]) => first ?? []);
-  if (addresses.length === 0) throw new Error(`public DNS knows no name server of ${zone}`);
+  if (addresses.length === 0) throw new Error(`public DNS lists no name server for ${zone}`);
   return addresses;
 }
 
@@ -72,7 +72,7 @@ export async function publishText(
     };
     if (!(await until(isShown, { everyMs: servers ? LOOK_MS : 5 * LOOK_MS, forMs, signal })))
       throw new Error(
-        `the name servers of ${zone.name} do not show the new record ${text.name} within ${forMs / 1000} s`,
+        `the name servers of ${zone.name} did not serve the new record ${text.name} within ${forMs / 1000} s`,
       );
   } catch (error) {
     await removeText(zone, text).catch(() => undefined);

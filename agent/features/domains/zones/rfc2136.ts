@@ -45,9 +45,9 @@ async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<
       let bytes = Buffer.alloc(0);
       while (bytes.length < 2 || bytes.length < 2 + bytes.readUInt16BE(0)) {
         const { value, done } = await chunks.next().catch((error) => {
-          throw new Error(`the name server ${server} gives no answer by TCP (${error.code})`);
+          throw new Error(`the name server ${server} did not answer over TCP (${error.code})`);
         });
-        if (done) throw new Error(`the name server ${server} has closed the connection`);
+        if (done) throw new Error(`the name server ${server} closed the connection`);
         bytes = Buffer.concat([bytes, value]);
       }
       const reply = decode(bytes.subarray(2));
@@ -55,7 +55,7 @@ async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<
       const why =
         whyWrong(bytes.subarray(2)) ??
         (['NOERROR', 'NXDOMAIN'].includes(rcode) ? null : `${REASONS[rcode] ?? 'it has failed'} (${rcode})`);
-      if (why !== null) throw new Error(`the name server ${server} refuses: ${why}`);
+      if (why !== null) throw new Error(`the name server ${server} refused the request: ${why}`);
       replies.push(reply);
     }
     return replies;
@@ -83,7 +83,7 @@ function deletion({ name, type, value }: DnsRecord): Buffer {
 function explainRefusal(error: Error, { server }: OpenZone, { add, remove }: Change): Error {
   const code = /\((BADKEY|REFUSED)\)$/.exec(error.message)?.[1];
   if (code === undefined) return error;
-  const refusal = `the name server ${server} refuses the change (${code})`;
+  const refusal = `the name server ${server} refused the change (${code})`;
   const alias = remove.find(({ type }) => type === 'CNAME');
   if (alias)
     return new Error(

@@ -24,14 +24,14 @@ const without = (all: DnsRecord[], others: DnsRecord[]): DnsRecord[] =>
 
 function targetOf(state: State, name: string) {
   const [zone, open] = [zoneOf(state, name), openZoneOf(state, name)];
-  if (!zone) throw new Error(`no zone of the mesh has ${name}: add it with \`shoal domains zone add\``);
+  if (!zone) throw new Error(`no zone of the mesh contains ${name}: add it with \`shoal domain zone add\``);
   if (!open)
-    throw new Error(`this host has no key for the zone ${zone.name}: give the command on an operator host`);
+    throw new Error(`this host has no key for the zone ${zone.name}: run the command on an operator host`);
   const memory = memoryOfZone(state, zone);
   if (!memory)
-    throw new Error(`the zone ${zone.name} is only for certificates: add it again without that flag`);
+    throw new Error(`the zone ${zone.name} is only for certificates: add it again without --certificates-only`);
   if (!namesIn(state, zone).includes(name))
-    throw new Error(`no service has the domain ${name}: run \`shoal expose\` first`);
+    throw new Error(`no service has the domain ${name}: run \`shoal domain add\` first`);
   const fitness = fitnessByAddress(state);
   const addresses = memory.addresses
     .filter(
@@ -40,7 +40,7 @@ function targetOf(state: State, name: string) {
     )
     .map(({ address }) => address);
   if (addresses.length === 0)
-    throw new Error('no host can be named in DNS yet: `shoal domains zone ls` says why');
+    throw new Error('no host can be published in DNS yet: `shoal domain zone ls` says why');
   return { zone: open, addresses: addresses.sort(), mesh: state.identity.mesh };
 }
 
@@ -61,7 +61,7 @@ export async function takeName({ loop }: Core, name: string, shown: string[] | u
   const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), markOf(name, mesh)];
   const before = [...found.records, ...found.marks].map(lineOf).sort();
   if (shown && `${shown}` !== `${before}`)
-    throw new Error(`the records of ${name} have changed meanwhile: run this again`);
+    throw new Error(`the records of ${name} have changed in the meantime: run this again`);
   const change = { add: without(wanted, held), remove: without(held, wanted) };
   if (shown && change.add.length + change.remove.length > 0) await provider.change(change);
   return { name, before, after: wanted.map(lineOf), isTaken: shown !== undefined };

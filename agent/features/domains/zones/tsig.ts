@@ -5,7 +5,7 @@ import { answer, name as nameCodec, question } from 'dns-packet';
 const [TSIG, ANY, FUDGE_SECONDS, HEADER_BYTES, COUNT_AT] = [250, 255, 300, 12, 10];
 const ERRORS: Record<number, string> = {
   16: 'the secret of the key is wrong (BADSIG)',
-  17: 'it knows no key of this name and algorithm (BADKEY)',
+  17: 'it has no key with this name and algorithm (BADKEY)',
   18: 'its clock and that of this host differ by over five minutes (BADTIME)',
 };
 
@@ -65,7 +65,7 @@ export function sign(
       const wanted = macOf([sized(mac), found.signed], found.time, found.rest);
       return wanted.length === found.mac.length && timingSafeEqual(wanted, found.mac)
         ? null
-        : 'its answer has a wrong signature';
+        : 'its answer has an invalid signature';
     },
   };
 }

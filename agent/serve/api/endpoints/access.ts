@@ -25,7 +25,7 @@ const ruleBody = z.strictObject({
   user: z
     .strictObject({
       name: z.string().regex(/^[\w.@+-]{1,64}$/, 'use up to 64 letters, digits and . _ @ + -'),
-      password: z.string().refine(isPassword, 'give one line of 1 to 72 bytes'),
+      password: z.string().refine(isPassword, 'use one line of 1 to 72 bytes'),
     })
     .optional(),
   removeUsers: z.array(z.string().max(64)).max(50).optional(),
@@ -65,7 +65,7 @@ export const access = {
     if (nameFault(data.domain) !== null || isWildcard(data.domain))
       throw new ApiError(
         'BAD_REQUEST',
-        'the console needs a whole name with HTTPS, such as console.example.com',
+        'the console needs a domain with HTTPS and no path or wildcard, such as console.example.com',
       );
     return {
       ...(await command(request, orFail(read(request, (state) => publishingConsole(state, data))))),

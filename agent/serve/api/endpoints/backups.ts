@@ -29,11 +29,11 @@ function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan
   const found = plans.find((plan) => plan.name === name);
   if (found) return found;
   const outer = plans.find((plan) => contentsOf(state, plan).volumes.some((one) => one.name === name));
-  if (outer) throw new ApiError('NOT_FOUND', `${name} is in the backups of ${outer.name}: give that name`);
+  if (outer) throw new ApiError('NOT_FOUND', `${name} is in the backups of ${outer.name}: use that name`);
   const near = hint(name, new Set(plans.map((plan) => plan.name)));
   throw new ApiError(
     'NOT_FOUND',
-    `${name} has no backups on a schedule${near || ': write `x-shoal: {backup: ...}` into its compose file'}`,
+    `${name} has no scheduled backups${near || ': add `x-shoal: {backup: ...}` to its compose file'}`,
   );
 }
 
@@ -59,12 +59,12 @@ function outcomeOf(state: State, request: Request, planId: string): BackupInfo |
     throw new ApiError('CANCELLED', `a deploy has changed the repository of ${plan.name}: try again`);
   const { memory, error, tries, isRunning } = backupStanding(state, plan);
   if (!memory || memory.asked !== readObject(state, backupRequest, plan.name)?.id)
-    return isRunning ? 'waits for the backup that runs' : 'begins';
+    return isRunning ? 'waiting for the running backup' : 'starting';
   if (memory.begun === null) return backupInfo(state, plan);
-  if (memory.begun === tries) return 'runs';
+  if (memory.begun === tries) return 'running';
   throw new ApiError(
     'NOT_RUNNING',
-    `the backup of ${plan.name} has failed, and will be tried again: ${error}`,
+    `the backup of ${plan.name} failed, and will be tried again: ${error}`,
   );
 }
 

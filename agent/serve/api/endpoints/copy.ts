@@ -9,7 +9,7 @@ import { beginIn, type InSession } from '../session.ts';
 const copyBody = z.strictObject({
   target: z.string().min(1),
   action: z.enum(['look', 'read', 'write']),
-  path: z.string().max(4_096).startsWith('/', 'a path in a container begins with a slash'),
+  path: z.string().max(4_096).startsWith('/', 'a path in a container must begin with a slash'),
 });
 
 export function beginCopy(request: Request<InSession>): Promise<ExecSession> {

@@ -22,7 +22,7 @@ import { command, type Handlers, memberOf, type Request, read } from '../../requ
 
 const pem = z
   .string()
-  .max(50_000, 'the file has over 50,000 characters: leave out the certificates that are not needed');
+  .max(50_000, 'the file has over 50,000 characters: omit the certificates that are not needed');
 const routesBody = z.strictObject({ routes: z.string().max(4_096) });
 const exposeBody = routesBody.extend({
   access: z.string().max(4_096).optional(),
@@ -34,7 +34,7 @@ const keptHeader = z
   .string()
   .regex(
     /^(?=.*[_.])[\w.-]{1,100}$/,
-    'write the whole name of a header that has _ or . in it, such as api_key',
+    'write the full name of a header that has _ or . in it, such as api_key',
   );
 const settingsBody = z.strictObject({
   authority: z
@@ -47,7 +47,7 @@ const settingsBody = z.strictObject({
   trustedProxies: z.array(z.string().max(50)).max(MAX_TRUSTED).optional(),
   keptHeaders: z
     .array(keptHeader)
-    .max(MAX_KEPT_HEADERS, `name at most ${MAX_KEPT_HEADERS} headers`)
+    .max(MAX_KEPT_HEADERS, `list at most ${MAX_KEPT_HEADERS} headers`)
     .optional(),
 });
 

@@ -44,7 +44,7 @@ export function planDrain(request: Request<MoveParts & Answering>): Planned<Answ
     bytesPerSecond,
   } = readBody(drainBody, request.body ?? {});
   if (bytesPerSecond !== undefined && !withData)
-    throw new ApiError('BAD_REQUEST', 'a bandwidth limit is for the moves of volumes: add `--with-data`');
+    throw new ApiError('BAD_REQUEST', 'a bandwidth limit only applies to moving volumes: add `--with-data`');
   const host = read(request, (state) =>
     hostInfo(state, orFail(findHost(state, request.params['host'] ?? ''))),
   );
@@ -72,7 +72,7 @@ export function planDrain(request: Request<MoveParts & Answering>): Planned<Answ
       for (const message of stayingLines(read(request, listVolumes), host)) report({ message });
       const look = (waitedMs: number): Left => read(request, (state) => leftOn(state, id, waitedMs));
       const end = await prefixed(
-        `${name} stays drained`,
+        `${name} remains drained`,
         untilEmpty(look, name, timeoutMs, report, cancelled),
       );
       return { ...answer, data: { host: answer.data, ...end } };

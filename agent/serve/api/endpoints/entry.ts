@@ -25,7 +25,7 @@ export const entry = {
     ]);
     const tried = asked.map((one) => ({
       name: loop.read((state) => hostName(state, one.host)),
-      faults: 'answer' in one ? one.answer : [`nothing was tried: ${one.reason}`],
+      faults: 'answer' in one ? one.answer : [`nothing was checked: ${one.reason}`],
     }));
     const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
     return { data: { names: names.length, ports: ports.length, addresses, hosts: hosts.length, faults } };

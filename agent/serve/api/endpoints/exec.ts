@@ -12,8 +12,8 @@ const size = z.strictObject({
 });
 const execBody = z.strictObject({
   target: z.string().min(1),
-  command: z.array(z.string()).min(1, 'give a command to run'),
-  env: z.array(z.string().regex(/^[^=]+=/, 'an environment variable is written NAME=value')).default([]),
+  command: z.array(z.string()).min(1, 'specify a command to run'),
+  env: z.array(z.string().regex(/^[^=]+=/, 'write an environment variable as NAME=value')).default([]),
   workingDir: z.string().optional(),
   user: z.string().optional(),
   tty: z.boolean().default(false),

@@ -33,14 +33,14 @@ async function checked(request: Request<Parts>, login: RegistryLogin): Promise<L
   try {
     return await memberOf(request).engine.checkLogin(login);
   } catch (error) {
-    throw new ApiError('NOT_ALLOWED', `${login.registry} refuses this login: ${firstLineOf(error)}`);
+    throw new ApiError('NOT_ALLOWED', `${login.registry} rejected this login: ${firstLineOf(error)}`);
   }
 }
 
 function kindIn({ params }: Request): FileKind {
   const kind = FILE_KINDS.find((known) => known === params['kind']);
   if (kind) return kind;
-  throw new ApiError('BAD_REQUEST', `'${params['kind']}' is no kind of file: write ${FILE_KINDS.join(', ')}`);
+  throw new ApiError('BAD_REQUEST', `'${params['kind']}' is not a kind of file: use ${FILE_KINDS.join(', ')}`);
 }
 
 export const files = {

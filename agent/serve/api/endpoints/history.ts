@@ -36,7 +36,7 @@ function rangeIn({ query }: Request, { usual, most }: typeof POINTS_OF_ALL) {
   if (sinceMs > now + AHEAD_MS)
     throw new ApiError(
       'BAD_REQUEST',
-      "the start is in the future by this host's clock: give an earlier time",
+      "the start is in the future by this host's clock: use an earlier time",
     );
   return rangeOf(sinceMs, now, points);
 }

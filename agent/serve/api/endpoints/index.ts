@@ -123,7 +123,7 @@ interface Upgraded {
 export const UPGRADED = {
   'POST /exec': {
     begin: beginExec,
-    lost: (why) => `the connection to the command broke (${why}): it may still run`,
+    lost: (why) => `the connection to the command was lost (${why}): it may still be running`,
   },
   'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
   'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },

@@ -41,7 +41,7 @@ const LAST_WORD_MS = 1_000;
 export const bandwidthLimit = z.int().min(MIN_BYTES_PER_SECOND).optional();
 const targetBody = z.strictObject({ to: z.string().min(1).optional(), bytesPerSecond: bandwidthLimit });
 const moveBody = targetBody.extend({
-  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+  volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
 });
 
 export const lostMove = (why: string): string =>
@@ -104,7 +104,7 @@ export async function carryVolume(
   if (await isMoved(NEWS_MS)) return look();
   throw new ApiError(
     'TIMED_OUT',
-    `${before.host} has moved ${volume}, but this host has not heard where to: look at \`shoal volume ls\``,
+    `${before.host} has moved ${volume}, but this host does not know where to yet: check \`shoal volume ls\``,
   );
 }
 

@@ -103,7 +103,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
     hosts: parts.map(({ host, checkup, faults }) => {
       const lease = of.get(host);
       const holder = lease && holders.get(lease.block);
-      const conflict = `${lease && blockText(lease.block)} also belongs to ${holder && hostName(state, holder.host)}: this host will take another block by itself`;
+      const conflict = `${lease && blockText(lease.block)} also belongs to ${holder && hostName(state, holder.host)}: this host will switch to another block automatically`;
       const { wireGuard } = hostEncryption(state, host);
       return {
         host: hostName(state, host),
@@ -189,11 +189,11 @@ function pairOf(state: State, from: HostId, reached: Reached): Pair {
 
 function faultOf(to: string, isReached: boolean, overlay: Reached['overlay']): string | null {
   if (!isReached)
-    return `the agent of ${to} cannot be reached by TCP: check firewalls and routes between the hosts`;
+    return `the agent of ${to} cannot be reached over TCP: check firewalls and routes between the hosts`;
   if (!overlay || 'micros' in overlay) return null;
   if (overlay.fault === 'silent')
     return `the agent of ${to} did not answer the check in time: its host may be very busy, so try again`;
   return overlay.fault === 'closed'
     ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with host-gw also the containers' own packets`
-    : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts, as with \`shoal agent --mtu 1400\``;
+    : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts, for example with \`shoal agent --mtu 1400\``;
 }

@@ -29,7 +29,7 @@ import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
 
 /** People write the address in place of the name, so this check does not repeat its input. */
-const NO_NAME = `this is no name of a target: ${PLAIN_NAMES.advice}`;
+const NO_NAME = `this is not a valid target name: ${PLAIN_NAMES.advice}`;
 const name = z.string().regex(FILE_NAME, NO_NAME);
 const names = z.array(name).min(1).max(100).optional();
 const addBody = z.strictObject({
@@ -64,7 +64,7 @@ function chosen(request: Request, wanted?: string[]): { name: string; value: Tar
       if (value) return { name, value };
       throw new ApiError(
         'NOT_ALLOWED',
-        `this host has no key for the target ${name}: give the command on an operator host`,
+        `this host has no key for the target ${name}: run the command on an operator host`,
       );
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -87,7 +87,7 @@ function refuseExposed(request: Request, { url }: Target): void {
   if (exposed)
     throw new ApiError(
       'BAD_REQUEST',
-      `the removed ${exposed.hosts.join(', ')} could read this address: give a new one, or if it holds no secret, first run \`shoal notify rm ${exposed.name}\``,
+      `${exposed.hosts.join(', ')} could read this address before being removed: use a new one, or if it contains no secret, first run \`shoal notify rm ${exposed.name}\``,
     );
 }
 
@@ -158,7 +158,7 @@ export const notify = {
     if (wanted && watcher)
       throw new ApiError(
         'BAD_REQUEST',
-        `${watcher.name} is a watcher, which would raise its alarm: pause it at its own service`,
+        `${watcher.name} is a watcher, so pausing it here would trigger its alarm: pause it in the monitoring service itself`,
       );
     const names = targets
       .filter(

@@ -42,7 +42,7 @@ export const stacks = {
   'GET /stacks/:stack/config': (request) =>
     ofStack(request, (state, stack) => {
       if (state.identity.role === 'operator') return stackConfig(state, stack);
-      throw new ApiError('NOT_ALLOWED', 'a worker cannot read the file: ask a host that joined as operator');
+      throw new ApiError('NOT_ALLOWED', 'a worker cannot read the file: run the command on an operator host');
     }),
   'POST /stacks/:stack/config': (request) =>
     command(request, {
@@ -67,5 +67,5 @@ async function endDependants(request: Request, stack: string): Promise<void> {
   const hasEnded = () => !dependants().some((one) => read(request, (state) => isStopping(state, one)));
   await until(hasEnded, { everyMs: 100, forMs, ref: false });
   if (!members().every(isAtStop))
-    throw new ApiError('CANCELLED', `${stack} was deployed or started meanwhile, and stays`);
+    throw new ApiError('CANCELLED', `${stack} was deployed or started in the meantime, so it was not removed`);
 }

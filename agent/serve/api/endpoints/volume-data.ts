@@ -33,7 +33,7 @@ import { beginThere } from '../session.ts';
 type Parts = Asking & Snapshotting & { engine: Arrivals };
 
 const dataBody = z.strictObject({
-  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+  volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
   action: z.enum(['read', 'write']),
   host: z.string().min(1).optional(),
   before: z.string().min(1).optional(),
@@ -93,7 +93,7 @@ function taskWith(state: State, volume: string, host: HostId): string {
   if (found) return found;
   throw new ApiError(
     'NOT_RUNNING',
-    `no task with ${volume} runs on ${hostName(state, host)}, so leave out --before and --after`,
+    `no task with ${volume} is running on ${hostName(state, host)}, so omit --before and --after`,
   );
 }
 
@@ -103,7 +103,7 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
   const used = copies.filter(({ isUsed }) => isUsed);
   if (used.length > 1) {
     const names = used.map(({ host }) => host).join(', ');
-    throw new ApiError('BAD_REQUEST', `${volume} has other data on each of ${names}: choose one with --host`);
+    throw new ApiError('BAD_REQUEST', `${volume} has different data on each of ${names}: choose one with --host`);
   }
   const found = used[0]?.hostId ?? hostId;
   if (found !== null && (action === 'write' || used.length > 0)) return found;

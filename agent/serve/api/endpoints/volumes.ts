@@ -76,7 +76,7 @@ export const volumes = {
       ...staying,
       ...goingBack(),
       ...gone.notes,
-      ...[...new Set(devices)].map((device) => `the files in ${device} stay`),
+      ...[...new Set(devices)].map((device) => `the files in ${device} are kept`),
     ];
     const emptied = new Set([...copies.map(({ host }) => host), ...gone.hosts]);
     return { ...kept, data: { removed: volume.name, hosts: [...emptied], notes } };
@@ -104,7 +104,7 @@ export const volumes = {
   'POST /volumes/:volume/accept': async (request) => {
     const [volume, name] = [nameIn(request), request.query.get('host')];
     if (!isFolder(volume) && name !== null)
-      throw new ApiError('BAD_REQUEST', `${volume} is no path of a bind mount: leave out --host`);
+      throw new ApiError('BAD_REQUEST', `${volume} is not the path of a bind mount: omit --host`);
     if (!isFolder(volume)) return command(request, { command: 'acceptTakeover', volume });
     refuseWorker(memberOf(request));
     const host = name === null ? null : orFail(read(request, (state) => findHost(state, name)));
@@ -132,7 +132,7 @@ async function takeOver(request: Request<Parts>, volume: string, host: HostId): 
   if ((await askStandbys(member)).get(host)?.has(volume) === false)
     throw new ApiError(
       'NOT_FOUND',
-      `the standby of ${volume} is gone from the disk of ${peerOf(member, host).name}: wait for its owner, or restore a backup`,
+      `the standby of ${volume} is gone from the disk of ${peerOf(member, host).name}: wait for its primary, or restore a backup`,
     );
   const answer = await command<{ notes: string[] }>(request, { command: 'takeOver', volume, host });
   return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };

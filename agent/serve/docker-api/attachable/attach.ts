@@ -36,7 +36,7 @@ function checkAttachable({ Name, Attachable }: SwarmNetwork, endpoint: Endpoint 
   if (endpoint?.IPAMConfig?.IPv4Address)
     throw new DockerError(
       400,
-      `network ${Name}: the host chooses the address, so leave out --ip and use names`,
+      `network ${Name}: the host chooses the address, so omit --ip and use names`,
     );
 }
 
@@ -45,7 +45,7 @@ function checkOwnHost({ host, onlyHost }: DockerRequest, at = onlyHost ?? host.n
   if (at !== host.name)
     throw new DockerError(
       400,
-      `a container on ${at} joins and leaves overlay networks by the socket of ${at}: give the command there`,
+      `a container on ${at} joins and leaves overlay networks through the socket of ${at}: run the command there`,
     );
 }
 
@@ -218,7 +218,7 @@ export const connect: DockerHandler = async (request) => {
   await wireGuests(request, container.Id).catch((error) => {
     throw new DockerError(
       500,
-      `${name} is on ${network.Name}, but may lack its routes and names: ${oneLineOf(error)}`,
+      `${name} is on ${network.Name}, but may be missing its routes and DNS names: ${oneLineOf(error)}`,
     );
   });
   return {};

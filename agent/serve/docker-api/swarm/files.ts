@@ -37,7 +37,7 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
       request,
       FILE_KEYS[kind],
       fileSpec,
-      `the mesh stores the Data of a ${kind} as it is`,
+      `the mesh stores the Data of a ${kind} unchanged`,
     );
     const { Name: name = held?.Spec.Name ?? '', Labels: labels = {}, Data: bytes = null } = given;
     if (held && name !== held.Spec.Name)

@@ -39,7 +39,7 @@ const ownAddress: Check<string> = (value, path) => {
     .some((one) => one?.address === address);
   if (isOwn || !isIP(address)) return given;
   throw new ShapeError(
-    `${path}: this host has no address ${address}; leave it out, and give it to \`shoal agent --advertise\``,
+    `${path}: this host has no address ${address}; omit it, and pass it to \`shoal agent --advertise\``,
   );
 };
 
@@ -48,7 +48,7 @@ const addressPool: Check<Range | undefined> = (value, path) => {
   const range = parseRange(pools[0] ?? '');
   if (pools.length === 0 || (pools.length === 1 && range && isPrivate(range))) return range;
   throw new ShapeError(
-    `${path}: give one private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
+    `${path}: use one private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
   );
 };
 
@@ -106,7 +106,7 @@ async function init(request: DockerRequest): Promise<Reply> {
   if (DefaultAddrPool && !look(request, meshRange))
     throw new DockerError(
       503,
-      'this node has made a swarm, but has no overlay network for DefaultAddrPool: `shoal doctor` says why',
+      'this node has created a swarm, but has no overlay network for DefaultAddrPool: `shoal doctor` says why',
     );
   return { body: id };
 }

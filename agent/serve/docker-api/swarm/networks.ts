@@ -114,7 +114,7 @@ function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefin
   if (other)
     throw new DockerError(
       400,
-      `IPAM.Config: subnet ${other.Subnet} is not supported: leave it out, since all networks share the range of the mesh (${own ?? 'it has none'})`,
+      `IPAM.Config: subnet ${other.Subnet} is not supported: omit it, since all networks share the range of the mesh (${own ?? 'it has none'})`,
     );
 }
 
@@ -130,7 +130,7 @@ function mtuWarning(request: DockerRequest, given: string | undefined): string {
   );
   return Number(given) === 0 || mtu <= Number(given)
     ? ''
-    : `the MTU ${given} has no effect: containers get that of their host's network, less ${TUNNEL_BYTES} (now up to ${mtu})`;
+    : `the MTU ${given} has no effect: containers get the MTU of their host's network, minus ${TUNNEL_BYTES} (now up to ${mtu})`;
 }
 
 async function create(request: DockerRequest): Promise<Reply | undefined> {
