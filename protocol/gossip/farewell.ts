@@ -20,7 +20,7 @@ export function leaveIfKeyTaken(state: State): void {
   quit(state, {
     why:
       `another live host, at ${twin.stayer.at}, has the same key as this one (was a disk or a machine's image copied?): ` +
-      'this agent has left the mesh and touched no container; run `shoal join INVITE` to make this a host of its own',
+      'this agent has left the mesh without touching any container; run `shoal join INVITE` to make this a separate host',
     keepsContainers: true,
   });
 }
@@ -35,7 +35,7 @@ export function leaveWhenRemoved(state: State): void {
   membership.isDismissed = true;
   quit(state, {
     why:
-      'this host was removed from the mesh (`shoal host remove`): its containers are stopped; ' +
+      'this host was removed from the mesh (`shoal host rm`): its containers are stopped; ' +
       'run `shoal join INVITE` to make it a member again',
     keepsContainers: false,
   });

@@ -91,8 +91,8 @@ export function disputeTexts(state: State): string[] {
     const removed = list.map((dispute) => name(dispute.removed)).sort();
     const why = isRevoked(state, by) ? 'was removed itself' : 'did not know of a removal by this host';
     return (
-      `${name(by)} has removed ${removed.join(', ')}, which is not obeyed here, since ${name(by)} ${why}: ` +
-      `while ${name(by)} runs there are two meshes, and each runs every service. ` +
+      `${name(by)} has removed ${removed.join(', ')}, which is ignored here, since ${name(by)} ${why}: ` +
+      `while ${name(by)} is running there are two meshes, and each runs every service. ` +
       'Choose one side, and run `shoal leave --force` and `shoal join INVITE` on the hosts of the other'
     );
   });

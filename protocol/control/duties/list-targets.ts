@@ -33,7 +33,7 @@ export function targetWarnings(state: State): string[] {
   const targets = listTargets(state).filter(({ kind }) => kind !== 'watcher');
   if (targets.length === 0) return ['alerts are sent to nobody: add a target with `shoal notify add`'];
   const isSilent = targets.every((one) => one.pausedUntil !== null);
-  return isSilent ? ['all targets of alerts are paused: `shoal notify resume` ends that'] : [];
+  return isSilent ? ['all alert targets are paused: resume them with `shoal notify resume`'] : [];
 }
 
 /** Returns what keeps a new target from being told. */
@@ -43,10 +43,10 @@ export function notesOnTarget(state: State, name: string): string[] {
   const isAlone = liveHosts(state).filter((host) => doesDuties(state, host)).length < 2;
   const isUnwatched = isAlone && !targets.some(({ kind }) => kind === 'watcher');
   return [
-    ...(isPaused ? [`${name} is paused: \`shoal notify resume ${name}\` ends that`] : []),
+    ...(isPaused ? [`${name} is paused: resume it with \`shoal notify resume ${name}\``] : []),
     ...(isUnwatched
       ? [
-          'only this host can send alerts, so nobody would tell of its own loss: add a target of `--kind watcher` too',
+          'only this host can send alerts, so you would get no alert if it failed: add a target with `--kind watcher` too',
         ]
       : []),
   ];

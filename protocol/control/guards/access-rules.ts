@@ -33,12 +33,12 @@ function labelFault(state: State, spec: ServiceSpec): string | null {
   const misspelt = labelKeysOf(spec).find(
     (key) => key !== ACCESS_LABEL && /^s[hoa]{2,3}l/i.test(key) && nearest(key, [ACCESS_LABEL]),
   );
-  if (misspelt) return `the label ${misspelt} would leave it open: write ${ACCESS_LABEL}`;
+  if (misspelt) return `the label ${misspelt} is misspelled and would leave it unprotected: use ${ACCESS_LABEL}`;
   const keys = routesOf(spec).map(routeKey);
   const stray = givenOptions(spec).find(({ route }) => route !== undefined && !keys.includes(route));
   const fault =
     optionsFault(writtenLabel(spec, OPTIONS_LABEL)) ??
-    (stray && `${stray.route} is none of its routes: write NAME[/PATH]`);
+    (stray && `${stray.route} is not one of its routes: write NAME[/PATH]`);
   if (fault) return `label ${OPTIONS_LABEL}: ${fault}`;
   const taken = routesOf(spec).find(({ name }) => name === consoleOf(state)?.domain);
   return taken ? `${taken.name} belongs to the console: choose another name` : null;

@@ -43,7 +43,7 @@ function labelFault({ Labels }: ServiceSpec): string | null {
   if (label === undefined) return null;
   try {
     const isWhole = sameValue(JSON.parse(JSON.stringify(parseBackupLabel(label))), JSON.parse(label));
-    return isWhole ? null : `label ${BACKUP_LABEL} has a key that is no setting of backups: remove it`;
+    return isWhole ? null : `label ${BACKUP_LABEL} has a key that is not a backup setting: remove it`;
   } catch (error) {
     return `label ${BACKUP_LABEL}: ${error instanceof ShapeError ? error.message : 'expected a list in JSON'}`;
   }
@@ -53,7 +53,7 @@ function secretFault(state: State, spec: ServiceSpec, { files }: Change): string
   for (const name of backupSecretsOf(spec)) {
     const isOfFile = files?.has('secret', name);
     if (!isOfFile && !newestOf(state.table, 'secret', name))
-      return `its backup needs the secret ${name}; \`shoal secret set --standalone ${name} FILE\` makes it`;
+      return `its backup needs the secret ${name}; create it with \`shoal secret set --standalone ${name} FILE\``;
   }
   return null;
 }
@@ -71,15 +71,15 @@ function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null 
   const { volume, to, exclude = [], before, after } = settings;
   const sources = mountedBy(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
   if (!FILE_NAME.test(nameOfPlan(spec, settings)))
-    return 'only a name of at most 100 characters can have one';
+    return 'the name must have at most 100 characters';
   if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
-    return 'the service is in no stack: name a volume';
+    return 'the service is not in a stack: specify a volume';
   if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';
   const why = volume !== undefined && whyLeftOut({ spec }, volume);
   if (why) return `${why}; remove backup`;
   const held = sources.filter((one) => whyLeftOut({ spec }, one) === null);
   const outer = held.find((one) => `${to}/`.startsWith(`${one}/`));
-  if (outer) return `it would hold its own repository, which lies in ${outer}: choose another folder`;
+  if (outer) return `it would contain its own repository, which is in ${outer}: choose another folder`;
   const hasTasks = !isJob(spec) && held.length > 0;
   return (before ?? after) === undefined || hasTasks
     ? null

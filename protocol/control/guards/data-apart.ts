@@ -58,7 +58,7 @@ function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
     const names = users.map(({ Name }) => Name).join(', ');
     return failure(
       'BAD_SPEC',
-      `services ${names}: no host meets the constraints of all, and they need one, since they share ${source}`,
+      `services ${names}: no host meets the constraints of all of them, but they must run on the same host, since they share ${source}`,
     );
   }
   return null;

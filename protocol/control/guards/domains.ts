@@ -34,7 +34,7 @@ function labelFault(spec: ServiceSpec): string | null {
     if (twice) return `${routeKey(twice)} is given twice, with different settings: keep one`;
   }
   if (!hasNoNetwork(spec) || routesOf(spec).length === 0) return null;
-  return 'no request can reach it with network_mode: none; remove that, or its domains';
+  return 'no request can reach it with network_mode: none; remove that setting, or its domains';
 }
 
 function takenNames(spec: ServiceSpec, all: readonly ServiceSpec[]): string[] {
@@ -50,7 +50,7 @@ function takenNames(spec: ServiceSpec, all: readonly ServiceSpec[]): string[] {
 
 function clashText(route: Route, held: Route, { Name }: ServiceSpec): string {
   if (routeKey(route) === routeKey(held))
-    return `${routeKey(route)} belongs to service ${Name}: take it away there first, or choose another name or path`;
+    return `${routeKey(route)} belongs to service ${Name}: remove it from that service first, or choose another name or path`;
   return `service ${Name} has ${route.name} ${held.isPlain ? 'without' : 'with'} HTTPS: use HTTPS for all paths of a domain, or for none`;
 }
 

@@ -22,7 +22,7 @@ function drillFault({ calendar }: State, { Name, Labels }: ServiceSpec): string 
     const settings = drillShape(JSON.parse(label), '');
     const isWhole = sameValue(JSON.parse(JSON.stringify(settings)), JSON.parse(label));
     const fault = calendar.fault(settings.schedule ?? '@daily', settings.timezone ?? 'UTC');
-    if (!isWhole) return `${about} has a key that is no setting of drills: remove it`;
+    if (!isWhole) return `${about} has a key that is not a drill setting: remove it`;
     return fault && `${about}: ${fault}`;
   } catch (error) {
     return `${about}: ${error instanceof ShapeError ? error.message : 'expected a map in JSON'}`;

@@ -26,6 +26,6 @@ export function refuseUnencrypted(state: State, networks: readonly string[]): Fa
   if (added.length === 0 || info.pairs.every(({ isAway }) => isAway)) return null;
   return failure(
     'BUSY',
-    `the option \`encrypted\` of ${fewOf(added)} would not hold, since ${mixedText(info)}`,
+    `the option \`encrypted\` of ${fewOf(added)} cannot be guaranteed, since ${mixedText(info)}`,
   );
 }

@@ -22,11 +22,11 @@ export function expiry(
   const record = read(state, stackVolumes, stack ?? '');
   if (replacesCompose && record?.expiry)
     return [
-      failure('BAD_REQUEST', `${stack} expires, and would delete the project's data: choose another name`),
+      failure('BAD_REQUEST', `${stack} is set to expire, which would delete the project's data: choose another name`),
     ];
   if (!expiresMs) return [];
   if (!stack || origin === 'restore')
-    return [failure('BAD_REQUEST', 'only the deploy of a stack can expire: name it')];
+    return [failure('BAD_REQUEST', 'only the deploy of a stack can expire: specify a stack name')];
   const isThere = membersOf(state, stack).length > 0 || services.some(({ held }) => held);
   if (isThere && !record?.expiry) return [keepsData(`${stack} exists without --expires`)];
   const exists = (source: string): boolean =>
@@ -34,12 +34,12 @@ export function expiry(
     (recordedVolumes(state, source).length > 0 ||
       foundVolumes(findings?.volumes).some((name) => isOfSource(source, name)));
   const volume = services.flatMap(({ spec }) => plainVolumes(spec)).find(exists);
-  if (!isThere && volume) return [keepsData(`the volume ${volume} exists already`)];
+  if (!isThere && volume) return [keepsData(`the volume ${volume} already exists`)];
   return isUnanswered(state, findings?.volumes) ? [UNANSWERED] : [];
 }
 
 const keepsData = (why: string): Fault =>
   failure(
     'BAD_REQUEST',
-    `${why}, and no expiry may take its data: leave out --expires, or choose another name for the stack`,
+    `${why}, and its data must not be deleted by an expiry: omit --expires, or choose another name for the stack`,
   );

@@ -45,7 +45,7 @@ export const HAPPENED = {
   replaced: 'was replaced',
   accepted: 'was replaced',
   gone: 'is gone',
-  bare: 'has lost its mount',
+  bare: 'is no longer mounted',
 };
 
 function sharingFault(spec: ServiceSpec): string | null {
@@ -57,7 +57,7 @@ function sharingFault(spec: ServiceSpec): string | null {
   const unknown = shared.find((path) => !foldersOf(spec).some((folder) => folder.path === path));
   return unknown === undefined
     ? null
-    : `the shared folder ${unknown} is none of its bind mounts with files: take it out of ${SHARED_FOLDERS_LABEL}`;
+    : `the shared folder ${unknown} is not one of its bind mounts with files: remove it from ${SHARED_FOLDERS_LABEL}`;
 }
 
 /** Returns why a new container might not get the data that the running one has written. */
@@ -71,6 +71,6 @@ function lossOf(state: State, source: Source, step: Step): string | null {
   const isOnSeveral = change !== 'bare' && lost.some((one) => one.path === path && one.host !== host);
   const accept = `shoal volume accept ${shellWord(path)}${isOnSeveral ? '' : ` --host ${shellWord(hostWord(state, host))}`}`;
   const back =
-    change === 'bare' ? 'mount its disk again' : `put that back, or copy its files out by \`shoal cp\``;
-  return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task still writes to the former one, which may have its data: ${back}. \`${accept}\` goes on with what is there now`;
+    change === 'bare' ? 'mount its disk again' : `put that back, or copy its files out with \`shoal cp\``;
+  return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task is still writing to the old folder, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
 }

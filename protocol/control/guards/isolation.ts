@@ -16,7 +16,7 @@ export function isolation(state: State, change: Change): Fault[] {
     ({ spec }) => cloneOf(spec) !== undefined && routesOf(spec).length > 0,
   );
   return exposed.map(({ spec }) =>
-    failure('NOT_ALLOWED', `${spec.Name} is part of a clone, which stays isolated and gets no domain`),
+    failure('NOT_ALLOWED', `${spec.Name} is part of a clone, which stays isolated and cannot have a domain`),
   );
 }
 
@@ -27,9 +27,9 @@ function faultsOf(state: State, spec: ServiceSpec): string | string[] | null {
   );
   const [clone, of] = [held?.stack ?? stack, cloneOf(held?.spec ?? spec)];
   if (of === undefined) return null;
-  if (clone === null) return `service ${spec.Name} is in no stack, so it can be no clone`;
+  if (clone === null) return `service ${spec.Name} is not in a stack, so it cannot be a clone`;
   if (cloneOf(spec) === undefined || stack !== clone)
-    return `${clone} is a clone of ${of}, and this would end its isolation: change its services with \`shoal update\`, or run \`shoal rm --stack ${clone}\` first`;
+    return `${clone} is a clone of ${of}, and this would break its isolation: change its services with \`shoal update\`, or run \`shoal stack rm ${clone}\` first`;
   return breachesOf(spec, clone).map(
     (breach) => `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`,
   );

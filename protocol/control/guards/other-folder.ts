@@ -43,17 +43,17 @@ function swapFault(
   if (isFolder(old) && isFolder(source)) {
     // The operator has moved or copied the folder on its host, and no other host has files at the new path.
     if (filled.length === 1 && filled[0] === home) return null;
-    return `${where}. Write that path, or copy the folder and run \`shoal volume use ${source} ${host}\``;
+    return `${where}. Use that path, or copy the folder and run \`shoal volume use ${source} ${host}\``;
   }
   // A Docker client names the mounts to swap, and an operator has made a volume that exists. Both get a note instead.
   const holders = isFolder(source) ? filled : volumes.found[source];
   const isMeant = change.origin === 'docker' || holders?.length !== 0;
   if (isMeant || sourcesOf(spec).includes(old)) return null;
-  return `${where}, and ${source} would start empty: ${howToKeep(old)}, or run \`shoal rm ${spec.Name}\` first to begin empty`;
+  return `${where}, and ${source} would start empty: ${howToKeep(old)}, or run \`shoal service rm ${spec.Name}\` first to start empty`;
 }
 
 /** Tells how a compose file mounts existing data. */
 export const howToKeep = (volume: string): string =>
   isFolder(volume)
     ? `mount ${volume} to keep the data`
-    : `write \`name: ${volume}\` at the volume to keep the data`;
+    : `set \`name: ${volume}\` on the volume to keep the data`;

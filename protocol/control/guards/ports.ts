@@ -35,7 +35,7 @@ export function ports(state: State, change: Change, checked = change.services): 
       const inMesh = others.map(({ service, upcoming }) => {
         if (hasPort(service.spec)) return `${taken} ${service.name}${adviceOn(service, change)}`;
         if (!upcoming.some(hasPort)) return null;
-        return `${taken} ${service.name}, whose update has not ended: wait for that, or choose another port`;
+        return `${taken} ${service.name}, whose update has not finished: wait for that, or choose another port`;
       });
       return [...inChange, ...inMesh];
     });

@@ -23,7 +23,7 @@ export function registry(state: State, { origin, findings = {}, replacesCompose 
   if (!first) return [];
   const others = [...new Set(failed.map(({ image }) => familiarImage(image)))].slice(1);
   const also = others.length > 0 ? `, nor for ${others.join(', ')}` : '';
-  const fault = `the registry gave no digest for ${familiarImage(first.image)} of ${first.service} (${first.why})${also}`;
+  const fault = `the registry returned no digest for ${familiarImage(first.image)} of ${first.service} (${first.why})${also}`;
   return [
     failure('REGISTRY_FAILED', `nothing was changed: ${fault}; ${wayOut(failed, origin === 'docker')}`),
   ];
@@ -34,8 +34,8 @@ function wayOut(failed: readonly TagUse[], isDockers: boolean): string {
     ? `give the service the label ${PULL_POLICY_LABEL}=missing`
     : 'add `--pull missing` or write `pull_policy: missing`';
   if (failed.every((use) => !use.held || isSameTag(use)))
-    return `try again, or ${missing} if the present release will do`;
+    return `try again, or ${missing} if the current version will do`;
   if (failed.some(({ policy }) => policy === 'missing'))
-    return 'correct the tag, try again, or load the image on the hosts, this one too';
-  return `correct the tag or try again; if the hosts have the image already, ${missing}`;
+    return 'correct the tag, try again, or load the image on the hosts, including this one';
+  return `correct the tag or try again; if the hosts already have the image, ${missing}`;
 }

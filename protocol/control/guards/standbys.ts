@@ -18,17 +18,17 @@ function faultOf(spec: ServiceSpec): string | null {
   const [first] = asked.keys();
   if (first === undefined) return null;
   if (isGlobal(spec))
-    return `a global service has ${first} on each host, so no standby can take over: remove \`copies\`, or use replicas`;
+    return `a global service has ${first} on each host, so it cannot fail over to a standby: remove \`copies\`, or use replicas`;
   const made = madeOf(spec);
   const [driven] =
     made.find(([name, driver]) => driver && (asked.has(name) || sourcesOf(spec).includes(name))) ?? [];
   if (driven !== undefined)
-    return `${driven} has a driver or driver options, so no standby could take over its task: make it a plain volume, or remove \`copies\``;
+    return `${driven} has a driver or driver options, so its task could not fail over to a standby: make it a plain volume, or remove \`copies\``;
   const folder = sourcesOf(spec).find(isFolder);
   if (folder !== undefined)
-    return `bind mount ${folder} belongs to its host, so no standby could take over its task: make it a volume or read-only, or remove \`copies\``;
+    return `bind mount ${folder} is tied to its host, so its task could not fail over to a standby: make it a volume or read-only, or remove \`copies\``;
   const unknown = [...asked.keys()].find((name) => !sourcesOf(spec).includes(name));
   return unknown === undefined
     ? null
-    : `label ${STANDBY_LABEL} names ${unknown}, which is none of its volumes`;
+    : `label ${STANDBY_LABEL} lists ${unknown}, which is not one of its volumes`;
 }

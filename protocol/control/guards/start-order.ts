@@ -20,7 +20,7 @@ export function startOrder(state: State, change: Change): Fault[] {
   if (!circle) return faults;
   return [
     ...faults,
-    failure('BAD_SPEC', `services depend on each other in a circle: ${circle.join(' -> ')}`),
+    failure('BAD_SPEC', `services depend on each other in a cycle: ${circle.join(' -> ')}`),
   ];
 }
 

@@ -23,7 +23,7 @@ function absentFault(state: State, { absent = [], silent }: VolumeFindings): Fai
   const unsure = hosts.length > 0 ? ` that answered (${hosts.join(', ')} did not)` : '';
   return failure(
     'BAD_SPEC',
-    `external volume ${name} exists on no host${unsure}: correct its name, or run \`docker volume create ${name}\` on a host to begin empty`,
+    `external volume ${name} does not exist on any host${unsure}: correct its name, or run \`docker volume create ${name}\` on a host to start empty`,
   );
 }
 

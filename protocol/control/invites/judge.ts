@@ -30,11 +30,11 @@ export function refuseStranger(
 ): string | null {
   const { crypto, gossip, identity } = state;
   const [leaf, first, ownFirst] = [chain[0], chain.at(-1), decodeChain(identity.chain).at(-1)];
-  if (!leaf || !first || !ownFirst) return 'it showed no certificate';
+  if (!leaf || !first || !ownFirst) return 'it presented no certificate';
   const host = keyId(leaf.subject, crypto.hash);
   if (gossip.members.has(host)) return null;
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
-    return 'its certificate does not go back to the first host of this mesh: join with an invite';
+    return 'its certificate does not chain to the first host of this mesh: join with an invite';
   if (!canJudge(state)) return null;
   const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
   return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasAdmission);
@@ -57,7 +57,7 @@ function faultOfChain(
     if (fault === null) continue;
     return place === 0
       ? `${INVITE_REFUSED}${fault}: ask for a new one (shoal invite)`
-      : `the host that invited it is no member here, and that host's invite ${fault}: make the invite on another host`;
+      : `the host that invited it is not a member here, and that host's invite ${fault}: create the invite on another host`;
   }
   return null;
 }

@@ -51,7 +51,7 @@ export function overuseTexts(state: State): string[] {
     if (uses === undefined || staying.length <= uses) return [];
     return (
       `the invite ${id} was for ${hostsText(uses)}, but has admitted ${sortedNames(state, staying).join(', ')}: ` +
-      'run `shoal host remove --force HOST` for each that is not yours'
+      'run `shoal host rm --force HOST` for each that is not yours'
     );
   });
 }

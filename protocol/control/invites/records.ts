@@ -32,7 +32,7 @@ export function recordInvite(state: State, invite: InviteNote): Failure | null {
   if (others.length < MAX_INVITES) return put(state, madeInvites, state.self, [...others, invite]);
   return failure(
     'BAD_REQUEST',
-    `this host has made ${MAX_INVITES} invites that have not expired: end some with \`shoal invite rm\`, or use one for several hosts`,
+    `this host has created ${MAX_INVITES} invites that have not expired: revoke some with \`shoal invite rm\`, or use one for several hosts`,
   );
 }
 

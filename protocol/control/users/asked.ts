@@ -129,11 +129,11 @@ export function refuseAsked(state: State, user: User, command: Command): Failure
         : refusal(
             user,
             `set the ${kind} ${name}`,
-            'it may set those that the files of its stacks declare for its own services',
+            'it may only set those that the files of its stacks declare for its own services',
           );
     }
     default:
-      return refusal(user, 'give this command');
+      return refusal(user, 'run this command');
   }
 }
 

@@ -64,7 +64,7 @@ function refuseSpec(place: Place, held: Service | undefined, spec: ServiceSpec):
   );
   const lock = held && lockText(held.spec);
   if (lock !== undefined && lockText(spec) !== lock)
-    return refusal(user, `change or drop the access rule of ${spec.Name}`);
+    return refusal(user, `change or remove the access rule of ${spec.Name}`);
   return (
     refuseHostAccess(user, spec.Name, hostAccess(state, user, spec)) ??
     (added ? refusal(user, `give ${spec.Name} ${added.what}`, 'ask an admin to deploy that once') : null)
@@ -103,7 +103,7 @@ export function refuseChanges(
   const held = ids.flatMap((id) => state.services.get(id) ?? []);
   const written = ids.flatMap((id) => readService(trial.table, id) ?? []);
   const found = foundVolumes(findings).find((name) => !isFolder(name));
-  if (found) return refusal(user, `use the volume ${found}, which a host has already`);
+  if (found) return refusal(user, `use the volume ${found}, which already exists on a host`);
   if (isUnanswered(state, findings)) return UNANSWERED;
   const ofService = (service: Service, spec: ServiceSpec): Failure | null => {
     const stack = spec.Labels?.[STACK_LABEL];

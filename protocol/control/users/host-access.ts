@@ -87,7 +87,7 @@ function accessOf(state: State, user: User, service: Service): string | undefine
       ? 'settings that this agent does not know'
       : undefined) ??
     (former && tasksOf(state, service).some(({ isFormer }) => isFormer)
-      ? `${former} in tasks of a former version`
+      ? `${former} in tasks of a previous version`
       : undefined)
   );
 }
@@ -106,7 +106,7 @@ export function whyBarred(state: State, user: User, service: Service): string | 
   const tied = new Set([service]);
   for (const one of tied) {
     const has = hasStack(user, one.stack) ? accessOf(state, user, one) : null;
-    const why = has === null ? 'is in none of its stacks' : has && `has ${has}, which only an admin may have`;
+    const why = has === null ? 'is not in any of its stacks' : has && `has ${has}, which only an admin may have`;
     if (why) return one === service ? why : `shares processes or volumes with ${one.name}, which ${why}`;
     for (const other of state.services.values()) if (joins(one, other) || joins(other, one)) tied.add(other);
   }

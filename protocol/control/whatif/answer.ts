@@ -56,7 +56,7 @@ export function questionsOf(
   const question = { lose: idsIn(0, lose.length), drain: idsIn(lose.length) };
   const twice = question.lose.find((host) => question.drain.includes(host));
   if (twice === undefined) return [question];
-  return failure('BAD_REQUEST', `${hostName(state, twice)} is to be both lost and drained: choose one`);
+  return failure('BAD_REQUEST', `${hostName(state, twice)} cannot be both lost and drained: choose one`);
 }
 
 /** Reads `state` only during this call. The steps work on a copy. */
@@ -150,9 +150,9 @@ const shown = (fates: readonly Fate[]): WhatIfTask[] =>
 const doubtsIn = (state: State): string[] =>
   knownHosts(state).flatMap((host) => {
     const [name, seen] = [hostName(state, host), hostState(state, host)];
-    if (seen === 'unknown') return `${name} has not been heard yet, and counts as lost`;
+    if (seen === 'unknown') return `${name} has not been reached yet, and counts as lost`;
     if (seen === 'suspect') return `${name} may be down, and still counts as alive`;
-    return seen === 'stalled' || seen === 'agent-down' ? `${name} is ${seen}, and takes no tasks` : [];
+    return seen === 'stalled' || seen === 'agent-down' ? `${name} is ${seen}, and accepts no tasks` : [];
   });
 
 function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial: State): string[] {
@@ -162,10 +162,10 @@ function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial
   const hasOperator = (state: State): boolean => liveHosts(state).some((host) => isOperator(state, host));
   const isUnmanaged = liveHosts(trial).length > 0 && hasOperator(snapshot) && !hasOperator(trial);
   return [
-    ...[...lose, ...drain].filter(isGone).map((host) => `${name(host)} is gone already`),
-    ...drain.filter((host) => isDrained(snapshot, host)).map((host) => `${name(host)} is drained already`),
+    ...[...lose, ...drain].filter(isGone).map((host) => `${name(host)} is already gone`),
+    ...drain.filter((host) => isDrained(snapshot, host)).map((host) => `${name(host)} is already drained`),
     ...(proxies.length > 0
-      ? [`visitors would get no answer while public DNS leads them to ${proxies.map(name).join(', ')}`]
+      ? [`visitors would get no answer while public DNS points them to ${proxies.map(name).join(', ')}`]
       : []),
     ...(isUnmanaged ? ['only workers would be left, so no host could change the mesh'] : []),
   ];

@@ -39,11 +39,11 @@ export function imageMissing(
   const { image, policy } = pullOf(spec);
   const held = copies.get(image);
   if (!held || held.some((copy) => copy.host === host)) return null;
-  if (policy === 'never') return `has no image ${image}, and pull_policy is never`;
+  if (policy === 'never') return `does not have the image ${image}, and pull_policy is never`;
   if (policy !== 'mesh')
     return held.length === 0 || held.some(({ hasDigest }) => hasDigest)
       ? null
-      : `has no image ${image}, which is from no registry`;
+      : `does not have the image ${image}, which is not from a registry`;
   if (held.some((copy) => liveHosts(state).includes(copy.host))) return null;
   const holders = held.map((copy) => hostName(state, copy.host)).sort();
   return `the built image ${image} is ${holders.length > 0 ? `only on ${holders.join(', ')}` : 'on no host'}`;

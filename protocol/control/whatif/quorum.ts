@@ -16,5 +16,5 @@ export const quorumNotes = (today: State, lose: readonly HostId[]): string[] =>
     const lost = hosts.filter((host) => lose.includes(host)).length;
     if (hosts.length < 3 || 2 * lost <= hosts.length) return [];
     const names = members.map(({ name }) => name).sort();
-    return `${lost} of the ${hosts.length} tasks of ${names.join(', ')} would end at once: if they need a majority, keep them apart by constraints`;
+    return `${lost} of the ${hosts.length} tasks of ${names.join(', ')} would stop at the same time: if they need a majority, keep them apart with constraints`;
   });

@@ -34,7 +34,7 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
   const set = setOf(trial, volume);
   const { settings } = set;
   const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
-  if (why !== null) return `${copy}, but could not take over: ${why}`;
+  if (why !== null) return `${copy}, but failover would not be possible: ${why}`;
   const isAuto =
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&
@@ -42,8 +42,8 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
     (!settings.isFenced || planOf(trial, volume)?.fence?.heirs.includes(best.host)) &&
     2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
-    ? `${copy}, and would take over after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`
-    : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would take over`;
+    ? `${copy}, and failover would happen after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`
+    : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would fail over to it`;
 }
 
 /** Says which volumes of the lost hosts would come back from another moment than the rest of their stack, and which tasks would be frozen. */
@@ -59,6 +59,6 @@ export function standbyNotes(trial: State, lose: readonly HostId[]): string[] {
   });
   const until = 'until a host returns or `shoal volume use` chooses their host';
   return frozen.length > 0
-    ? [...moments, `the tasks with ${frozen.join(', ')} would be frozen ${until}`]
+    ? [...moments, `the tasks with ${frozen.join(', ')} would be paused ${until}`]
     : moments;
 }

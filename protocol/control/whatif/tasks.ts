@@ -81,9 +81,9 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
   const { service, view, nomination } = vacancy;
   if (nomination?.expected) return moveOf(trial, vacancy, claim, nomination.expected);
   if (view.leaving.some(({ body }) => isAtWork(service, body)))
-    return { outcome: 'ends', why: 'a job runs to its end on a drained host' };
+    return { outcome: 'ends', why: 'a job runs to completion on a drained host' };
   if (hasBegun(trial, service, view.slot))
-    return { outcome: 'ends', why: 'a command of `shoal run` never begins a second time' };
+    return { outcome: 'ends', why: 'a command of `shoal run` is never started a second time' };
   const data = awaitedData(trial, service, view.slot);
   if (data !== null) return { outcome: 'data', why: data };
   if (nomination) {
@@ -92,7 +92,7 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
     return view.leaving.length > 0 && nomination.refused.some(({ filter }) => filter === IMAGE_FILTER)
       ? {
           outcome: 'no-host',
-          why: `${why}; it stays where it is, and the drain does not end`,
+          why: `${why}; it stays where it is, and the drain does not finish`,
           serves: true,
           isLeaving: true,
         }
@@ -120,11 +120,11 @@ function moveOf(trial: State, { service, view }: Vacancy, claim: ClaimEntry | un
   const updateFault = isOld ? updateFailures(trial, service).why : null;
   const left = unnamedFor(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
   const warnings = [
-    failed && `fails today: ${lastFailureText(trial, failed)}`,
-    isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' at once'}`,
+    failed && `is already failing: ${lastFailureText(trial, failed)}`,
+    isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' immediately'}`,
     left.length > 0 &&
-      `starts with an empty ${left.map(({ path }) => path).join(' and ')}: a volume without a name stays on its host`,
-    claim && isJob(service.spec) && 'the job begins again',
+      `starts with an empty ${left.map(({ path }) => path).join(' and ')}: an anonymous volume stays on its host`,
+    claim && isJob(service.spec) && 'the job starts over',
   ].filter(Boolean);
   const why = warnings.length > 0 ? warnings.join('; ') : null;
   return {
@@ -146,7 +146,7 @@ export const globalFates = (snapshot: State, trial: State, hosts: readonly HostI
       const ending: Ending =
         isJob(service.spec) || desiredSlots(trial, service).length > 0
           ? { outcome: 'ends', why: 'a global service has one task on each host' }
-          : { outcome: 'no-host', why: 'no other host suits this global service' };
+          : { outcome: 'no-host', why: 'no other host is eligible for this global service' };
       return fate(snapshot, service, claim.row.id, claim, ending);
     })
     // A slot has two claims during an update.

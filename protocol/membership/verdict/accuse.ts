@@ -49,7 +49,7 @@ export function onSilent(state: State, host: HostId, forMs: Millis): void {
 /** Probes a host whose connection ended. Its kernel may already refuse connects, long before heartbeats are missed. */
 export function onLinkLost(state: State, host: HostId): void {
   const peer = nearPeerOf(state, host);
-  log(state, 'info', `link to ${hostName(state, host)} ended`, { peer: host });
+  log(state, 'info', `link to ${hostName(state, host)} closed`, { peer: host });
   if (peer.hostProbe || !isObserver(state, host) || ['failed', 'left'].includes(hostState(state, host)))
     return;
   startHostProbe(state, host, peer);

@@ -163,7 +163,7 @@ export function discoveryText(state: State): string | null {
   if (isAlone || discovery.heardAny || state.config.hasSeeds || state.now - startedAt < 2 * ANNOUNCE_MS)
     return null;
   return (
-    'if all hosts get new addresses at once, this one does not find them again: no other host is on its own network ' +
+    'if all hosts get new addresses at the same time, this one will not find them again: no other host is on its local network ' +
     '(UDP port 7947, multicast), and its agent has no --seed NAME'
   );
 }

@@ -29,9 +29,9 @@ export function reportHostState(state: State, host: HostId, from: HostState, to:
 }
 
 function causeOf(state: State, host: HostId, from: HostState, to: HostState): string | null {
-  if (to === 'alive') return from === 'suspect' ? 'it is heard again' : `it was ${from}`;
+  if (to === 'alive') return from === 'suspect' ? 'it is reachable again' : `it was ${from}`;
   if (to === 'left') return null;
-  if (to === 'agent-down' && hostBody(state, host)?.away) return 'its agent was stopped in good order';
+  if (to === 'agent-down' && hostBody(state, host)?.away) return 'its agent was stopped cleanly';
   const alerts = alertsAbout(state, host);
   const accusers = [...alerts].filter(([, alert]) => alert.says !== 'alive').map(([by]) => by);
   if (accusers.length === 0) return null;

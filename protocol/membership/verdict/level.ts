@@ -14,7 +14,7 @@ export const LEVEL = 10;
 /** A line names at most this many hosts. */
 const MAX_NAMED = 8;
 
-export const TOO_OLD_RISK = 'may ignore access rules, fences, revocations and the limits of invites';
+export const TOO_OLD_RISK = 'may ignore access rules, fencing, revocations and the limits of invites';
 
 /** Hosts of 0.1 and 0.2 write no level. */
 export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;

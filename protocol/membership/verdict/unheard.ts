@@ -16,7 +16,7 @@ export function unheardText(state: State): string | null {
   if (silent.length === 0) return null;
   const names = silent.map((host) => hostName(state, host)).join(', ');
   return (
-    `no heartbeats of ${names} arrive here, though TCP does: let UDP ${state.facts.port} pass between the hosts, or failures ` +
+    `no heartbeats from ${names} arrive here, though TCP works: allow UDP ${state.facts.port} between the hosts, or failures ` +
     'are noticed late and loads are unknown'
   );
 }

@@ -36,7 +36,7 @@ export function refusalOf(
     refusedInBackup(state.table, id).includes(digest) ||
     digestOf(droppedImage(state.table, id) ?? '') === digest ||
     (last?.digest === digest && last.left.includes(id));
-  return isLeft ? { why: `${name} was taken off this image`, hasFailed: false } : null;
+  return isLeft ? { why: `${name} was switched away from this image`, hasFailed: false } : null;
 }
 
 /** Lists the digests that a member of a set refuses. A backup holds them, or the restore would undo a rollback. */

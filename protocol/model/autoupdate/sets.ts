@@ -77,7 +77,7 @@ export function faultOf({ members }: UpdateSet<Specified>): string | null {
     const isUnchecked = asksUpdates(member) && !hasHealthCheck(member);
     const fault =
       isUnchecked && !(isChecked && runsToEnd(member, members))
-        ? 'it has no health check to tell a broken image by: write `healthcheck` with a `test`, or `x-shoal: {check: PATH}`'
+        ? 'it has no health check to detect a broken image: add `healthcheck` with a `test`, or `x-shoal: {check: PATH}`'
         : (imageFault(member) ?? dataFault(member));
     if (fault) return refusalText(member, members, fault);
   }
@@ -88,19 +88,19 @@ export function refusalText(member: Specified, members: readonly Specified[], fa
   const { Name } = member.spec;
   if (asksUpdates(member)) return `service ${Name} cannot be updated automatically, since ${fault}`;
   const asking = members.find(asksUpdates)?.spec.Name;
-  return `service ${Name} has the image of ${asking} and would be updated with it, but ${fault}, or keep it out by \`x-shoal: {update: false}\``;
+  return `service ${Name} has the same image as ${asking} and would be updated with it, but ${fault}, or exclude it with \`x-shoal: {update: false}\``;
 }
 
 function imageFault(member: Specified): string | null {
-  if (isBuilt(member.spec)) return 'its image is built and in no registry: push it, and remove `build`';
+  if (isBuilt(member.spec)) return 'its image is built and not in a registry: push it, and remove `build`';
   if (member.spec.Labels?.[PULL_POLICY_LABEL] === 'never')
-    return 'hosts pull nothing for it: remove `pull_policy: never`';
+    return 'hosts never pull its image: remove `pull_policy: never`';
   return tagOf(member).includes('@') || isImageId(tagOf(member)) ? BY_DIGEST : null;
 }
 
-export const BY_DIGEST = 'its image is given by a digest, which never changes: name only a tag';
+export const BY_DIGEST = 'its image is pinned to a digest, which never changes: use only a tag';
 
 const dataFault = (member: Specified): string | null =>
   writesData(member) && !settingsOf(member)?.withVolumes
-    ? 'it writes volumes, and a rollback does not undo changes of data: accept that by `x-shoal: {update: {with_volumes: true}}`'
+    ? 'it writes to volumes, and a rollback does not undo changes to data: accept that with `x-shoal: {update: {with_volumes: true}}`'
     : null;

@@ -98,7 +98,7 @@ export function open<T>(state: State, type: ObjectType<T>, held: Held): T | null
 /** Returns why `put` would refuse an object, or null. */
 function faultOf(state: State, type: ObjectType, name: string, value: unknown): string | null {
   const { type: word, names, most = Number.POSITIVE_INFINITY, mostBytes } = type;
-  if (!names.pattern.test(name)) return `'${name}' is no name of a ${word}: ${names.advice}`;
+  if (!names.pattern.test(name)) return `'${name}' is not a valid ${word} name: ${names.advice}`;
   try {
     type.shape(value, '');
   } catch (error) {
@@ -110,10 +110,10 @@ function faultOf(state: State, type: ObjectType, name: string, value: unknown): 
       .held(state, type)
       .map((held) => held.name),
   );
-  if (!taken.has(name) && taken.size >= most) return `a mesh has at most ${most} ${word}s: remove some`;
+  if (!taken.has(name) && taken.size >= most) return `a mesh can have at most ${most} ${word}s: remove some`;
   const { length } = type.format === 'file' ? Object(value).bytes : encode(value);
   if (mostBytes !== undefined && length > mostBytes)
-    return `${word} ${name} has ${length} bytes, at most ${mostBytes} are possible`;
+    return `${word} ${name} has ${length} bytes, at most ${mostBytes} are allowed`;
   const misfit = formatOf(type).misfit(state, type, name, value);
   return misfit && `${word} ${name}: ${misfit}`;
 }

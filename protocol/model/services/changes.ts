@@ -135,7 +135,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
   const [wasJob, isNowJob] = [isJob(before), isJob(after)];
   return [
     ...(old === now ? [] : [`replicas ${old} -> ${now}`]),
-    ...(wasJob === isNowJob ? [] : [isNowJob ? 'a job' : 'no job any more']),
+    ...(wasJob === isNowJob ? [] : [isNowJob ? 'a job' : 'no longer a job']),
   ];
 }
 
@@ -159,7 +159,7 @@ const LABELS: Record<string, string> = {
   [CLONE_LABEL]: 'isolation',
   [EXTERNAL_LABEL]: 'external volumes',
   [OTHER_WRITERS_LABEL]: 'other writers',
-  [SELINUX_LABEL]: 'SELinux labels (running containers get them by `shoal restart`)',
+  [SELINUX_LABEL]: 'SELinux labels (running containers get them with `shoal restart`)',
   [METRICS_LABEL]: 'access to metrics',
 };
 

@@ -32,13 +32,13 @@ export function findService(state: State, name: string): Service | Failure {
   if (short.length === 1 && short[0]) return short[0];
   if (short.length > 1) {
     const names = short.map((service) => service.name).join(', ');
-    return failure('BAD_REQUEST', `'${name}' is in several stacks: write one of ${names}`);
+    return failure('BAD_REQUEST', `'${name}' is in several stacks: use one of ${names}`);
   }
   const byId = name.length >= 4 ? all.filter((service) => service.id.startsWith(name)) : [];
   if (byId.length === 1 && byId[0]) return byId[0];
   const inStack = all.find(({ stack }) => stack === name);
   if (inStack)
-    return failure('NOT_FOUND', `${name} is a stack: name a service of it, such as ${inStack.name}`);
+    return failure('NOT_FOUND', `${name} is a stack: specify one of its services, such as ${inStack.name}`);
   return notFound(
     'service',
     name,

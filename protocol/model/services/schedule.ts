@@ -19,7 +19,7 @@ export interface Calendar {
 
 export const NO_CALENDAR: Calendar = {
   next: () => null,
-  fault: () => 'this host reads no schedules',
+  fault: () => 'this host cannot read schedules',
   localTime: () => '',
 };
 
@@ -53,7 +53,7 @@ export function scheduleFault(calendar: Calendar, spec: ServiceSpec): string | n
 function wrongLabels({ Labels, TaskTemplate }: ServiceSpec): string | null {
   const all = [SCHEDULE_LABEL, TIMEZONE_LABEL, TIMEOUT_LABEL];
   const misplaced = all.find((label) => Labels?.[label] !== undefined);
-  if (misplaced) return `${misplaced} is a label of containers: write it under labels, not deploy.labels`;
+  if (misplaced) return `${misplaced} is a container label: put it under labels, not deploy.labels`;
   const given = TaskTemplate.ContainerSpec.Labels ?? {};
   const first = all.find((label) => given[label] !== undefined);
   if (first && first !== SCHEDULE_LABEL) return `label ${first} needs the label ${SCHEDULE_LABEL}`;
@@ -67,8 +67,8 @@ function wrongJob(calendar: Calendar, spec: ServiceSpec): string | null {
   const schedule = scheduleOf(spec.TaskTemplate);
   if (!schedule) return null;
   if (!isJob(spec)) return 'a schedule needs the mode replicated-job or global-job';
-  if (portsOf(spec).length > 0) return 'a scheduled job publishes no ports: remove them, or the schedule';
+  if (portsOf(spec).length > 0) return 'a scheduled job cannot publish ports: remove them, or the schedule';
   if (replicasOf(spec) > MAX_RUN_TASKS)
-    return `a scheduled job has at most ${MAX_RUN_TASKS} tasks, not ${replicasOf(spec)}`;
+    return `a scheduled job can have at most ${MAX_RUN_TASKS} tasks, not ${replicasOf(spec)}`;
   return calendar.fault(schedule.expression, schedule.zone);
 }

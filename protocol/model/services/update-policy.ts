@@ -16,7 +16,7 @@ import type { Service } from './read.ts';
 
 const share: Check<number> = (value, path) => {
   if (typeof value === 'number' && value >= 0 && value <= 1) return value;
-  throw new ShapeError(`${path}: expected a share from 0 to 1`);
+  throw new ShapeError(`${path}: expected a ratio from 0 to 1`);
 };
 
 /** Times are in nanoseconds, as everywhere in Docker's API. */

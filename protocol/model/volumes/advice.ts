@@ -33,7 +33,7 @@ export function olderCopies(state: State, volume: string, lost: HostId): string 
   const ways = others.map((host) => {
     const name = hostName(state, host);
     const since = unusedSince(state, volume, host);
-    return `\`shoal volume use ${volume} ${name}\` goes back to the older copy on ${name}, which lacks all writes since ${since}`;
+    return `\`shoal volume use ${volume} ${name}\` goes back to the older copy on ${name}, which is missing all writes since ${since}`;
   });
   return ways.length > 0 ? ways.join('; ') : null;
 }
@@ -51,10 +51,10 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
     const what = `${isFolder(volume) ? 'bind mount' : 'volume'} ${volume} is missing: is its disk mounted?`;
     const lost = host ?? homeOf(state, volume);
     if (lost === null) return what;
-    const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task begin empty`;
+    const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task start empty`;
     // The other copies of a global service belong to its other tasks.
     const older = isOnEachHost(state, volume) ? null : otherData(state, volume, lost);
-    return `${what} If its data is lost, \`shoal volume restore ${volume}\` reads a backup, or ${older ?? anew}`;
+    return `${what} If its data is lost, \`shoal volume restore ${volume}\` restores a backup, or ${older ?? anew}`;
   });
 }
 
@@ -72,7 +72,7 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
   const again = rejoinAdvice(state, volume, lost);
   const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
   const at = hasScheduledBackup(state, volume) ? ' --at latest' : '';
-  const rest = `\`shoal volume restore ${volume}${at} --host HOST\` reads a backup${other ? `, or ${other}` : ''}`;
+  const rest = `\`shoal volume restore ${volume}${at} --host HOST\` restores a backup${other ? `, or ${other}` : ''}`;
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }
 
@@ -81,7 +81,7 @@ export function rejoinAdvice(state: State, volume: string, lost: HostId): string
   const name = hostName(state, lost);
   const again = presentHosts(state).find((host) => host !== lost && hostName(state, host) === name);
   if (again === undefined || !isOut(state, lost)) return null;
-  return `${name} has joined again, and \`shoal volume use ${volume} ${hostWord(state, again)}\` goes on with its data`;
+  return `${name} has joined again, and \`shoal volume use ${volume} ${hostWord(state, again)}\` continues with its data`;
 }
 
 /** Returns the word by which commands find the copy of this host: its name, unless another copy has that too. */
@@ -93,7 +93,7 @@ export function hostOfCopy(state: State, volume: string, host: HostId): string {
 }
 
 export const forgetAdvice = (state: State, volume: string, lost: HostId): string =>
-  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` lets its task begin empty`;
+  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` lets its task start empty`;
 
 /** Lists the volumes whose data in use is on this host. */
 export const volumesAt = (state: State, host: HostId): string[] =>

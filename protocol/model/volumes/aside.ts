@@ -35,7 +35,7 @@ export function asideName(
 
 /** The way back for the volume of a global service, which has no home that could be taken over. */
 export const copyBack = (aside: string, volume: string, host: string): string =>
-  `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the former files`;
+  `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the previous files`;
 
 export function noteAside(state: State, name: string, { at, ...rest }: Aside): null {
   const aside = { ...rest, at: Math.min(LAST_DATE_MS, Math.max(0, Math.ceil(at))) };

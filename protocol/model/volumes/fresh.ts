@@ -40,5 +40,5 @@ export const plainVolumes = (spec: ServiceSpec): string[] =>
 
 export const UNANSWERED = failure(
   'UNREACHABLE',
-  'a host has not said in time whether it has the new volumes already: try again',
+  'a host did not report in time whether it already has the new volumes: try again',
 );

@@ -29,7 +29,7 @@ export function volumeNotes(state: State, held: ServiceSpec | undefined, spec: S
     ...(free.length > 0 ? [`several hosts may write ${free.join(', ')} at the same time`] : []),
     ...(alone.length > 0
       ? [
-          `one host at a time writes ${alone.join(', ')}: if that host is lost, \`shoal host remove\` lets another one take over`,
+          `one host at a time writes to ${alone.join(', ')}: if that host is lost, \`shoal host rm\` lets another one take over`,
         ]
       : []),
     ...changed.map(

@@ -43,4 +43,4 @@ export function replicaNotes(
   });
 }
 
-const SHARE = `to share one on a single host, write \`x-shoal: {same_host: true}\` at the volume (for \`docker stack deploy\`, its label \`${SAME_HOST_LABEL}: "true"\`)`;
+const SHARE = `to share one on a single host, set \`x-shoal: {same_host: true}\` on the volume (for \`docker stack deploy\`, its label \`${SAME_HOST_LABEL}: "true"\`)`;

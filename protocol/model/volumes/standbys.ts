@@ -78,6 +78,6 @@ export function takeoverAdvice(state: State, volume: string): string | null {
   if (!best) return null;
   const command = `\`shoal volume use ${volume} ${hostWord(state, best.host)}\``;
   const fault = best.fault && best.fault !== best.waits ? `; but ${best.fault}` : '';
-  const auto = best.waits === null ? '' : `; the automatic takeover waits, since ${best.waits}`;
-  return `${command} takes over with a standby copy, and gives up ${lossText(state, volume, best.lostMs)}${fault}${auto}`;
+  const auto = best.waits === null ? '' : `; the automatic failover is waiting, since ${best.waits}`;
+  return `${command} fails over to a standby copy, and loses ${lossText(state, volume, best.lostMs)}${fault}${auto}`;
 }

@@ -101,7 +101,7 @@ export function whyBlocked(task: SoleWriter, writers: readonly Writer[]): string
     const volume = sharedVolume(task, writer);
     const cause = volume === undefined || isPartner(task, writer) ? null : causeOf(task, writer);
     if (cause !== null)
-      return `waits for container ${writer.container}, which writes ${volume} too: ${cause}`;
+      return `waits for container ${writer.container}, which also writes to ${volume}: ${cause}`;
   }
   return null;
 }
@@ -112,11 +112,11 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
   const isOfStack = stack !== null && stack === task.stack;
   const isOfName = id === task.service || service?.replace(/~\d+$/, '') === task.name;
   if (living !== undefined && isOfName)
-    return `two sides of a partition have deployed ${task.name}, so remove one: \`shoal rm ${living === task.name ? `${living}~2` : living}\``;
+    return `two sides of a partition have deployed ${task.name}, so remove one: \`shoal service rm ${living === task.name ? `${living}~2` : living}\``;
   if (living !== undefined && isOfStack)
-    return `one of the two services has left the compose file, so remove it by \`shoal deploy --prune\`, or deploy both together`;
+    return `one of the two services is no longer in the compose file, so remove it with \`shoal deploy --prune\`, or deploy both together`;
   if (id !== null && (isOfName || isOfStack))
-    return `it is a former task; if it does not end by itself, run \`docker stop ${container}\` on this host`;
+    return `it is an old task; if it does not stop by itself, run \`docker stop ${container}\` on this host`;
   if (isOfStack)
     return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first; \`shoal deploy --replace-compose\` replaces a Compose project`;
   return repositoryOf(image) === repositoryOf(task.image)

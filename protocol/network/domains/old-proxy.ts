@@ -14,7 +14,7 @@ const OFFICIAL = /^(?:docker\.io\/)?(?:library\/)?caddy:(\d+)\.(\d+)(?:\.(\d+))?
 const SAFE_FOR_ASK = '2.11.5';
 const ASK_FAULT = 'can let a visitor past an access rule with --ask (GHSA-6365-7ppr-5r92)';
 
-export const PROXY_UPDATE = `shoal domains set --image ${DEFAULT_PROXY_IMAGE}`;
+export const PROXY_UPDATE = `shoal domain set --image ${DEFAULT_PROXY_IMAGE}`;
 
 const rankOf = (parts: readonly (string | undefined)[]): number =>
   parts.reduce((rank, part) => rank * 1000 + Number(part ?? 999), 0);
@@ -43,7 +43,7 @@ export function oldProxyFault(state: State): string | null {
   const image = imagesOf(state).find(isOldProxy);
   if (image === undefined) return null;
   const isAskUsed = guardsOf(state).some(({ value }) => value?.ask);
-  const general = `the proxy image ${image} has known faults that visitors can reach`;
+  const general = `the proxy image ${image} has known vulnerabilities that visitors can reach`;
   return isAskUsed ? (askFault(state) ?? general) : general;
 }
 

@@ -54,7 +54,7 @@ export function keepLease(state: State): void {
   if (state.now < network.settlesAt && liveHosts(state).length > 1) return;
   network.settlesAt = null;
   writeLease(state, { ...own, settled: true });
-  log(state, 'info', `containers of this host get addresses of ${blockText(own.block)}`);
+  log(state, 'info', `containers of this host get addresses from ${blockText(own.block)}`);
 }
 
 /** True while a new host lacks the rows of the others. A block taken now, and a range, could belong or have belonged to them. */
@@ -88,7 +88,7 @@ function claimBlock(state: State, config: NetworkConfig): void {
     log(
       state,
       'warn',
-      `${blockText(lost.block)} belongs to another host: this host takes ${blockText(block)} instead`,
+      `${blockText(lost.block)} belongs to another host: this host uses ${blockText(block)} instead`,
     );
   const { path, mtu } = config;
   network.settlesAt = state.now + state.config.tunables.leaseSettleMs;

@@ -16,7 +16,7 @@ export function keepFormer(state: State, work: Work, reason: Failure): boolean {
   const { replaces } = work;
   work.replaces = undefined;
   if (replaces === undefined || state.local.containers.get(replaces)?.state !== 'running') return false;
-  log(state, 'warn', `${replaces} runs on, its successor failed: ${reasonText(state, reason)}`);
+  log(state, 'warn', `${replaces} keeps running, its replacement failed: ${reasonText(state, reason)}`);
   work.container = replaces;
   setPhase(work, 'up');
   state.network.movesAt = state.now + PAUSE_MS;

@@ -34,7 +34,7 @@ export function putBack(
   log(
     state,
     'warn',
-    `${work.container} did not get healthy, the old version starts again: ${reasonText(state, reason)}`,
+    `${work.container} did not become healthy, the old version is starting again: ${reasonText(state, reason)}`,
   );
   const lastFailure = { host: state.self, times: 1, reason };
   release(state, { row: entry.row, body: { ...entry.body, lastFailure } }, { kind: 'put-back', to: group });

@@ -65,7 +65,7 @@ export function noteStarted(state: State, container: ObservedContainer): void {
   const left = earlier.filter((one) => isNew(one.path) || isDropped(one)).sort((a, b) => a.since - b.since);
   for (const { path, volume, host } of new Map(left.map((one) => [one.path, one])).values()) {
     const from = hostName(state, host);
-    const cause = `its former files are in volume ${volume} on ${from}`;
+    const cause = `its previous files are in volume ${volume} on ${from}`;
     happened(state, { kind: 'task.emptied', ...ofTask(state, slot), from, detail: path, cause });
   }
   recordUnnamed(state, slot, generation, kept);

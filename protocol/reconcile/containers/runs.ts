@@ -102,7 +102,7 @@ function tellSkipped(state: State, service: Service, tick: Millis): void {
     kind: 'job.skipped',
     ...ofTask(state, slotOf(service.id, run.index)),
     detail: isoText(tick),
-    cause: `its run of ${isoText(run.at)} has not ended`,
+    cause: `its run of ${isoText(run.at)} has not finished`,
   });
 }
 
@@ -121,7 +121,7 @@ function watchRun(
   if (claim && run.result === undefined) {
     if (isAtStop(service)) {
       state.dirty.slots.add(slot);
-      return patchRun(state, service, run, { result: 'failed', why: 'was ended by `shoal stop`' });
+      return patchRun(state, service, run, { result: 'failed', why: 'was stopped by `shoal stop`' });
     }
     if (now < run.startedAt + timeoutMs) return;
     patchRun(state, service, run, { result: 'timed-out', why: `was stopped after ${timeoutMs / 1_000} s` });

@@ -70,10 +70,10 @@ export const isAccountedFor = ({ table }: State, service: string): boolean =>
 
 /** Says why this host may lack versions that other hosts know; null if its state is complete. */
 export function whyIncomplete(state: State): string | null {
-  if (!state.local.isReady || !isEverybodyHeard(state)) return 'it has not heard from all hosts yet';
+  if (!state.local.isReady || !isEverybodyHeard(state)) return 'it has not reached all hosts yet';
   const others = presentHosts(state).filter((host) => host !== state.self);
   if (others.length === 0) return null;
   const peers = liveHosts(state).flatMap((host) => state.gossip.peers.get(host) ?? []);
-  if (peers.length === 0) return 'it reaches no other host; bring one back, or remove the lost ones';
+  if (peers.length === 0) return 'it cannot reach any other host; bring one back, or remove the lost ones';
   return peers.every(({ synced }) => synced) ? null : 'it is still catching up with other hosts';
 }

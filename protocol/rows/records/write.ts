@@ -84,7 +84,7 @@ export const rowSizeFault = (tunables: Tunables, group: string, body: unknown): 
 
 function lengthFault({ maxBodyBytes }: Tunables, group: string, length: number): string | null {
   if (group.length > MAX_NAME) return `the name '${group.slice(0, 40)}…' is over ${MAX_NAME} characters`;
-  return length > maxBodyBytes ? `${group} has ${length} bytes, at most ${maxBodyBytes} fit` : null;
+  return length > maxBodyBytes ? `${group} has ${length} bytes, at most ${maxBodyBytes} are allowed` : null;
 }
 
 /** True if this row's stamp is later than the stamps of all rows that other hosts wrote for the object. */

@@ -61,7 +61,7 @@ export function parseInvite(
   const invite = readInvite(line.slice(PREFIX.length), crypto.hash);
   if (!invite) return refuse('invite is cut short or mistyped: copy the whole line again');
   const certificate = invite.chain[0];
-  if (certificate?.kind !== 'invite') return refuse('not an invite: it holds no invite certificate');
+  if (certificate?.kind !== 'invite') return refuse('not an invite: it contains no invite certificate');
   if (wall > certificate.notAfter) {
     return refuse(
       `invite expired ${spanText(wall - certificate.notAfter)} ago: ask for a new one (shoal invite)`,

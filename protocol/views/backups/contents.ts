@@ -33,7 +33,7 @@ export function whyLeftOut({ spec }: Pick<Service, 'spec'>, source: string): str
   if (sharedFoldersOf(spec).includes(source)) return 'all hosts share it: back it up on its file server';
   if (madeOf(spec).some(([name, made]) => name === source && made))
     return 'it has a driver or options, so its files are elsewhere';
-  return isGlobal(spec) ? `the global service ${spec.Name} has other data on each host` : null;
+  return isGlobal(spec) ? `the global service ${spec.Name} has different data on each host` : null;
 }
 
 interface Contents extends Pick<BackupInfo, 'leftOut'> {
@@ -99,7 +99,7 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
   const parts = new Map<string, Part>();
   for (const { name, copies, lostOn } of volumes) {
     const copy = copies.find(({ isUsed }) => isUsed);
-    if (!copy || lostOn !== undefined) return `${name} is lost, and waits for a restore`;
+    if (!copy || lostOn !== undefined) return `${name} is lost, and is waiting for a restore`;
     if (copy.state !== 'alive' && copy.state !== 'suspect')
       return `${name} is on ${copy.host}, whose state is ${copy.state}`;
     const standby = standbyFor(state, plan, name);
@@ -116,7 +116,7 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
       const claim = publishedClaim(state, slot);
       const part = claim && parts.get(claim.row.origin);
       if (!part || !claim.body.container)
-        return `a task of ${service.name} does not run, so the commands of the backup cannot run in it`;
+        return `a task of ${service.name} is not running, so the commands of the backup cannot run in it`;
       part.commands.push({ container: claim.body.container, before, after });
     }
   }

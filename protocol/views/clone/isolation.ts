@@ -79,7 +79,7 @@ export function breachesOf(spec: ServiceSpec, stack: string): string[] {
     ...[hostAccessOf(spec) ?? []].flat(),
     ...(portsOf(spec).length > 0 ? ['publishes a port'] : []),
     ...networks.filter(isForeign).map((name) => `is on the network ${name}`),
-    ...joined.filter(isForeign).map((name) => `shares a part of ${name}`),
+    ...joined.filter(isForeign).map((name) => `shares a namespace or volumes with ${name}`),
     ...mountsOf(spec).flatMap((mount) =>
       'Source' in mount && isShared(mount) ? `mounts ${mount.Source}` : [],
     ),

@@ -46,11 +46,11 @@ function unknownOf(stack: string, given: readonly string[], known: readonly stri
 }
 
 function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'>): string | undefined {
-  const advice = `leave it out with --without ${shortName(service)}`;
+  const advice = `omit it with --without ${shortName(service)}`;
   const access = hostAccessOf(service.spec);
   if (access) return `${service.name} ${access}, so no clone of it can be isolated: ${advice}`;
   const joined = joinsOf(service.spec).find((one) => !services.some(({ name }) => name === one.service));
-  if (joined) return `${service.name} shares a part of ${joined.service}, which is not cloned: ${advice}`;
+  if (joined) return `${service.name} shares a namespace or volumes with ${joined.service}, which is not cloned: ${advice}`;
   const name = nameInClone(as, service);
   return name.length > MAX_NAME
     ? `the name ${name} would have over ${MAX_NAME} characters: ${advice}`
@@ -65,7 +65,7 @@ export function refuseTaken(state: State, as: string, specs: readonly ServiceSpe
   // DNS ignores case, so `db.Shop` would answer for `db.shop`.
   const held = all.find(({ stack }) => stack?.toLowerCase() === as.toLowerCase());
   if (held) {
-    const or = cloneOf(held.spec) === undefined ? '' : `, or run \`shoal rm --stack ${held.stack}\``;
+    const or = cloneOf(held.spec) === undefined ? '' : `, or run \`shoal stack rm ${held.stack}\``;
     return taken(`the stack ${held.stack} exists`, or);
   }
   const networks = specs.flatMap((spec) => networksOf({ spec, stack: as }));
@@ -73,12 +73,12 @@ export function refuseTaken(state: State, as: string, specs: readonly ServiceSpe
     if (specs.some(({ Name }) => Name === service.ownName))
       return taken(`a service ${service.ownName} exists`);
     const network = networksOf(service).find((name) => networks.includes(name));
-    if (network) return taken(`${service.name} is on a network ${network} already`);
+    if (network) return taken(`${service.name} is already on a network named ${network}`);
   }
   const joined = [...guestsOf(state).values()]
     .flatMap((guest) => guest.networks)
     .find((name) => networks.includes(name));
-  return joined === undefined ? null : taken(`a container is on a network ${joined} already`);
+  return joined === undefined ? null : taken(`a container is already on a network named ${joined}`);
 }
 
 /** A service without tasks counts as healthy, although nothing has read its data. */
@@ -91,7 +91,7 @@ function refuseIdle(stores: readonly Store[], copies: readonly Copy[]): Failure 
   if (!idle) return null;
   const name = shortName(idle.users[0]!);
   return refuse(
-    `no task would start with ${idle.source}, since ${name} has 0 replicas: scale it up, or leave it out with --without ${name}`,
+    `no task would start with ${idle.source}, since ${name} has 0 replicas: scale it up, or omit it with --without ${name}`,
   );
 }
 
@@ -106,7 +106,7 @@ function refuseVolumes(state: State, stores: readonly Store[]): Failure | null {
   if (names.length === 0) return null;
   return failure(
     'NAME_TAKEN',
-    `the clone needs new volumes, and there is ${names.join(', ')} already: give it another name, or run \`shoal volume rm ${names.join(' ')}\``,
+    `the clone needs new volumes, but these already exist (${names.join(', ')}): give it another name, or run \`shoal volume rm ${names.join(' ')}\``,
   );
 }
 
@@ -135,7 +135,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     without,
     all.map(({ name }) => name),
   );
-  if (stranger) return refuse(`${stack} has no service to leave out named ${stranger}`);
+  if (stranger) return refuse(`${stack} has no service named ${stranger} to omit`);
   const wanted = all.filter(({ name }) => !without.some((one) => isNamed(stack, one, name)));
   const services = wanted.filter(({ schedule }) => !schedule);
   if (services.length === 0) return refuse(`no service of ${stack} is left to clone`);
@@ -143,7 +143,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
   if (fault) return refuse(fault);
   if (liveHosts(state).every((host) => whyUnfit(state, host) !== null))
     return refuse(
-      'a clone needs a host with the overlay network that takes tasks: `shoal doctor` tells why there is none',
+      'a clone needs a host that has the overlay network and accepts tasks: `shoal doctor` shows why there is none',
     );
   const stores = storesOf(state, stack, as, services);
   const unknown = unknownOf(
@@ -151,7 +151,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     empty,
     storesOf(state, stack, as, all).map(({ source }) => source),
   );
-  if (unknown) return refuse(`${stack} has no data to leave out named ${unknown}`);
+  if (unknown) return refuse(`${stack} has no data named ${unknown} to omit`);
   const data = copiesFor(
     state,
     stores,
@@ -165,7 +165,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
   const cloning = { stack, as, services, stores };
   const specs = services.map((service) => cloneSpec(cloning, service));
   const jobs = wanted.flatMap(({ name, schedule }) =>
-    schedule ? `${name} is left out, since it has a schedule` : [],
+    schedule ? `${name} is omitted, since it has a schedule` : [],
   );
   return (
     (isDrillStack(as) ? refuseIdle(stores, data.copies) : null) ??

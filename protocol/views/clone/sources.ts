@@ -29,7 +29,7 @@ export function whyUnfit(state: State, host: HostId): string | null {
   if (!liveHosts(state).includes(host)) return `is ${hostState(state, host)}`;
   const { meets, drained, paused } = bareCandidate(state, host);
   if (!meets.includes(CLONES)) return 'cannot isolate a clone, since it has no overlay network';
-  return drained || paused ? 'takes no new tasks' : null;
+  return drained || paused ? 'accepts no new tasks' : null;
 }
 
 /** Volumes that were on one host stay together, also if that host is gone. */
@@ -74,10 +74,10 @@ function savedPlaces(state: State, stores: readonly Store[], preferred: DataSour
     if (keeper && (preferred === 'standby' || !group.every((name) => saved.has(name))))
       return placeOn(state, 'standby', keeper.host);
     if (standby && (preferred === 'standby' || !saved.has(volume)))
-      return 'no live host has a whole standby of it';
+      return 'no live host has a complete standby of it';
     if (!saved.has(volume)) return NO_SOURCE;
     const host = hostForBackup(state, stores, homeOf(state, volume));
-    return host === undefined ? 'no host suits its services' : { from: 'backup', host };
+    return host === undefined ? 'no host is eligible for its services' : { from: 'backup', host };
   };
 }
 

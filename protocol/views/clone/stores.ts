@@ -62,9 +62,9 @@ function obstacleOf(source: string, users: readonly Service[]): string | undefin
   if (users.some(({ spec }) => madeOf(spec).some(([name, made]) => name === source && made)))
     return 'it has a driver or options, so its files are elsewhere';
   if (users.some(({ spec }) => sharedFoldersOf(spec).includes(source)))
-    return 'all hosts share it, so no host can hold it still';
+    return 'all hosts share it, so no host can take a consistent copy';
   const global = users.find(({ spec }) => isGlobal(spec));
-  return global && `the global service ${global.name} has other data on each host`;
+  return global && `the global service ${global.name} has different data on each host`;
 }
 
 function namedStore(state: State, source: string, as: string, users: Service[]): Store {

@@ -8,9 +8,9 @@ import { spanText } from '../../rows/trust/certificate.ts';
 const CAUSES = {
   reboot: 'the host has booted after an orderly shutdown',
   'power-cut': 'the host has booted after a power cut or a crash',
-  killed: 'the last one was killed or has crashed, as when memory runs out',
+  killed: 'the previous agent was killed or crashed, for example because memory ran out',
   upgrade: 'another version was installed',
-  restart: 'the last one was stopped',
+  restart: 'the previous agent was stopped',
 } as const;
 
 export interface AgentStart {

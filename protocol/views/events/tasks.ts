@@ -60,7 +60,7 @@ type Taking = Pick<Happening, 'kind' | 'from' | 'cause'>;
  * moved.
  */
 function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry): Taking {
-  if (own.body.reason?.kind === 'adopted') return { kind: 'task.claimed', cause: 'it already runs there' };
+  if (own.body.reason?.kind === 'adopted') return { kind: 'task.claimed', cause: 'it is already running there' };
   const others = entriesOf(state.table, 'claim', own.row.id).filter(
     (entry) => entry !== own && entry.body.ran,
   );
@@ -123,21 +123,21 @@ const isGivenUpAs = ({ run, reason }: ClaimBody, kinds: Set<Reason['kind']>): bo
 const LOST: Partial<Record<ReturnType<typeof hostState>, string>> = {
   failed: 'failed',
   left: 'left the mesh',
-  unknown: 'has not been heard since this host started',
+  unknown: 'has not been reachable since this host started',
 };
 
 function whyLost(state: State, held: ClaimEntry): string {
   const host = held.row.origin;
   const name = hostName(state, host);
-  if (held.body.run === RUN.released) return `${name} gave it up: ${claimText(state, held.body)}`;
-  if (offerIn(held)?.to === state.self) return `${hostName(state, state.self)} has less than its share`;
+  if (held.body.run === RUN.released) return `${name} released it: ${claimText(state, held.body)}`;
+  if (offerIn(held)?.to === state.self) return `${hostName(state, state.self)} has less than its share of tasks`;
   if (claimStatus(state, held).counts) {
     if (isDrained(state, host)) return `${name} is drained`;
     const service = state.services.get(slotService(held.row.id));
-    return service && hasVolumes(service) ? `its data is no longer on ${name}` : `${name} no longer suits it`;
+    return service && hasVolumes(service) ? `its data is no longer on ${name}` : `${name} is no longer eligible for it`;
   }
   const lost = LOST[hostState(state, host)];
   if (lost) return `${name} ${lost}`;
-  if (isLastResort(state, held)) return `no agent looks after the task on ${name}`;
+  if (isLastResort(state, held)) return `no agent is managing the task on ${name}`;
   return isLost(state, held) ? `the task no longer answers on ${name}` : `${name} has restarted`;
 }

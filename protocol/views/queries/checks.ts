@@ -60,6 +60,6 @@ export function notListeningOf(
   );
   const ports = awaitedPorts(spec);
   if (tasks.length === 0 || ports.length === 0) return {};
-  const notListening = `nothing listens at port ${ports.join(' or ')} of ${fewOf(tasks, 3)}: check the port, and that the program listens at 0.0.0.0`;
+  const notListening = `nothing is listening on port ${ports.join(' or ')} of ${fewOf(tasks, 3)}: check the port, and that the program listens on 0.0.0.0`;
   return { notListening };
 }

@@ -101,7 +101,7 @@ export const tlsFaults = (state: State, domain: Domain): string[] => [
 export const lostRouteFaults = ({ name, lost }: Domain): string[] =>
   lost.map(
     ({ service, path }) =>
-      `${service.name} gets no requests for ${name}${path}, since an older service has it: take it away from one of them`,
+      `${service.name} gets no requests for ${name}${path}, since an older service has it: remove it from one of them`,
   );
 
 const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): number =>
@@ -113,7 +113,7 @@ export function routeFaults(state: State, route: ServiceRoute): string[] {
   if (isAtStop(service)) return [stoppedText(service.name)];
   return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
     ? [`the tasks of ${service.name} are not on the overlay network: publish their port ${port}`]
-    : [`no task of ${service.name} takes requests: \`shoal ps ${service.name}\` says why`];
+    : [`no task of ${service.name} is accepting requests: \`shoal ps ${service.name}\` shows why`];
 }
 
 const endText = (wall: Millis, { notAfter }: Certificate): string =>
@@ -121,11 +121,11 @@ const endText = (wall: Millis, { notAfter }: Certificate): string =>
 
 function certificateFaults(state: State, name: string, certificate: Certificate | null): string[] {
   const { wall } = state;
-  const command = `\`shoal domains cert '${name}' CHAIN KEY\``;
+  const command = `\`shoal domain cert '${name}' CHAIN KEY\``;
   if (!certificate)
     return isWildcard(name) && !zoneOf(state, name)
       ? [
-          `a wildcard needs a certificate of your own: run ${command}, or let shoal order one with \`shoal domains zone add\``,
+          `a wildcard needs a certificate of your own: run ${command}, or let shoal order one with \`shoal domain zone add\``,
         ]
       : [];
   const { notAfter, authority } = certificate;
@@ -141,7 +141,7 @@ function orderFaults(state: State, name: string): string[] {
   const order = orderOf(state, ordered);
   if (!order?.fault) return [];
   const sooner =
-    order.limitedUntil > state.wall ? '' : `, or now by \`shoal domains retry ${shellWord(name)}\``;
+    order.limitedUntil > state.wall ? '' : `, or now with \`shoal domain retry ${shellWord(name)}\``;
   return [`${faultText(order)} (next try on ${minuteText(dueAt(state, ordered))}${sooner})`];
 }
 
@@ -164,11 +164,11 @@ export function renewalWarnings(state: State): string[] {
   if (!versions(state.table).some(({ kind }) => kind === 'certificate' || kind === 'order')) return [];
   const lines = domainsOf(state).flatMap((domain) => {
     const what = overdueText(state, domain);
-    return what === null ? [] : `${what}: \`shoal domains\` says why it fails`;
+    return what === null ? [] : `${what}: \`shoal domain ls\` shows why it fails`;
   });
   if (lines.length <= MAX_WARNINGS + 1) return lines;
   return [
     ...lines.slice(0, MAX_WARNINGS),
-    `${lines.length - MAX_WARNINGS} more domains get no new certificate`,
+    `${lines.length - MAX_WARNINGS} more domains cannot get a new certificate`,
   ];
 }

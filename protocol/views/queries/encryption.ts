@@ -97,7 +97,7 @@ export function encryptionWarnings(state: State): string[] {
       ? [`containers are cut off from the encrypted network, since ${unableText(state, cutOff)}`]
       : []),
     ...(late.length > 0
-      ? [`some traffic of ${namesOf(state, late)} is not encrypted yet: \`shoal doctor\` names the pairs`]
+      ? [`some traffic of ${namesOf(state, late)} is not encrypted yet: \`shoal doctor\` lists the pairs`]
       : []),
   ];
 }

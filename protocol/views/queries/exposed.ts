@@ -26,7 +26,7 @@ export const exposureLines = (state: State): string[] => [
   ),
   ...exposedObjects(state, dnsZone).map(
     ({ name, hosts }) =>
-      `${removed(hosts)} could read the key of the zone ${name}: revoke it, and give a new one with \`shoal domains zone add ${name}\``,
+      `${removed(hosts)} could read the key of the zone ${name}: revoke it, and set a new one with \`shoal domain zone add ${name}\``,
   ),
 ];
 
@@ -37,7 +37,7 @@ function adviceFor(state: State, kind: FileKind, name: string): string {
     return `the login for ${name}: change its password or token, and run \`shoal login ${word}\``;
   const remedy =
     readDocument(state, 'certificate', name)?.authority === null
-      ? `store one with a new key by \`shoal domains cert ${word} CHAIN KEY\``
-      : 'shoal orders a new one while a service has the domain, see `shoal domains`';
+      ? `store one with a new key using \`shoal domain cert ${word} CHAIN KEY\``
+      : 'shoal orders a new one as long as a service has the domain, see `shoal domain ls`';
   return `the key of the certificate of ${name}: ${remedy}`;
 }

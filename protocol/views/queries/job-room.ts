@@ -26,7 +26,7 @@ export function withRunNote(state: State, result: DeployResult): DeployResult {
   const next = job.next
     ? `next run at ${state.calendar.localTime(job.next, job.timezone)} ${job.timezone}`
     : 'no run is scheduled';
-  const note = `${job.name}: ${next}${why === null ? '' : `; no host could take it now: ${why}`}`;
+  const note = `${job.name}: ${next}${why === null ? '' : `; no host could run it now: ${why}`}`;
   const noted = { ...result, notes: [...(result.notes ?? []), note] };
   const willRun = Boolean(job.next) && why === null;
   return willRun ? { ...noted, infoNotes: [...(result.infoNotes ?? []), note] } : noted;

@@ -51,7 +51,7 @@ export const whyWaiting = (state: State, service: Service, slot: Slot): string |
 
 const UNSAID: Partial<Record<Run['result'], string>> = {
   lost: 'its host, or the container engine there, failed or restarted during the run',
-  'timed-out': 'its host has not reported its end',
+  'timed-out': 'its host has not reported its result',
 };
 
 export const jobRun = (state: State, { id }: Service, run: Run): JobRun => ({

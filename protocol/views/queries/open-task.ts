@@ -101,7 +101,7 @@ function whyOpen(
     return `waits for its turn: at most ${concurrencyOf(service.spec)} run at a time`;
   const failed = lastFailure(state, service, slot);
   const reasons = failed === undefined ? [] : [lastFailureText(state, failed)];
-  if (blocked) reasons.push('its host was lost a moment ago: other hosts wait a little before they take it');
+  if (blocked) reasons.push('its host was lost a moment ago: other hosts wait briefly before they take it over');
   const nomination = forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
   if (refusal) reasons.push(refusal);
@@ -111,7 +111,7 @@ function whyOpen(
 /** Returns why no host can take the slot. Null: some host can, or all hosts only pause after a failure. */
 export function whyNowhere(state: State, service: Service, nomination: Nomination): string | null {
   if (nomination.expected !== null) return null;
-  if (nomination.refused.length === 0) return 'no live host could take it';
+  if (nomination.refused.length === 0) return 'no live host could run it';
   const others = nomination.refused.filter(({ filter }) => !AFTER_FAILURES.includes(filter));
   if (others.length === 0) return null;
   if (others.every(({ filter }) => filter === 'together')) return others[0]?.reason ?? null;
@@ -142,7 +142,7 @@ function awaitedHost(
   const lost = volumesAt(state, home);
   // The volume may be one of a task that this one runs together with.
   const volume = volumesOf(state, service, slot).find(({ name }) => lost.includes(name))?.name;
-  const advice = volume ? lostHomeAdvice(state, volume, home) : '`shoal volume ls` names the volume';
+  const advice = volume ? lostHomeAdvice(state, volume, home) : '`shoal volume ls` shows the volume';
   return `${waits} but is no longer in the mesh: ${advice}`;
 }
 
@@ -167,5 +167,5 @@ function refusalText(state: State, { item, refused }: Nomination, told: Nominati
     return `${fewOf(names, MAX_HOSTS)}: ${reason}`;
   });
   const rest = groups.length - parts.length;
-  return `no host takes it: ${[...parts, ...(rest > 0 ? [`${rest} more reasons`] : [])].join('; ')}`;
+  return `no host can run it: ${[...parts, ...(rest > 0 ? [`${rest} more reasons`] : [])].join('; ')}`;
 }

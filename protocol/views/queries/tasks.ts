@@ -138,7 +138,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
   };
 }
 
-const LEAVES = 'moves, since its host no longer meets the constraints';
+const LEAVES = 'is moving, since its host no longer meets the constraints';
 
 const RUN_ENDS = { succeeded: 'finished', failed: 'failed', 'timed-out': 'failed', lost: 'lost' } as const;
 
@@ -170,7 +170,7 @@ function failedUpdate(state: State, service: Service, { row }: ClaimEntry): stri
 /** Says why a claim does not count although its host never released it. Null: it counts. */
 function whyLost(state: State, entry: ClaimEntry): string | null {
   if (stateOf(state, entry) === 'running' && isLastResort(state, entry))
-    return `answers, but no agent looks after it: see ${hostName(state, entry.row.origin)} in \`shoal hosts\``;
+    return `answers, but no agent is managing it: see ${hostName(state, entry.row.origin)} in \`shoal host ls\``;
   if (stateOf(state, entry) !== 'lost') return null;
   const host = entry.row.origin;
   switch (hostState(state, host)) {
@@ -179,7 +179,7 @@ function whyLost(state: State, entry: ClaimEntry): string | null {
     case 'failed':
       return 'its host has failed';
     case 'unknown':
-      return `its host has not been heard since ${hostName(state, state.self)} started`;
+      return `its host has not been reachable since ${hostName(state, state.self)} started`;
     default:
   }
   return isUnattended(state, host)

@@ -44,7 +44,7 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
       progress: `the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`,
     };
   if (failures.isOfRequests && !obstacleToReturn(state, service) && versionBefore(state, service) !== null)
-    return { ...about, update: 'updating', progress: `goes back: ${failures.why}` };
+    return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
   if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
   if (isStopped(state, service)) return { ...about, update: 'paused', progress: null };
@@ -53,7 +53,7 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
     return {
       ...about,
       update: 'paused',
-      progress: `the update waits for a task that has failed: ${failures.why}`,
+      progress: `the update is waiting for a task that has failed: ${failures.why}`,
     };
   const steps = isUpdating ? stepOf(state, service, views) : undefined;
   const texts = [service.back && returnText(service, isUpdating), steps?.text].filter((text) => text);
@@ -69,32 +69,32 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
 function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'progress'> {
   const unmet = unmetOf(state, next);
   if (unmet?.hasFailed)
-    return { update: 'paused', progress: `keeps its present release, since ${unmet.service} has failed` };
-  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waits for an operator host to begin it';
-  return { update: 'updating', progress: `the new release ${awaited}` };
+    return { update: 'paused', progress: `keeps its current version, since ${unmet.service} has failed` };
+  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waits for an operator host to start it';
+  return { update: 'updating', progress: `the new version ${awaited}` };
 }
 
 /** Says which tasks take the requests that a release has failed (rule C29). */
 function whoServes(state: State, service: Service, views: readonly SlotView[]): string {
   const former = views.filter(({ older }) => older.length > 0).length;
-  if (keepsData(state, service)) return 'its new tasks have data, so they go on serving';
-  if (former === 0) return 'its former tasks have ended, so the new ones go on serving';
+  if (keepsData(state, service)) return 'its new tasks have data, so they keep serving';
+  if (former === 0) return 'its old tasks have stopped, so the new ones keep serving';
   return former === views.length
-    ? 'the former tasks serve'
-    : `only ${former} of the ${views.length} former tasks still run, and take all requests`;
+    ? 'the old tasks are serving'
+    : `only ${former} of the ${views.length} old tasks are still running, and handle all requests`;
 }
 
 function whyPaused(state: State, service: Service, why: string | null): string {
   const failed = why ?? 'a new task failed';
   if (updatePolicyOf(service).onFailure !== 'rollback') return `the update has stopped: ${failed}`;
   if (versionBefore(state, service) === null)
-    return `the update has stopped, since no former version is kept: ${failed}`;
+    return `the update has stopped, since no previous version is kept: ${failed}`;
   const obstacle = obstacleToReturn(state, service);
-  return obstacle ? `does not go back yet, since ${obstacle.why}: ${failed}` : `goes back: ${failed}`;
+  return obstacle ? `not rolling back yet, since ${obstacle.why}: ${failed}` : `rolling back: ${failed}`;
 }
 
 const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
-  `${isOnItsWay ? 'goes' : 'went'} back to the version before: ${back?.why}`;
+  `${isOnItsWay ? 'rolling' : 'rolled'} back to the previous version: ${back?.why}`;
 
 /** True while tasks are being replaced, or the new tasks are still monitored for failures. */
 function isUnderWay(state: State, service: Service, views: readonly SlotView[]): boolean {
@@ -125,18 +125,18 @@ function stepOf(
     ({ holder, older }) => holder?.body.isNotListening && older.some(({ body }) => !body.isNotListening),
   );
   if (awaited)
-    return { text: `waits until the new ${taskName(state, awaited.slot)} listens`, isWatched: false };
+    return { text: `waiting until the new ${taskName(state, awaited.slot)} is listening`, isWatched: false };
   const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
   const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)
-    return { text: `watches the first new task for ${seconds(firstMs)}`, isWatched: true };
+    return { text: `monitoring the first new task for ${seconds(firstMs)}`, isWatched: true };
   const done = serving.filter(({ older }) => older.length === 0).length;
   if (done === views.length)
     return {
-      text: `watches the new tasks for ${seconds(laterMs)}`,
+      text: `monitoring the new tasks for ${seconds(laterMs)}`,
       isWatched: ages.some((ms) => ms < laterMs),
     };
-  const pause = isCalm && delayMs > 0 ? `, waits ${seconds(delayMs)} after each` : '';
+  const pause = isCalm && delayMs > 0 ? `, waiting ${seconds(delayMs)} after each` : '';
   return { text: `${done} of ${views.length} replaced${pause}`, isWatched: false };
 }
 

@@ -83,7 +83,7 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
 const movedText = (state: State, kept: ClaimReasons | undefined): string | null =>
   kept?.movedFrom === undefined
     ? null
-    : `moved from ${hostName(state, kept.movedFrom)} to even out the hosts`;
+    : `moved from ${hostName(state, kept.movedFrom)} to rebalance the hosts`;
 
 const BEFORE_RUNNING = new Set<TaskState>(['pending', 'bidding', 'pulling', 'starting', 'failed']);
 

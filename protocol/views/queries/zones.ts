@@ -31,23 +31,23 @@ export const NO_ADDRESS = `no host has a public address: give each one with \`sh
 
 const WHY_OUT: Partial<Record<Fitness, string>> = {
   doubted: 'it is not alive',
-  broken: 'its proxy has a fault',
+  broken: 'its proxy has a problem',
   lost: 'it has failed',
-  renewing: 'it replaces its proxy',
+  renewing: 'it is replacing its proxy',
   drained: 'it is drained',
 };
 
 function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
   const addresses = publicAddressesOf(state, host);
   if (addresses.length === 0)
-    return `it has no public address, which \`shoal host label ${hostWord(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\` gives it`;
+    return `it has no public address; set one with \`shoal host label ${hostWord(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
   if (cachedMs(state, memory, host) === null) return null;
   const why = WHY_OUT[fitnessOf(state, host)];
   if (why) return why;
   const entry = memory.addresses.find(({ address }) => addresses.includes(address));
   if (!entry || memory.names.every((one) => one.state === 'foreign')) return 'no name needs it yet';
   if (!entry.answers && !entry.isBelieved)
-    return `no proxy of this mesh answers at port 80 of ${entry.address}`;
+    return `no proxy of this mesh answers on port 80 of ${entry.address}`;
   return entry.addAt > state.wall
     ? `it has failed twice within an hour, and waits until ${isoText(entry.addAt).slice(11, 16)} UTC`
     : 'it must first be alive for 30 s';
@@ -78,17 +78,17 @@ function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string
     error && `the zone ${zone.name} cannot be read or changed: ${error}`,
     memory &&
       memory.names.length >= MAX_NAMES &&
-      `shoal keeps at most ${MAX_NAMES} names in the zone ${zone.name}: expose a wildcard for further ones`,
+      `shoal keeps at most ${MAX_NAMES} names in the zone ${zone.name}: use a wildcard domain for further ones`,
     memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_ADDRESS,
   ].filter((line) => typeof line === 'string');
 }
 
 const takeNote = (name: string): string =>
-  `${name} has records that are not this mesh's, and shoal leaves them alone: \`shoal domains zone take ${shellWord(name)}\` replaces them`;
+  `${name} has records that are not this mesh's, and shoal leaves them alone: \`shoal domain zone take ${shellWord(name)}\` replaces them`;
 
 const believedNotes = ({ addresses }: ZoneMemory): string[] =>
   addresses.some(({ isBelieved, outSince }) => isBelieved && outSince === null)
-    ? ['no host reaches the public addresses, as behind some NATs, so shoal believes the labels']
+    ? ['no host can reach the public addresses, which happens behind some NATs, so shoal trusts the labels']
     : [];
 
 export const listZones = (state: State): ZoneInfo[] =>
@@ -121,7 +121,7 @@ export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records
   if (!memory) return { faults };
   const records = pointingOf(state, memory, name);
   const leftOut = hostsOf(state, memory).flatMap((host) =>
-    host.whyOut ? `DNS leaves out ${host.name}: ${host.whyOut}` : [],
+    host.whyOut ? `DNS omits ${host.name}: ${host.whyOut}` : [],
   );
   if (records.state === 'foreign') return { records, faults, notes: [takeNote(name)] };
   return { records, faults, notes: records.state === 'unchecked' ? [] : leftOut };

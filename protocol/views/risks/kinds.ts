@@ -31,7 +31,7 @@ const withDomains = (services: readonly Service[]): Service[] =>
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {
     subjects: (state) => ofMesh(list(state, target).every(({ value }) => value?.kind === 'watcher')),
-    text: () => 'nobody is told when something goes wrong',
+    text: () => 'nobody is notified when something goes wrong',
     fix: 'shoal notify add URL',
   },
   'no-backup': {
@@ -55,7 +55,7 @@ export const RISKS: Record<string, Kind> = {
         )
         .map(({ name, unnamed }) => unnamed?.task ?? name);
     },
-    text: (volumes) => `no backup has the data of ${volumes}`,
+    text: (volumes) => `no backup covers the data of ${volumes}`,
     fix: 'x-shoal: {backup: {to: REPOSITORY, password: SECRET}}',
   },
   'single-task': {
@@ -75,7 +75,7 @@ export const RISKS: Record<string, Kind> = {
           runningClaims(state, service).some(({ body }) => body.container !== null && !body.isChecked),
         )
         .map(({ name }) => name),
-    text: (services) => `no health check guards the domains of ${services}`,
+    text: (services) => `no health check protects the domains of ${services}`,
     fix: 'x-shoal: {check: /healthz}',
   },
   misplaced: {
@@ -85,7 +85,7 @@ export const RISKS: Record<string, Kind> = {
         .flatMap(({ claim: { row }, stays }) =>
           stays === null ? [] : `${taskName(state, row.id)}@${hostName(state, row.origin)}`,
         ),
-    text: (tasks) => `the constraints rule out the host of ${tasks}, so a new container may find none`,
+    text: (tasks) => `the constraints rule out the host of ${tasks}, so a new container may find no host`,
     fix: 'shoal host label HOST KEY=VALUE',
   },
   'plain-network': {
@@ -97,7 +97,7 @@ export const RISKS: Record<string, Kind> = {
           hosts.some((host) => isPublic(listedAddress(state, host)?.address ?? '')),
       );
     },
-    text: () => 'the traffic of containers goes unencrypted between public addresses',
+    text: () => 'container traffic between public addresses is not encrypted',
     fix: 'shoal network encrypt on',
   },
   'old-proxy': {

@@ -25,7 +25,7 @@ const accessFault: Check<Guard | undefined> = (state, guard) => {
     severity,
     text: unconfirmedText({ name, unconfirmed }),
     cause: null,
-    done: 'each host applies the rule once its agent hears of it',
+    done: 'each host applies the rule once its agent receives it',
   };
 };
 

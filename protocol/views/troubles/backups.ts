@@ -18,15 +18,15 @@ export const backupTrouble: Check<BackupPlan> = (state, plan) => {
       text: memory?.last
         ? `${plan.name} has had no backup since ${isoText(memory.last.at).slice(0, 16).replace('T', ' ')} UTC`
         : `${plan.name} has no backup yet`,
-      cause: error ?? (isRunning ? 'the backup still runs' : null),
-      done: memory ? 'shoal goes on trying' : 'no operator host has taken it up',
+      cause: error ?? (isRunning ? 'the backup is still running' : null),
+      done: memory ? 'shoal keeps trying' : 'no operator host has started it',
     };
   if (!memory?.last || memory.warnings < WARNINGS) return null;
   return {
     ...common,
     kind: 'backups-pile-up',
-    text: `old backups of ${plan.name} are not deleted`,
+    text: `old backups of ${plan.name} are not being deleted`,
     cause: memory.last.warning,
-    done: 'shoal goes on making new ones',
+    done: 'shoal keeps making new ones',
   };
 };

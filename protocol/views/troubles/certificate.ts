@@ -13,9 +13,9 @@ export const certificate: Check<Domain> = (state, domain) => {
   return {
     kind: 'certificate',
     severity: isValid ? 'warning' : 'critical',
-    text: isValid ? `the certificate of ${name} is not renewed` : `${name} has no valid certificate`,
+    text: isValid ? `the certificate of ${name} has not been renewed` : `${name} has no valid certificate`,
     cause,
     done: isOrdered(state, domain) ? 'shoal keeps trying to order one' : null,
-    command: shoal('domains'),
+    command: shoal('domain', 'ls'),
   };
 };

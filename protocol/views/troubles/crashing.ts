@@ -41,7 +41,7 @@ export const crashing: Check<ServiceReport> = (state, { service, info, slots }) 
     done: withWayBack(
       state,
       service,
-      `shoal tries again after growing pauses, on another host if one can take the task${end}`,
+      `shoal retries with increasing delays, on another host if one can run the task${end}`,
     ),
     command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
   };

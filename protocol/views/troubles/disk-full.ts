@@ -23,7 +23,7 @@ export const diskFull: Check<HostId> = (state, host) => {
     severity: disk.isFull ? 'critical' : 'warning',
     text: `the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full`,
     cause: null,
-    done: disk.isFull ? 'the host takes no new tasks' : 'shoal prefers other hosts for new tasks',
+    done: disk.isFull ? 'the host accepts no new tasks' : 'shoal prefers other hosts for new tasks',
     command: shoal('volume', 'ls', '--size'),
   };
 };
@@ -38,14 +38,14 @@ export const dataDiskFull: Check<HostId> = (state, host) => {
     ...(first.isOfVolumes
       ? [`\`${shoal('host', 'volumes', name)} SIZE\` grows the file that holds the volumes`]
       : []),
-    ...disks.slice(1).map(({ names, usedMille }) => `that of ${names} is ${usedMille / 10} % full`),
+    ...disks.slice(1).map(({ names, usedMille }) => `the disk of ${names} is ${usedMille / 10} % full`),
   ];
   return {
     kind: 'disk-full',
     severity: first.isFull ? 'critical' : 'warning',
     text: `the disk of ${first.names} on ${name} is ${first.usedMille / 10} % full`,
     cause: causes.join('; ') || null,
-    done: first.isOfVolumes && first.isFull && !first.isOfFiles ? 'the host takes no new tasks' : null,
+    done: first.isOfVolumes && first.isFull && !first.isOfFiles ? 'the host accepts no new tasks' : null,
     command: shoal('volume', 'ls', '--size'),
   };
 };

@@ -10,7 +10,7 @@ export const drillFailed: Check<DrillPlan> = (state, { name }) => {
     severity: 'warning',
     text: `the last drill of ${name} has failed`,
     cause,
-    done: 'shoal tries again at the next tick',
+    done: 'shoal tries again at the next scheduled time',
     command: shoal('drill', name),
   };
 };

@@ -24,4 +24,4 @@ export const taskText = ({ name, state, message }: TaskInfo): string =>
 
 /** Names the end of a trouble that outlasts its last failure. */
 export const endsBy = (at: Millis): string =>
-  `without another failure, this alert ends by ${isoText(Math.min(at + 59_999, LAST_DATE_MS)).slice(11, 16)} UTC`;
+  `without another failure, this alert clears by ${isoText(Math.min(at + 59_999, LAST_DATE_MS)).slice(11, 16)} UTC`;

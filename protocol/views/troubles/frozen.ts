@@ -11,9 +11,9 @@ export const frozen: Check<ServiceReport> = (state, { service, info, tasks }) =>
   return {
     kind: 'frozen',
     severity: severityOf(info),
-    text: `${task.name} stands still, so that its data has no two writers`,
+    text: `${task.name} is paused, so that two hosts cannot write to its data at the same time`,
     cause: taskText(task),
-    done: 'shoal lets it go on once its host has a lease again',
-    command: shoal('hosts'),
+    done: 'shoal resumes it once its host has a lease again',
+    command: shoal('host', 'ls'),
   };
 };

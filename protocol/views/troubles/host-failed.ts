@@ -19,7 +19,7 @@ export const hostFailed: Check<HostId> = (state, host) => {
     kind: 'host-failed',
     severity: isDrained(state, host) ? 'warning' : 'critical',
     text: `${name} has failed`,
-    cause: 'it sends no heartbeats and accepts no connection, so it is off or cut off',
+    cause: 'it sends no heartbeats and accepts no connection, so it is off or disconnected',
     done: takenOver(state, host),
     command: shoal('events', '--host', name),
   };
@@ -45,7 +45,7 @@ function takenOver(state: State, host: HostId): string | null {
   if (slots.length === 0) return null;
   const waiting = slots.filter((slot) => !publishedClaim(state, slot)).map((slot) => taskName(state, slot));
   if (slots.length === 1)
-    return waiting.length === 0 ? 'its task runs on another host' : 'its task runs nowhere else yet';
-  if (waiting.length === 0) return `other hosts run all of its ${slots.length} tasks`;
-  return `other hosts run ${slots.length - waiting.length} of its ${slots.length} tasks, but not yet ${fewOf(waiting.sort(), 5)}`;
+    return waiting.length === 0 ? 'its task is running on another host' : 'its task is not running anywhere else yet';
+  if (waiting.length === 0) return `other hosts are running all of its ${slots.length} tasks`;
+  return `other hosts are running ${slots.length - waiting.length} of its ${slots.length} tasks, but not yet ${fewOf(waiting.sort(), 5)}`;
 }

@@ -4,12 +4,12 @@ import type { HostId } from '../../base/identity.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { type Check, shoal } from './finding.ts';
 
-const UNATTENDED = 'its tasks stay while they answer, and other hosts take the rest';
+const UNATTENDED = 'its tasks stay as long as they answer, and other hosts take over the rest';
 
 const WORDS: Partial<Record<HostState, [cause: string, done: string | null]>> = {
-  suspect: ['some of its observers miss its heartbeats', 'DNS leaves it out while other tasks serve'],
-  unknown: ['it has not been heard since this agent started', null],
-  stalled: ['its agent hangs, or cannot write to its disk', UNATTENDED],
+  suspect: ['some of the hosts that monitor it are not receiving its heartbeats', 'DNS omits it as long as other tasks are serving'],
+  unknown: ['it has not been reachable since this agent started', null],
+  stalled: ['its agent is hung, or cannot write to its disk', UNATTENDED],
   'agent-down': ['the machine answers, but its agent does not', UNATTENDED],
 };
 

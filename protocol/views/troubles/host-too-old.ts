@@ -10,7 +10,7 @@ export const hostTooOld: Check<HostId> = (state, host) => {
   if (!isTooOld(state, host)) return null;
   const word = hostWord(state, host);
   const isFailed = hostState(state, host) === 'failed';
-  const advice = isFailed ? `; start it first, or remove it with \`shoal host remove ${word}\`` : '';
+  const advice = isFailed ? `; start it first, or remove it with \`shoal host rm ${word}\`` : '';
   return {
     kind: 'host-too-old',
     severity: 'critical',

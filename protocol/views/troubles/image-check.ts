@@ -18,9 +18,9 @@ export const imageCheck: Check<ServiceReport> = (state, { service }) => {
   return {
     kind: 'image-check',
     severity: 'warning',
-    text: `${service.name} gets no new images of ${set.tag}`,
+    text: `${service.name} is not getting new images of ${set.tag}`,
     cause: isBlocked ? info.message : info.error,
-    done: 'shoal keeps the present image, and goes on checking',
+    done: 'shoal keeps the current image, and continues checking',
     command: shoal('image', 'updates'),
   };
 };

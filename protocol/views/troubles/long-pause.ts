@@ -14,7 +14,7 @@ export const longPause: Check<ServiceReport> = (state, { service }) => {
         severity: 'warning',
         text: `the pauses for the standby of ${volume} are near their limit`,
         cause,
-        done: 'shoal goes on copying, but gives up each copy whose pause reaches the limit',
+        done: 'shoal keeps syncing, but aborts each sync whose pause reaches the limit',
         command: shoal('volume', 'ls'),
       };
   }

@@ -26,7 +26,7 @@ export function noRoom(state: State): Check<ServiceReport> {
     return {
       kind: 'no-room',
       severity: 'warning',
-      text: `${found.task} would find no room if ${found.host} failed`,
+      text: `${found.task} would find no host to run on if ${found.host} failed`,
       cause: found.why,
       done: null,
       command: shoal('whatif', '--lose', found.host),

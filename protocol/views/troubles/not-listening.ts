@@ -10,7 +10,7 @@ export const notListening: Check<ServiceReport> = (state, { service, info }) =>
     : {
         kind: 'not-listening',
         severity: 'warning',
-        text: `${info.name} runs, but does not answer`,
+        text: `${info.name} is running, but does not answer`,
         cause: info.notListening,
         done: withWayBack(state, service, null),
         command: shoal('logs', info.name),

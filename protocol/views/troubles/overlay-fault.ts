@@ -10,7 +10,7 @@ export const overlayFault: Check<HostId> = (state, host) => {
   const about = {
     kind: 'overlay-fault',
     severity: 'critical',
-    done: 'tasks there are reached by published ports only',
+    done: 'tasks there are reachable through published ports only',
     command: shoal('doctor', '--network'),
   } as const;
   if (hostState(state, host) !== 'alive') return null;
@@ -19,7 +19,7 @@ export const overlayFault: Check<HostId> = (state, host) => {
   if (!network.up?.lost.includes(blockOf(state, host) ?? -1)) return null;
   return {
     ...about,
-    text: `${hostName(state, self)} does not reach the containers of ${hostName(state, host)}`,
+    text: `${hostName(state, self)} cannot reach the containers of ${hostName(state, host)}`,
     cause: 'a firewall blocks the overlay network, or another route leads to its addresses',
   };
 };

@@ -13,7 +13,7 @@ export const proxyFault: Check<HostId> = (state, host) => {
   return {
     kind: 'proxy-fault',
     severity: 'critical',
-    text: `the proxy of ${hostName(state, host)} has a fault`,
+    text: `the proxy of ${hostName(state, host)} has a problem`,
     cause: hostBody(state, host)?.proxyFault ?? null,
     done: `shoal keeps trying; until then this host may not serve ${
       fewOf(
@@ -21,6 +21,6 @@ export const proxyFault: Check<HostId> = (state, host) => {
         5,
       ) || 'domains'
     }`,
-    command: shoal('domains'),
+    command: shoal('domain', 'ls'),
   };
 };

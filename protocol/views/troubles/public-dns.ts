@@ -27,16 +27,16 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
     (host) =>
       inStateMs(state, host) >= DEAD_MS && publicAddressesOf(state, host).some((one) => stale.includes(one)),
   );
-  const common = { kind: 'public-dns', command: shoal('domains', 'zone', 'ls') } as const;
+  const common = { kind: 'public-dns', command: shoal('domain', 'zone', 'ls') } as const;
   if (dead.length > 0)
     return {
       ...common,
       severity: 'critical',
-      text: `the zone ${zone.name} still leads visitors to the failed ${fewOf(sortedNames(state, dead), 5)}`,
+      text: `the zone ${zone.name} still points visitors to the failed ${fewOf(sortedNames(state, dead), 5)}`,
       cause:
         error ??
         memory?.refusal ??
-        'no other host can be named, or the other side of a partition has written the address again',
+        'there is no other host to point to, or the other side of a partition has written the address again',
       done: 'shoal keeps trying to remove the address',
     };
   if (fitness.size === 0 && memory?.names.some((one) => one.state === 'empty')) {
@@ -45,6 +45,6 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
   }
   const cause = tries >= TRIES ? error : (memory?.refusal ?? null);
   if (cause === null) return null;
-  const done = `shoal keeps trying, and \`${shoal('domains', 'zone', 'add', zone.name)}\` takes a new key`;
+  const done = `shoal keeps trying, and you can set a new key with \`${shoal('domain', 'zone', 'add', zone.name)}\``;
   return { ...common, severity: 'warning', text: `shoal cannot use the zone ${zone.name}`, cause, done };
 };

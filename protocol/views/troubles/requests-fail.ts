@@ -13,8 +13,8 @@ export const requestsFail: Check<Domain> = (state, { name, routes }) => {
   return {
     kind: 'requests-fail',
     severity: 'critical',
-    text: `most requests for ${name} fail`,
-    cause: `they hang, or end with a status of 500 or more, at ${fewOf(sortedNames(state, hosts), 3)}`,
+    text: `most requests for ${name} are failing`,
+    cause: `they hang, or return a status of 500 or higher, on ${fewOf(sortedNames(state, hosts), 3)}`,
     done: null,
     command: shoal('logs', service.stack ?? service.name),
   };

@@ -12,7 +12,7 @@ export const rolledBack: Check<ServiceReport> = (_, { service: { back, auto }, i
     severity: 'warning',
     text: `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
     cause: back.why || null,
-    done: `shoal ${info.update === null ? 'has rolled' : 'rolls'} it back to the version before${isAutomatic ? ', and does not try this image again' : ''}: another release, by \`shoal deploy\` or \`${shoal('update', info.name)}\`, ends this alert`,
+    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert`,
     command: shoal('history', info.name),
   };
 };

@@ -24,7 +24,7 @@ export const runStuck: Check<ServiceReport> = (state, { service }) => {
     ...ABOUT,
     text: `the job ${name} cannot start`,
     cause,
-    done: 'shoal begins one run as soon as it can',
+    done: 'shoal starts one run as soon as it can',
     command: shoal(command, name),
   });
   const [now, slots] = [jobTime(state), specifiedSlots(state, service)];
@@ -45,7 +45,7 @@ export const runStuck: Check<ServiceReport> = (state, { service }) => {
 const ENDS: Partial<Record<Run['result'], string>> = {
   failed: 'has failed',
   'timed-out': 'has timed out',
-  lost: 'was cut off',
+  lost: 'was interrupted',
 };
 
 export const runFailed: Check<ServiceReport> = (state, { service }) => {
@@ -65,7 +65,7 @@ export const runFailed: Check<ServiceReport> = (state, { service }) => {
     ...ABOUT,
     text: `the job ${service.name} ${ENDS[failed.result]}`,
     cause: `the run of ${isoText(failed.at)} on ${host}: ${message}`,
-    done: 'shoal does not repeat this run, and begins the next one at its time',
+    done: 'shoal does not repeat this run, and starts the next one at its scheduled time',
     command: shoal('logs', service.name),
   };
 };

@@ -12,9 +12,9 @@ export const serviceFault: Check<ServiceReport> = (state, { service }) => {
     text:
       port === null
         ? `two services have the name ${ownName}`
-        : `${name} is not reached at its published port`,
-    cause: port ?? 'both were created at once, or on two sides of a partition',
+        : `${name} is not reachable on its published port`,
+    cause: port ?? 'both were created at the same time, or on two sides of a partition',
     done: port === null ? `shoal calls the newer one ${name}` : null,
-    command: shoal('services'),
+    command: shoal('service', 'ls'),
   };
 };

@@ -46,11 +46,11 @@ export const outOfMemory: Check<ServiceReport> = (state, report) => {
   return {
     kind: 'out-of-memory',
     severity: 'warning',
-    text: `the kernel kills processes of ${report.info.name} for memory`,
+    text: `the kernel is killing processes of ${report.info.name} for lack of memory`,
     cause: limit
       ? `${taskName(state, claim.row.id)} has reached its limit of ${bytes(limit)}`
       : `${hostName(state, claim.row.origin)} has run out of memory`,
-    done: `shoal restarts nothing, since the container runs on; ${endsBy(claim.body.oomAt! + HOUR_MS)}`,
+    done: `shoal restarts nothing, since the container is still running; ${endsBy(claim.body.oomAt! + HOUR_MS)}`,
     command: shoal('top', '--since', '1h'),
   };
 };

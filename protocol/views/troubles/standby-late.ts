@@ -15,7 +15,7 @@ export const standbyLate: Check<ServiceReport> = (state, { service }) => {
         severity: 'warning',
         text: `the standby of ${volume} could not start its task`,
         cause: fault,
-        done: 'shoal goes on copying, and tries to get the image once a minute',
+        done: 'shoal keeps syncing, and tries to get the image once a minute',
         command: shoal('volume', 'ls'),
       };
     if (!info?.isLate) continue;
@@ -23,13 +23,13 @@ export const standbyLate: Check<ServiceReport> = (state, { service }) => {
     return {
       kind: 'standby-late',
       severity: 'warning',
-      text: hasCopy ? `the standby of ${volume} is late` : `${volume} has no standby copy`,
+      text: hasCopy ? `the standby of ${volume} is behind` : `${volume} has no standby copy`,
       cause:
         info.why ??
         (hasCopy
-          ? 'a copy takes longer than three intervals: raise `every`'
-          : 'the first copy is still under way'),
-      done: hasCopy ? 'shoal keeps the last whole copy, and goes on trying' : 'shoal goes on trying',
+          ? 'a sync takes longer than three intervals: raise `every`'
+          : 'the first sync is still in progress'),
+      done: hasCopy ? 'shoal keeps the last complete copy, and continues trying' : 'shoal keeps trying',
       command: shoal('volume', 'ls'),
     };
   }

@@ -10,7 +10,7 @@ import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
 
 function whyGone(state: State, volume: string): string | null {
-  if (lostOn(state, volume) !== null) return 'is lost, and waits for a restore';
+  if (lostOn(state, volume) !== null) return 'is lost, and is waiting for a restore';
   const live = liveHosts(state);
   const lacking = live.find((host) => hostBody(state, host)?.missingVolumes?.includes(volume));
   if (lacking) return `is missing on ${hostName(state, lacking)}: was it pruned, or is its disk not mounted?`;

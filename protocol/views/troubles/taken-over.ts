@@ -13,18 +13,18 @@ export const takenOver: Check<Taken> = (_, { volume, from, to, since, until, asi
     return {
       kind: 'taken-over',
       severity: 'warning',
-      text: `${to} has taken over ${volume} from ${from}, without ${spanText(since, until ?? 0)}`,
-      cause: `if ${from} ran on after that, it has later writes too`,
-      done: `shoal sets the data of ${from} aside when that host is back; \`${shoal('volume', 'accept', volume)}\` ends this alert`,
+      text: `${volume} has failed over from ${from} to ${to}, without ${spanText(since, until ?? 0)}`,
+      cause: `if ${from} kept running after that, it has later writes too`,
+      done: `shoal sets the data of ${from} aside when that host is back; \`${shoal('volume', 'accept', volume)}\` clears this alert`,
       command: shoal('volume', 'ls'),
     };
   const verb = (word: string): string => `\`${shoal('volume', word, aside.name)}\``;
   return {
     kind: 'set-aside',
     severity: 'warning',
-    text: `${volume} lacks ${spanText(since, Math.max(aside.at, since ?? 0))}, which ${aside.name} has`,
-    cause: `${to} has taken over from ${from}`,
-    done: `shoal keeps that volume: ${verb('revert')} goes back to it, and ${verb('accept')} or ${verb('rm')} ends this alert`,
+    text: `${volume} is missing ${spanText(since, Math.max(aside.at, since ?? 0))}, which ${aside.name} has`,
+    cause: `it has failed over from ${from} to ${to}`,
+    done: `shoal keeps that volume: ${verb('revert')} goes back to it, and ${verb('accept')} or ${verb('rm')} clears this alert`,
     command: shoal('volume', 'ls'),
   };
 };

@@ -12,7 +12,7 @@ export const tasksMissing: Check<ServiceReport> = (state, report) => {
   if (isGlobal(service.spec) && info.desired === 0)
     return {
       ...about,
-      text: `${info.name} runs on no host`,
+      text: `${info.name} is not running on any host`,
       cause: 'no active host meets its constraints',
       done: null,
       command: shoal('inspect', info.name),

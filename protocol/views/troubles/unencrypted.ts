@@ -14,7 +14,7 @@ export const hostUnencrypted: Check<HostId> = (state, host) => {
     severity: isCutOff ? 'critical' : 'warning',
     text,
     cause,
-    done: isCutOff ? 'the other hosts send it no plain packets' : null,
+    done: isCutOff ? 'the other hosts do not send it unencrypted packets' : null,
     command: shoal('doctor', '--network'),
   };
 };

@@ -31,9 +31,9 @@ export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
   return {
     kind: 'began-empty',
     severity: 'warning',
-    text: `${lost.task} has begun with an empty ${lost.path}`,
-    cause: `its files are in a volume without a name on ${hostName(state, lost.host)}, which is lost`,
-    done: `shoal keeps that volume; \`${forget}\` ends this alert, and a named volume would make the task wait`,
+    text: `${lost.task} has started with an empty ${lost.path}`,
+    cause: `its files are in an anonymous volume on ${hostName(state, lost.host)}, which is lost`,
+    done: `shoal keeps that volume; \`${forget}\` clears this alert, and a named volume would make the task wait`,
     command: shoal('volume', 'ls'),
   };
 };
@@ -53,8 +53,8 @@ export const unsavedData: Check<ServiceReport> = (state, { service }) => {
   return {
     kind: 'unsaved-data',
     severity: 'warning',
-    text: `${found.task} keeps data in ${found.path}, which no standby or backup has`,
-    cause: `that path is a volume without a name, and no part of ${saved}`,
+    text: `${found.task} keeps data in ${found.path}, which no standby or backup covers`,
+    cause: `that path is an anonymous volume, and not part of ${saved}`,
     done: `shoal copies only named volumes: mount one at ${found.path}, and restore the files of ${found.volume} into it`,
     command: shoal('volume', 'ls'),
   };

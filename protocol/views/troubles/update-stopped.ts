@@ -15,7 +15,7 @@ export const updateStopped: Check<ServiceReport> = (state, { service, info, task
     severity: severityOf(info),
     text: `the update of ${info.name} ${isPaused ? 'has stopped' : 'is stuck'}`,
     cause: (isPaused ? info.progress : null) ?? (hindered ? taskText(hindered) : info.message),
-    done: `shoal replaces no further task, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or another release ends this alert`,
+    done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert`,
     command: shoal('ps', info.name),
   };
 };

@@ -31,8 +31,8 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
     severity: severityOf(info),
     text:
       waiting.length === 1
-        ? `${first.name} waits for its data`
-        : `${waiting.length} tasks of ${info.name} wait for their data`,
+        ? `${first.name} is waiting for its data`
+        : `${waiting.length} tasks of ${info.name} are waiting for their data`,
     cause: taskText(first),
     done: 'shoal does not start it on another host, where its volume would be empty',
     command:

@@ -29,5 +29,5 @@ export const imagePlatforms: Subject = {
   form: null,
   matches: (subject) => subject === IMAGE_PLATFORMS,
   value: (host, _, wanted) => (fits(wanted.split(', '), host) ? wanted : ''),
-  words: (_, value) => `a processor for its image, which is for ${value}`,
+  words: (_, value) => `a processor that matches its image, which is for ${value}`,
 };

@@ -87,7 +87,7 @@ export function parseConstraint(text: string): Expression | { why: string } {
   const found = findSubject(subject);
   if (!found) {
     const forms = SUBJECTS.flatMap((candidate) => candidate.form ?? []).join(', ');
-    return { why: `constraint '${text}': subject '${written}' is not supported, write ${forms}` };
+    return { why: `constraint '${text}': subject '${written}' is not supported, use ${forms}` };
   }
   return {
     subject,

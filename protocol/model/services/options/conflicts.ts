@@ -19,15 +19,15 @@ const CONFLICTS: {
   isIn(options: ContainerOptions, host: Values): boolean;
 }[] = [
   {
-    why: 'a limit of CPUs (cpus) and CpuQuota or CpuPeriod exclude each other: keep one',
+    why: 'a CPU limit (cpus) and CpuQuota or CpuPeriod are mutually exclusive: keep one',
     isIn: (_, { NanoCpus, CpuQuota, CpuPeriod }) => Boolean(NanoCpus && (CpuQuota || CpuPeriod)),
   },
   {
-    why: 'MemorySwap (memswap_limit) is memory and swap together, so it cannot be less than the limit of memory',
+    why: 'MemorySwap (memswap_limit) is memory and swap together, so it cannot be less than the memory limit',
     isIn: (_, { Memory = 0, MemorySwap = 0 }) => MemorySwap > 0 && Memory > MemorySwap,
   },
   {
-    why: "a host name and the host's own (uts: host) exclude each other: keep one",
+    why: 'a hostname and uts: host are mutually exclusive: keep one',
     isIn: ({ Hostname }, { UTSMode }) => UTSMode === 'host' && Boolean(Hostname),
   },
 ];

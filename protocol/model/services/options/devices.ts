@@ -1,7 +1,7 @@
 import { list, matching, object, text } from '../../../base/wire/shape.ts';
 import { created } from './created.ts';
 
-const permissions = matching(3, /^[rwm]+$/, 'letters of rwm');
+const permissions = matching(3, /^[rwm]+$/, 'a combination of the letters r, w and m');
 
 export const devices = created(
   'HostConfig.Devices',

@@ -24,7 +24,7 @@ export interface SecretUse {
   SecretName: string;
 }
 
-const owner = matching(10, /^\d*$/, 'the number of a user or group');
+const owner = matching(10, /^\d*$/, 'a numeric user or group id');
 
 const target = only(
   text(4_096),

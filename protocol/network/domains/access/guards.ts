@@ -60,12 +60,12 @@ export const servesConsole = (state: State, host: HostId): boolean =>
 /** Returns how visitors would get round the rule of a service, or null. */
 export function bypassOf(spec: ServiceSpec): string | null {
   if (!lockOf(spec)) return null;
-  if (isOnHostNetwork(spec)) return 'network_mode: host leads round the access rule: remove it';
+  if (isOnHostNetwork(spec)) return 'network_mode: host bypasses the access rule: remove it';
   const open = portsOf(spec).find(
     (one) => one.Protocol !== 'udp' && routedPorts(spec).includes(one.TargetPort),
   );
   return open
-    ? `its published port ${open.TargetPort} leads round the access rule: remove it from \`ports\`, and write it behind the domain`
+    ? `its published port ${open.TargetPort} bypasses the access rule: remove it from \`ports\`, and put it after the domain, as in NAME:PORT`
     : null;
 }
 
@@ -82,9 +82,9 @@ function faultOf(state: State, { rule, value, service }: Guard): string | null {
   const lost = domainsOf(state)
     .flatMap((domain) => domain.lost)
     .find((route) => route.service === service);
-  if (lost) return `another service still serves ${routeKey(lost)}: take it away there`;
+  if (lost) return `another service still serves ${routeKey(lost)}: remove it from that service`;
   if (!list(state, access).some(({ name }) => name === rule))
-    return `the access rule ${rule} is missing, so all visitors get status 503: make it with \`shoal access set ${rule}\``;
+    return `the access rule ${rule} is missing, so all visitors get status 503: create it with \`shoal access set ${rule}\``;
   if (value?.ask && idOfName(state.table, value.ask.service) === undefined)
     return `the access rule ${rule} asks ${value.ask.service}, which is missing, so all visitors get status 503: deploy it`;
   return null;

@@ -46,9 +46,9 @@ export function findRule(state: State, name: string): Rule | string {
   const found = all.find((one) => one.name === name);
   if (found)
     return (
-      found.value ?? `this host has no key for the access rule ${name} yet: try again, or on another host`
+      found.value ?? `this host has no key for the access rule ${name} yet: try again, or use another host`
     );
-  return `there is no access rule ${name}: make it with \`shoal access set ${name}\`${hint(
+  return `there is no access rule ${name}: create it with \`shoal access set ${name}\`${hint(
     name,
     all.map((one) => one.name),
   )}`;
@@ -57,19 +57,19 @@ export function findRule(state: State, name: string): Rule | string {
 /** Returns why a rule does not suit a service, or null. */
 export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
   if (rule.ask?.service === spec.Name)
-    return 'its access rule asks the service itself, so nobody could sign in: give it none';
+    return 'its access rule asks the service itself, so nobody could sign in: remove the rule from this service';
   const plain = signsIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
   return plain
-    ? `passwords and cookies for http://${plain.name} would travel in the clear: use HTTPS, or a rule with only --allow`
+    ? `passwords and cookies for http://${plain.name} would be sent unencrypted: use HTTPS, or a rule with only --allow`
     : null;
 }
 
 function faultOf(state: State, name: string, rule: Rule): string | null {
-  if (name === PUBLIC) return `'${PUBLIC}' stands for no rule: choose another name`;
+  if (name === PUBLIC) return `'${PUBLIC}' is reserved and means no rule: choose another name`;
   if (rule.users.length > 0 && rule.ask)
-    return "a rule has users or asks a service: take one away with --rm-user or --ask ''";
+    return "a rule either has users or asks a service: remove one of the two with --rm-user or --ask ''";
   if (rule.headers.length > 0 && !rule.ask)
-    return '--header names a header in the answer of --ask: give that too';
+    return '--header specifies a header in the response from --ask: add --ask too';
   if (!signsIn(rule) && rule.allow.length === 0)
     return 'the rule would admit everybody: give it --allow, --user or --ask';
   const faults = guardsOf(state)
@@ -116,7 +116,7 @@ export function settingRule(
   };
   if (signsIn(held) && !signsIn(value) && removeUsers.length > 0 && change.allow === undefined)
     return refused(
-      `${name} would lose its last user, and ask nobody for a password: add another, or name the ranges with --allow`,
+      `${name} would lose its last user, and no longer ask for a password: add another user, or specify the address ranges with --allow`,
     );
   const fault = faultOf(state, name, value);
   return fault ? refused(fault) : { command: 'putObject', type: access.type, name, value };

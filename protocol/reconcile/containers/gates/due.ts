@@ -22,7 +22,7 @@ export const due: Gate = (state, { service, work }) => {
   const isReady = state.local.nextEpoch === null;
   if (isReady && (!isLate || isInStep(state) || state.now >= work.beginsBy)) return 'go';
   work.dueAt = state.now + LOOK_AGAIN_MS;
-  return waitFor('news of the runs on other hosts');
+  return waitFor('the status of the runs on other hosts');
 };
 
 /** True if this host has the rows of all its neighbours, and has heard them since it last stood still. */

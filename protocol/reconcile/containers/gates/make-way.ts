@@ -26,7 +26,7 @@ import { type Gate, waitFor } from './gate.ts';
 /** Waits while the containers that block the new one are being stopped. */
 export const makeWay: Gate = (state, { service, work, plan }) => {
   const { needsData: writes, awaitsEnd } = replacementOf(service, handsOver(state, work.slot, state.self));
-  if (writes && stopStarting(state, work)) return waitFor('its other container to end');
+  if (writes && stopStarting(state, work)) return waitFor('its other container to stop');
   const wanted = new Set(
     plan()
       .ports.filter((p) => p.published > 0)
@@ -51,9 +51,9 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
     .flatMap((seen) => [...writtenBy(state, service, seen), ...unnamedIn(seen)]);
   stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
   const why = blocking.every(isFormer)
-    ? 'as stop-first asks'
+    ? 'as stop-first requires'
     : `whose ${writes ? 'volumes' : 'port'} it needs`;
-  return waitFor(`the end of ${blocking.map(({ name }) => name).join(', ')}, ${why}`);
+  return waitFor(`the shutdown of ${blocking.map(({ name }) => name).join(', ')}, ${why}`);
 };
 
 function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {

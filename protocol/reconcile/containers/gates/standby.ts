@@ -22,7 +22,7 @@ export const standby: Gate = (state, { service, work }) => {
     const former = formerOwner(state, name);
     return former ? `\`shoal volume use ${name} ${hostWord(state, former)}\`` : [];
   });
-  const back = commands.length > 0 ? `; to go back to the former data, run ${commands.join(' and ')}` : '';
+  const back = commands.length > 0 ? `; to go back to the previous data, run ${commands.join(' and ')}` : '';
   const text = `the standby copy of ${volume} cannot be installed: ${shorten(error, MAX_ERROR)}${back}`;
   return { wait: { kind: 'other-writer', text } };
 };

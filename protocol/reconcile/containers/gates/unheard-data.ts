@@ -17,7 +17,7 @@ export const unheardData: Gate = (state, { service, work }) => {
   work.createsAt ??= state.now + state.config.tunables.massGraceMs;
   if (state.now >= work.createsAt) return 'go';
   work.dueAt = work.createsAt;
-  return waitFor('news of a host that may have its volume');
+  return waitFor('an answer from a host that may have its volume');
 };
 
 /**
