@@ -21,7 +21,7 @@ export async function ensureDependencies(say) {
   }
   const why = staleness();
   if (why === null) return;
-  say(`${why}: installing what package-lock.json names with npm ci (450 MB on disk, half a minute or more)`);
+  say(`${why}: installing the packages in package-lock.json with npm ci (450 MB on disk, half a minute or more)`);
   const started = performance.now();
   const { code, output } = await npmCi();
   if (code !== 0) throw new SetupError(installFailure(output));
@@ -136,7 +136,7 @@ function installFailure(output) {
     return `npm ci cannot reach its registry: this machine seems to be offline (${errors.find((text) => /^code /.test(text)) ?? errors[0]})`;
   }
   const told = errors.filter((text) => !/complete log|^code /.test(text)).slice(0, 2);
-  return `npm ci failed: ${told.join('; ') || 'it said nothing'}; run npm ci to see all of it`;
+  return `npm ci failed: ${told.join('; ') || 'it printed no error'}; run npm ci to see the full output`;
 }
 
 function major(version) {

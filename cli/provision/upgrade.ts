@@ -50,11 +50,11 @@ async function packageFor(
   if (!isGiven && isSame(runs, OWN)) return null;
   if (!isGiven && isOlder(OWN.version, runs.version))
     throw badRequest(
-      `${host.name} runs ${runs.version}, and this program is ${OWN.version}: use a newer one, or give --package`,
+      `${host.name} runs ${runs.version}, but this program is ${OWN.version}: use a newer one, or pass --package`,
     );
   if (!facts.isInstalled)
     throw badRequest(
-      `the agent of ${host.name} is from npm or in a container: upgrade it there, and name the other hosts`,
+      `the agent of ${host.name} was installed with npm or runs in a container: upgrade it there, and list only the other hosts here`,
     );
   const found = await packages.get(checkMachine(host.name, facts), host.name);
   return isSame(runs, found) ? null : found;
@@ -74,11 +74,11 @@ async function examine(
   const isOther = ({ id, state }: HostInfo): boolean => id !== host.id && state === 'alive';
   const view = dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out) ?? [];
   if (mesh.hosts.some(isOther) && !view.some((other) => isOther(other) && other.heardMsAgo !== null))
-    throw new Error('it hears no other host');
+    throw new Error('it cannot reach any other host');
   const seen = (await readMesh(context)).hosts.find(({ id }) => id === host.id);
   if (seen?.state !== 'alive') throw new Error(`its state in the mesh is ${seen?.state ?? 'left'}`);
   if (found.build !== undefined && seen.build !== undefined && !isSame(seen, found))
-    throw new Error('the mesh has not heard of its new agent');
+    throw new Error('the mesh has not seen its new agent yet');
   return pids;
 }
 
@@ -130,7 +130,7 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
       shell.doing('checking the network');
       const expectPaths = found && (await notePaths(step, mesh));
       if (found) await install(context, shell, found, null);
-      shell.doing('waiting until the mesh has the agent back');
+      shell.doing('waiting for the agent to rejoin the mesh');
       // A host that has the version already may be the one at which an earlier run has stopped.
       if (isAnyOld) await untilBack(context, step, wanted, mesh, ms);
       shell.doing('checking the network');
@@ -148,14 +148,14 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
     results.push({ host: host.name, version, build, changed: found !== null });
     const text = versionText(wanted);
     if (!context.json)
-      context.say(found ? `${host.name} is back with ${text}` : `${host.name} runs ${text} already`);
+      context.say(found ? `${host.name} is back with ${text}` : `${host.name} already runs ${text}`);
   }
   if (context.json) sayJson(context, { data: results });
 }
 
 export function upgradeHosts(context: Context, names: string[], options: UpgradeOptions): Promise<number> {
   const { all = false, package: sources = [], user, timeout = COME_BACK_MS } = options;
-  if (all === names.length > 0) throw new UsageError('name the hosts to upgrade, or give --all; not both');
+  if (all === names.length > 0) throw new UsageError('specify either the hosts to upgrade or --all, but not both');
   return withJob(context, options, async (job) => {
     const mesh = await readMesh(context);
     let steps: Step[] = [];

@@ -35,7 +35,7 @@ export function readRoom(written: string): Room {
   const size = parseBytes(written) ?? 0;
   if (size >= 1024 * MIB) return Math.floor(size / MIB) * MIB;
   throw new UsageError(
-    `'${written}' is no room for volumes: write a size from 1G on, such as 50G, or a disk, such as /dev/sdb`,
+    `'${written}' is not a valid size or disk for volumes: use a size of at least 1G, such as 50G, or a disk, such as /dev/sdb`,
   );
 }
 
@@ -71,19 +71,19 @@ async function isWanted(context: Context, { shell }: Reached, isSure: boolean): 
     ([, name = '', isRemoved, mark]) => {
       const whose =
         isRemoved === 'true'
-          ? " (not shoal's; Docker deletes it, since it has --rm)"
-          : " (not shoal's; is started again)";
+          ? " (not managed by shoal; Docker deletes it, since it has --rm)"
+          : " (not managed by shoal; will be started again)";
       return `  ${oneLine(name)}${mark ? '' : whose}`;
     },
   );
   if (lines.length === 0 && ran.code !== 0) throw badRequest(`${shell.name}: ${reasonOf(ran)}`);
   if (lines.length === 0) return true;
   context.tell(
-    `Docker on ${shell.name} stops while the last changes are copied. Until then these containers are down:`,
+    `Docker on ${shell.name} stops while the last changes are copied. During that time these containers are down:`,
   );
   for (const line of lines.sort()) context.tell(line);
   if (isSure) return true;
-  if (!context.io.stdin?.isTTY) throw new UsageError('this stops these containers: add --yes to confirm');
+  if (!context.io.stdin?.isTTY) throw new UsageError('these containers would be stopped: add --yes to confirm');
   shell.doing(null);
   return confirm(context, 'these containers', 'Move the volumes?');
 }
@@ -98,7 +98,7 @@ export async function placeVolumes(
   const plan = await planVolumes(host, room);
   const root = rootOf(host);
   if (plan === 'none')
-    return { plan, text: `the file system of ${root} has reflinks already, so the volumes stay there` };
+    return { plan, text: `the file system of ${root} already supports reflinks, so the volumes stay there` };
   if (plan === 'move' && !(await isWanted(context, host, isSure)))
     throw badRequest('the volumes stay where they are');
   for (const action of plan === 'move' ? (['copy', 'switch'] as const) : (['grow'] as const))
@@ -107,7 +107,7 @@ export async function placeVolumes(
   const former = `${root}/volumes.former`;
   const { code } = await host.shell.run(`ls -d ${quote(former)}/*/`);
   const rest =
-    code === 0 ? `. The former files stay in ${former}: delete them there once your applications work` : '';
+    code === 0 ? `. The old files are kept in ${former}: delete them there once your applications work` : '';
   return { plan, text: `Docker's volumes are on xfs ${place}${rest}` };
 }
 

@@ -25,7 +25,7 @@ export const withChoiceOptions = (command: Command): Command =>
     )
     .option('--password-file <file>', 'password of --from; - is standard input (default: ask)')
     .option('--credentials-file <file>', 'S3 keys or SSH key of --from, as in the secret `credentials`')
-    .option('--restic-image <image>', 'read --from with this image of restic');
+    .option('--restic-image <image>', 'read --from with this restic image');
 
 async function readText(context: Context, flag: string, file: string): Promise<string> {
   return Buffer.from(await readContent(context, { kind: 'secret', name: flag, file })).toString();
@@ -50,7 +50,7 @@ export async function readChoice(context: Context, options: ChoiceOptions): Prom
     credentialsFile === undefined ? null : await readText(context, '--credentials-file', credentialsFile);
   const password =
     passwordFile === undefined
-      ? await askHidden(context, `Password of ${to}`)
+      ? await askHidden(context, `Password for ${to}`)
       : await readText(context, '--password-file', passwordFile);
   if (password.trim() === '') throw new UsageError('the password is empty');
   return { ...time, from: { to, password, credentials, ...(image !== undefined && { image }) } };

@@ -28,9 +28,9 @@ const writerOf = (files: Files, text: string): string | undefined =>
 const LASTING: Record<string, (address: string) => string> = {
   dhclient: (address) => `put \`prepend domain-name-servers ${address};\` into /etc/dhcp/dhclient.conf`,
   dhcpcd: (address) => `put \`nameserver ${address}\` into /etc/resolv.conf.head`,
-  NetworkManager: (address) => `make ${address} the first of ipv4.dns, by \`nmcli connection modify\``,
+  NetworkManager: (address) => `make ${address} the first entry of ipv4.dns with \`nmcli connection modify\``,
   resolvconf: (address) =>
-    `put \`nameserver ${address}\` into /etc/resolvconf/resolv.conf.d/head, or \`name_servers=${address}\` into /etc/resolvconf.conf where that is its file`,
+    `put \`nameserver ${address}\` into /etc/resolvconf/resolv.conf.d/head, or \`name_servers=${address}\` into /etc/resolvconf.conf if your system uses that file`,
 };
 
 /** Removes our comments, and our line below them if it is still there. */
@@ -56,7 +56,7 @@ export const resolvConf: Resolver = {
     if (agent === null) return { path, before, after: isMade && theirs === '' ? null : theirs };
     if (agent.port !== 53)
       throw badRequest(
-        `${PATH} cannot name a port, but the agent answers at ${agent.address}:${agent.port} because another program has port 53: limit that program to its own addresses and restart the agent, or let it forward ${agent.domain} to the agent`,
+        `${PATH} cannot specify a port, but the agent listens on ${agent.address}:${agent.port} because another program is using port 53: limit that program to its own addresses and restart the agent, or let it forward ${agent.domain} to the agent`,
       );
     // The program that writes the file already lists the agent as the first server.
     if (serversIn(theirs)[0] === agent.address) return { path, before, after: theirs };

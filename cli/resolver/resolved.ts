@@ -62,7 +62,7 @@ export const resolved: Resolver = {
   obstacles: (files, { domain, address, port }) => [
     ...(port !== 53 && files.target('/etc/resolv.conf') === WITHOUT_STUB
       ? [
-          `programs read ${WITHOUT_STUB}, which cannot name a port, but the agent answers at ${address}:${port}: link /etc/resolv.conf to stub-resolv.conf in the same folder instead`,
+          `programs read ${WITHOUT_STUB}, which cannot specify a port, but the agent listens on ${address}:${port}: link /etc/resolv.conf to stub-resolv.conf in the same folder instead`,
         ]
       : []),
     ...settings(files, 'DNS').map(

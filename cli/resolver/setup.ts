@@ -43,7 +43,7 @@ function checkNoContainer(files: Files): void {
   const mounts = files.read('/proc/self/mountinfo');
   if (mounts !== null && !DOCKERS_FILE.test(mounts)) return;
   throw badRequest(
-    "this is a container, not a host: run the command on the host, or mount the host's / and name it with --root",
+    "this is a container, not a host: run the command on the host, or mount the host's / and pass its path with --root",
   );
 }
 
@@ -58,7 +58,7 @@ function chooseAgent({ domain, listen, failed }: DnsPlaces): Agent {
   if (best) return { domain, ...best };
   const why = failed.map(({ address, port, reason }) => `${address}:${port}: ${reason}`).join('; ');
   const otherwise = listen.length > 0 ? 'it answers only over IPv6' : 'it was started with --dns none';
-  throw badRequest(`this host's agent answers no DNS (${why || otherwise})`);
+  throw badRequest(`this host's agent does not serve DNS (${why || otherwise})`);
 }
 
 function write(edit: Edit, root: string): void {
@@ -82,7 +82,7 @@ function reload({ resolver, edits }: Plan): void {
     const why = error?.message ?? stderr.trim().split('\n').at(-1) ?? '';
     throw new CommandError({
       code: 'INTERNAL',
-      message: `${edit.path} is written, but \`${told.reload.join(' ')}\` failed (${why}): run that command yourself`,
+      message: `${edit.path} was written, but \`${told.reload.join(' ')}\` failed (${why}): run that command yourself`,
     });
   }
 }
@@ -95,8 +95,8 @@ function describe(plan: Plan, agent: Agent | null, dryRun: boolean, { style }: C
     ...(reload.length > 0 ? [`then: ${reload.join(' ')}`] : []),
   ]);
   const what = agent
-    ? `this host resolves names under ${agent.domain} with its agent, by ${resolver.name}`
-    : 'this host does not ask the agent for names';
+    ? `this host resolves names under ${agent.domain} with its agent, through ${resolver.name}`
+    : 'this host does not use the agent to resolve names';
   return [
     ...lines,
     dryRun ? 'nothing was changed' : edits.length === 0 ? `nothing to change: ${what}` : what,

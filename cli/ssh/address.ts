@@ -26,12 +26,12 @@ export const readSshAddress = (text: string, from: string): SshAddress => {
   if (!parts) throw wrong('nothing may follow the host and its port: write ssh://USER@HOST:PORT');
   const [, user = null, bracketed = '', portText] = parts;
   const host = bracketed.replace(/^\[(.*)\]$/, '$1');
-  if (user?.includes(':')) throw wrong('leave the password out: ssh asks for it, or uses a key');
+  if (user?.includes(':')) throw wrong('omit the password: ssh asks for it, or uses a key');
   if (user !== null && !USER.test(user)) throw wrong(`'${user}' is not a valid user name`);
   const isHost = bracketed.startsWith('[') ? isIPv6(host) : HOST.test(host);
   if (!isHost) throw wrong(`'${host}' is not a valid host name or address`);
   const port = portText === undefined ? null : Number(portText);
   if (port !== null && !(/^\d+$/.test(portText ?? '') && port >= 1 && port <= 65_535))
-    throw wrong(`'${portText}' is not a port: give a number from 1 to 65535`);
+    throw wrong(`'${portText}' is not a port: use a number from 1 to 65535`);
   return { host, user, port, name: user === null ? host : `${user}@${host}` };
 };

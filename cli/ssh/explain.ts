@@ -17,7 +17,7 @@ export const explainEnd = (
   if (cause instanceof Error) {
     const isMissing = 'code' in cause && cause.code === 'ENOENT';
     return unreachable(
-      isMissing ? "this machine has no ssh: install OpenSSH's client" : `ssh: ${cause.message}`,
+      isMissing ? "ssh is not installed on this machine: install the OpenSSH client" : `ssh: ${cause.message}`,
     );
   }
   const lines = words.split('\n').flatMap((line) => line.trim() || []);
@@ -25,7 +25,7 @@ export const explainEnd = (
   if (cause === SSH_FAILED) {
     if (wasConnected)
       return unreachable(
-        `the connection to ${name} broke off${lines.length > 0 ? ` (${last})` : ''}: check what was done before you repeat a change`,
+        `the connection to ${name} was interrupted${lines.length > 0 ? ` (${last})` : ''}: check what was done before you repeat a change`,
       );
     if (last.includes('Host key verification failed'))
       return unreachable(
@@ -33,16 +33,16 @@ export const explainEnd = (
       );
     if (last.includes('Permission denied') && user === 'shoal')
       return unreachable(
-        `${name} accepts none of our keys: an admin sees by \`shoal user ls\` whether ${host} admits yours; if it does, the log of its sshd says why`,
+        `${name} rejected your SSH keys: ask an admin to check with \`shoal user ls\` that yours is allowed on ${host}; if it is, the log of its sshd says why`,
       );
-    if (last.includes('Permission denied')) return unreachable(`${name} accepts none of our keys: ${last}`);
+    if (last.includes('Permission denied')) return unreachable(`${name} rejected your SSH keys: ${last}`);
     return unreachable(`ssh cannot connect to ${name}: ${last}`);
   }
   const said = lines.findLast((line) => line.startsWith('shoal: '))?.replace(/^shoal: /, '');
   if (said?.startsWith('no such command'))
-    return unreachable(`the shoal on ${host} is too old for -H: upgrade it`);
+    return unreachable(`shoal on ${host} is too old for -H: upgrade it`);
   if (said !== undefined) return unreachable(`${host}: ${said}`);
   if (cause === NO_SUCH_COMMAND)
-    return unreachable(`ssh finds no shoal on ${host}: install it there, or link it into /usr/local/bin`);
-  return unreachable(`${host}: shoal ended with code ${String(cause)}: ${last}`);
+    return unreachable(`ssh cannot find shoal on ${host}: install it there, or link it into /usr/local/bin`);
+  return unreachable(`${host}: shoal exited with code ${String(cause)}: ${last}`);
 };

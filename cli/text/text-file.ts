@@ -62,7 +62,7 @@ export const decodeText = (bytes: Uint8Array): string => {
   const text = strictly(encoding, bytes);
   const zero = text?.indexOf('\0') ?? -1;
   if (text !== undefined && zero < 0) return withLines(text);
-  if (encoding !== 'utf-8') throw new TextFileError(`neither UTF-8 nor whole UTF-16; ${SAVE}`);
+  if (encoding !== 'utf-8') throw new TextFileError(`neither UTF-8 nor complete UTF-16; ${SAVE}`);
   if (text === undefined) throw foreignBytes(bytes);
   const message = `it has a zero byte, probably because PowerShell's >> has added UTF-16 to UTF-8; ${SAVE}`;
   throw new TextFileError(message, placeAfter(text.slice(0, zero)));

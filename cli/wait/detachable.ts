@@ -5,7 +5,7 @@ import { endOnInterrupt } from '../process/interrupt.ts';
 
 /** `viewer`: the command that shows the progress afterwards. */
 export const tellDetached = (context: Context, viewer = 'shoal ps'): void =>
-  context.tell(`stopped waiting; the change goes on: \`${viewer}\` shows its progress`);
+  context.tell(`stopped waiting; the change continues: \`${viewer}\` shows its progress`);
 
 export const detachable = async <T>(
   context: Context,

@@ -29,7 +29,7 @@ export async function drain(
     drained = answer;
     since = performance.now();
     if (!context.json || detach)
-      show(context, answer, ({ name }) => `${name} is drained: its tasks move to other hosts`);
+      show(context, answer, ({ name }) => `${name} is drained: its tasks are moving to other hosts`);
   };
   let data: Drain | undefined;
   try {
@@ -47,9 +47,9 @@ export async function drain(
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
   const isOut = !converged || (await orLast(untilOutOfDns(context, name), null));
-  if (isOut === null) context.tell(`warning: the agent is away, so a DNS zone may still name ${name}`);
+  if (isOut === null) context.tell(`warning: the agent is unreachable, so a DNS zone may still point to ${name}`);
   if (context.json) sayJson(context, { ...drained, converged, tasks });
-  else if (converged) context.say(context.style.good(`${name} runs nothing more`));
+  else if (converged) context.say(context.style.good(`${name} has no tasks left`));
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
     context.tell(`shoal: after ${span(waitedMs)} ${name}: ${leftText(data)}${more}`);

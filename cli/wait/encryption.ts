@@ -30,7 +30,7 @@ export const awaitChangeover = (context: Context, timeoutMs: number): Promise<En
 
 /** Says "encrypted" only if all pairs are. */
 export function trafficText({ isOn, traffic, hosts }: EncryptionInfo): string {
-  if (traffic === 'mixed') return `encryption is ${isOn ? 'on' : 'off'}, but not all hosts have changed over`;
+  if (traffic === 'mixed') return `encryption is ${isOn ? 'on' : 'off'}, but not all hosts have switched yet`;
   if (traffic === 'plain') return 'traffic between hosts is not encrypted';
   const between =
     hosts.length > 1 ? `between the containers of all ${hosts.length} hosts` : 'to hosts that join';
@@ -46,7 +46,7 @@ export function tellSlowHosts(context: Context, { isOn, hosts }: EncryptionInfo)
 export function tellShortfall(context: Context, info: EncryptionInfo, isOn: boolean): boolean {
   if (info.isOn !== isOn)
     context.tell(
-      `shoal: encryption was turned ${info.isOn ? 'on' : 'off'} meanwhile: \`shoal events\` says where`,
+      `shoal: encryption was turned ${info.isOn ? 'on' : 'off'} in the meantime: \`shoal events\` shows where`,
     );
   else if (info.traffic === 'mixed') context.tell(`shoal: ${oneLine(mixedText(info))}`);
   else return true;

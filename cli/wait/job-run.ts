@@ -34,7 +34,7 @@ async function awaitEnd(
     const isBegun = job && runFrom(job, scheduledAt).length > 0;
     const why = !job
       ? 'the agent does not answer'
-      : (job.waiting?.why ?? (isBegun || job.waiting ? null : 'no host has begun it'));
+      : (job.waiting?.why ?? (isBegun || job.waiting ? null : 'no host has started it'));
     if (why === null) goodAt = performance.now();
     const waitedMs = performance.now() - goodAt;
     if (waitedMs >= PATIENCE_MS) {
@@ -42,7 +42,7 @@ async function awaitEnd(
       throw new CommandError({ code: 'NOT_RUNNING', message });
     }
     if (why === null || why === told || waitedMs < TELL_AFTER_MS) continue;
-    context.tell(`shoal: the run waits: ${oneLine(why)}`);
+    context.tell(`shoal: the run is waiting: ${oneLine(why)}`);
     told = why;
   }
 }
@@ -81,7 +81,7 @@ function report(context: Context, { scheduledAt }: JobRequested, answer: Envelop
 export async function followRun(context: Context, begun: JobRequested): Promise<number> {
   const { service } = begun;
   const stopListening = endOnInterrupt(() =>
-    context.tell(`stopped waiting; the run goes on: \`shoal job ls ${service}\` shows its result`),
+    context.tell(`stopped waiting; the run continues: \`shoal job ls ${service}\` shows its result`),
   );
   const over = new AbortController();
   const printed = printOutput(context, begun, over.signal);

@@ -20,12 +20,12 @@ export function endNotes(wanted: readonly Wanted[], standings: readonly Standing
     if (standing.isStopped) return stoppedText(name);
     if (!spec || standing.isScheduled) return [];
     if (standing.shutPorts)
-      return standing.shutPorts.map((line) => `${name}: ${line}; end that program, or choose another port`);
+      return standing.shutPorts.map((line) => `${name}: ${line}; stop that program, or choose another port`);
     if (standing.notListening) return standing.notListening;
     if (desired === 0 && (spec.Mode?.Global ?? spec.Mode?.GlobalJob))
-      return `${name} runs nowhere: it is global, and no active host meets its constraints`;
+      return `${name} is not running anywhere: it is global, and no active host meets its constraints`;
     return arrived.some(({ state }) => state === 'running') && isLikeJob(spec, standing)
-      ? `${name} has not ended, and no service waits for that: \`shoal ps ${name}\` will show if it fails`
+      ? `${name} has not finished, and no service waits for it: \`shoal ps ${name}\` will show if it fails`
       : [];
   });
 }

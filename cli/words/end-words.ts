@@ -61,9 +61,9 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
   if (over)
     return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
   if (paused.some(({ progress }) => progress !== null))
-    return `repeat this to let the update go on, or go back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
-  if (paused.length > 0) return 'the update has stopped, and the old version runs: deploy another one';
+    return `repeat this command to resume the update, or roll back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
+  if (paused.length > 0) return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack }) => wentBack))
-    return 'the version before runs: repeat this to try the new one again';
+    return 'the previous version is running: repeat this command to try the new one again';
   return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;
 };

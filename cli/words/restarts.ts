@@ -10,6 +10,6 @@ export function pastOf(
   const times = restarts === 1 ? '1 restart' : `${restarts} restarts`;
   return [
     ...(restarts ? [lastExit ? `${times}, the last ${ago(lastExit.at)} ago: ${lastExit.text}` : times] : []),
-    ...(outOfMemoryAt ? [`a process was killed for memory ${ago(outOfMemoryAt)} ago`] : []),
+    ...(outOfMemoryAt ? [`a process ran out of memory and was killed ${ago(outOfMemoryAt)} ago`] : []),
   ];
 }

@@ -7,7 +7,7 @@ export const HEADINGS: Record<WhatIfTask['outcome'], string> = {
   data: 'Would wait for their data',
   waits: 'Would wait',
   moves: 'Would move',
-  ends: 'Would end',
+  ends: 'Would stop',
 };
 
 const VERBS: typeof HEADINGS = {
@@ -15,7 +15,7 @@ const VERBS: typeof HEADINGS = {
   data: 'wait for data',
   waits: 'wait',
   moves: 'move',
-  ends: 'end',
+  ends: 'stop',
 };
 
 /** Returns `If h2 were lost and h3 were drained`. */
@@ -33,7 +33,7 @@ export function verdictOf({ tasks }: WhatIfCase, { today }: WhatIf): string {
     .filter(({ number }) => number > 0)
     .map(({ verb, number }, at) => `${at === 0 ? tasksText(number) : number} would ${verb}`);
   const unplaced = today.tasks.filter(({ outcome }) => outcome === 'no-host').length;
-  const already = unplaced > 0 ? `; already today no host takes ${tasksText(unplaced)}` : '';
+  const already = unplaced > 0 ? `; even now no host can run ${tasksText(unplaced)}` : '';
   return `${parts.join(', ') || 'no running task would be affected'}${already}`;
 }
 

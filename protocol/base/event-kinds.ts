@@ -21,8 +21,8 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} joined the mesh`,
   },
   'host.suspect': {
-    when: 'Heartbeats of a host are missing, and there is no verdict yet.',
-    words: (it) => `${it.host} may be down. DNS leaves it out while other tasks serve.`,
+    when: 'Heartbeats of a host are missing, but it is not yet considered failed.',
+    words: (it) => `${it.host} may be down. DNS omits it while other tasks are available.`,
   },
   'host.stalled': {
     when: 'The machine answers, but its agent hangs or cannot write.',
@@ -30,7 +30,7 @@ export const EVENT_KINDS = {
       `the agent of ${it.host} hangs or cannot write to its disk. Tasks there stay where they are while they answer.`,
   },
   'host.agent-down': {
-    when: 'The machine answers, but no agent runs there.',
+    when: 'The machine answers, but no agent is running there.',
     words: (it) => `the agent of ${it.host} is down. Tasks there stay where they are while they answer.`,
   },
   'host.failed': {
@@ -38,7 +38,7 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} failed`,
   },
   'host.back': {
-    when: 'A host that was suspect, stalled, down or failed is heard again.',
+    when: 'A host that was suspect, stalled, down or failed is reachable again.',
     words: (it) => `${it.host} is back`,
   },
   'host.left': {
@@ -46,19 +46,19 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} left the mesh`,
   },
   'host.removed': {
-    when: '`shoal host rm` has removed a host for good.',
+    when: '`shoal host rm` has removed a host permanently.',
     words: (it) => `${it.host} was removed from the mesh`,
   },
   'host.changes-dropped': {
-    when: 'A host had changes by a removed host that the removing host did not know. They count no more.',
-    words: (it) => `changes by ${it.host} were dropped: the host that removed it did not know them`,
+    when: 'A host had changes from a removed host that the removing host had not received. They were discarded.',
+    words: (it) => `changes by ${it.host} were dropped: the host that removed it had not received them`,
   },
   'invite.made': {
-    when: 'A host has made an invite, or a join token for a Docker client.',
-    words: (it) => `the invite ${it.detail} was made`,
+    when: 'A host has created an invite, or a join token for a Docker client.',
+    words: (it) => `the invite ${it.detail} was created`,
   },
   'invite.removed': {
-    when: '`shoal invite rm` or `shoal host rm` has ended an invite.',
+    when: '`shoal invite rm` or `shoal host rm` has revoked an invite.',
     words: (it) => `the invite ${it.detail} was removed`,
   },
   'user.added': {
@@ -70,35 +70,35 @@ export const EVENT_KINDS = {
     words: (it) => `the user ${it.detail} was removed`,
   },
   'request.refused': {
-    when: "A user's request was refused. `detail` is its route. A host records ten a minute for each user.",
+    when: "A user's request was refused. `detail` is its route. A host records at most ten a minute for each user.",
     words: () => 'a request was refused',
   },
   'host.drained': {
     when: 'The availability of a host was set to `drain`.',
-    words: (it) => `${it.host} is drained: its tasks move away`,
+    words: (it) => `${it.host} is drained: its tasks move to other hosts`,
   },
   'host.paused': {
     when: 'The availability of a host was set to `pause`.',
-    words: (it) => `${it.host} is paused: it keeps its tasks and takes no others`,
+    words: (it) => `${it.host} is paused: it keeps its tasks and accepts no new ones`,
   },
   'host.labelled': {
     when: 'An operator has changed the labels of a host.',
     words: (it) => `the labels of ${it.host} were changed`,
   },
   'host.demoted': {
-    when: '`docker node demote` or `shoal host label` has demoted an operator host. `cause` says how to take its rights away.',
+    when: '`docker node demote` or `shoal host label` has demoted an operator host. `cause` says how to revoke its rights.',
     words: (it) => `${it.host} was demoted, but keeps the rights of an operator`,
   },
   'host.activated': {
     when: 'The availability of a host was set to `active`.',
-    words: (it) => `${it.host} takes tasks again`,
+    words: (it) => `${it.host} accepts tasks again`,
   },
   'host.overwritten': {
-    when: 'Two hosts changed one setting of a host at once, and the earlier change is lost.',
+    when: 'Two hosts changed the same setting of a host at the same time, and the earlier change is lost.',
     words: (it) => `an edit of host ${it.host} (${it.detail}) on ${it.from} was overwritten`,
   },
   'mesh.overwritten': {
-    when: 'Two hosts changed one setting of the mesh at once, and the earlier change is lost.',
+    when: 'Two hosts changed the same setting of the mesh at the same time, and the earlier change is lost.',
     words: (it) => overwritten(`the swarm's settings (${it.detail})`, it),
   },
   'agent.started': {
@@ -118,15 +118,15 @@ export const EVENT_KINDS = {
     words: (it) => `service ${it.service} was deployed`,
   },
   'service.updated': {
-    when: 'The specification of a service has changed, as by a deploy, an update or scaling.',
+    when: 'The specification of a service has changed, for example by a deploy, an update or scaling.',
     words: (it) => `service ${it.service} was changed (${it.detail})`,
   },
   'service.rolled-back': {
-    when: 'An operator, `failure_action: rollback` or a failed automatic update has begun a rollback.',
-    words: (it) => `service ${it.service} goes back to the version before`,
+    when: 'An operator, `failure_action: rollback` or a failed automatic update has started a rollback.',
+    words: (it) => `service ${it.service} is rolling back to the previous version`,
   },
   'service.stopped': {
-    when: '`shoal stop` has stopped a service, or `shoal rm --stack` ends it in order.',
+    when: '`shoal stop` has stopped a service, or `shoal stack rm` is stopping it in dependency order.',
     words: (it) => `service ${it.service} was stopped`,
   },
   'service.started': {
@@ -138,11 +138,11 @@ export const EVENT_KINDS = {
     words: (it) => `service ${it.service} was removed`,
   },
   'service.conflict': {
-    when: 'Two services of one name were created at once, as on two sides of a partition.',
+    when: 'Two services with the same name were created at the same time, for example on two sides of a partition.',
     words: (it) => `service ${it.service} has the name of an older service. Both run until one is removed.`,
   },
   'service.overwritten': {
-    when: 'Two hosts changed the same part of a service at once, and the earlier change is lost.',
+    when: 'Two hosts changed the same part of a service at the same time, and the earlier change is lost.',
     words: (it) => overwritten(`service ${it.service} (${it.detail})`, it),
   },
   'stack.expiring': {
@@ -150,7 +150,7 @@ export const EVENT_KINDS = {
     words: (it) => `the stack ${it.detail} expires`,
   },
   'stack.expired': {
-    when: 'A stack has expired. Its volumes are deleted once its containers have ended.',
+    when: 'A stack has expired. Its volumes are deleted once its containers have stopped.',
     words: (it) => `the stack ${it.detail} has expired, and is removed`,
   },
   'task.exec': {
@@ -166,8 +166,8 @@ export const EVENT_KINDS = {
     words: (it) => `${it.task} was restarted`,
   },
   'task.claimed': {
-    when: 'A host has won a task and will start it.',
-    words: (it) => `${it.task} goes to ${it.host}`,
+    when: 'A task was placed on a host, which will start it.',
+    words: (it) => `${it.task} was placed on ${it.host}`,
   },
   'task.moved': {
     when: 'A host takes over a task that ran elsewhere, after a failure or a drain, or to rebalance.',
@@ -178,31 +178,31 @@ export const EVENT_KINDS = {
     words: (it) => `${it.task} started on ${it.host}`,
   },
   'task.emptied': {
-    when: 'A task has started without the files of its former volume without a name. `detail` is the path, and `cause` names the volume.',
-    words: (it) => `${it.task} begins with an empty ${it.detail} on ${it.host}`,
+    when: 'A task has started without the files of its previous anonymous volume. `detail` is the path, and `cause` shows the volume.',
+    words: (it) => `${it.task} starts with an empty ${it.detail} on ${it.host}`,
   },
   'task.healthy': {
     when: 'A task has passed its health check, or runs without one.',
-    words: (it) => `${it.task} serves on ${it.host}`,
+    words: (it) => `${it.task} is ready on ${it.host}`,
   },
   'task.failed': {
-    when: 'A container has ended, turned unhealthy or could not start, and the task is tried again.',
+    when: 'A container has exited, turned unhealthy or could not start, and the task is tried again.',
     words: (it) => `${it.task} failed on ${it.host}`,
   },
   'task.out-of-memory': {
-    when: 'The kernel has killed a process for memory, and its container runs on. A task has at most one such event a minute.',
-    words: (it) => `a process of ${it.task} was killed for memory on ${it.host}`,
+    when: 'The kernel has killed a process that ran out of memory, and its container keeps running. A task has at most one such event a minute.',
+    words: (it) => `a process of ${it.task} ran out of memory and was killed on ${it.host}`,
   },
   'task.quarantined': {
     when: 'A task cannot start on a host or keeps failing there, so other hosts may try.',
     words: (it) => `${it.host} leaves ${it.task} to other hosts`,
   },
   'task.released': {
-    when: 'A host gives a task up, such as after scaling down, an update or a move.',
-    words: (it) => `${it.task} ends on ${it.host}`,
+    when: 'A host stops a task, for example after scaling down, an update or a move.',
+    words: (it) => `${it.task} stops on ${it.host}`,
   },
   'task.finished': {
-    when: 'A task has ended for good and is not restarted. `detail` is its exit code.',
+    when: 'A task has finished and will not be restarted. `detail` is its exit code.',
     words: (it) => `${it.task} finished on ${it.host} with code ${it.detail}`,
   },
   'job.requested': {
@@ -214,20 +214,20 @@ export const EVENT_KINDS = {
     words: (it) => `${it.task} ended on ${it.host} (${it.detail})`,
   },
   'job.skipped': {
-    when: 'A tick of a schedule has passed while the last run lasts. `detail` is its time.',
-    words: (it) => `${it.service} skips its run of ${it.detail}`,
+    when: 'A scheduled time has passed while the previous run was still in progress. `detail` is that time.',
+    words: (it) => `${it.service} skips the run scheduled for ${it.detail}`,
   },
   'image.failed': {
     when: 'A pull has failed. `cause` has the reason.',
     words: (it) => `${it.host} cannot pull image ${it.detail}`,
   },
   'rollout.started': {
-    when: 'A rolling update has begun.',
-    words: (it) => `the update of ${it.service} begins`,
+    when: 'A rolling update has started.',
+    words: (it) => `the update of ${it.service} has started`,
   },
   'rollout.paused': {
     when: 'A rolling update has stopped because new tasks failed.',
-    words: (it) => `the update of ${it.service} stops`,
+    words: (it) => `the update of ${it.service} has stopped`,
   },
   'rollout.done': {
     when: 'All tasks of a service run the new version.',
@@ -246,7 +246,7 @@ export const EVENT_KINDS = {
     words: (it) => `config ${it.detail} was removed`,
   },
   'config.overwritten': {
-    when: 'Two hosts changed one config at once, and the earlier change is lost.',
+    when: 'Two hosts changed the same config at the same time, and the earlier change is lost.',
     words: (it) => overwritten(`config ${it.detail}`, it),
   },
   'secret.created': {
@@ -262,7 +262,7 @@ export const EVENT_KINDS = {
     words: (it) => `secret ${it.detail} was removed`,
   },
   'secret.overwritten': {
-    when: 'Two hosts changed one secret at once, and the earlier change is lost.',
+    when: 'Two hosts changed the same secret at the same time, and the earlier change is lost.',
     words: (it) => overwritten(`secret ${it.detail}`, it),
   },
   'volume.moved': {
@@ -270,33 +270,33 @@ export const EVENT_KINDS = {
     words: (it) => `volume ${it.detail} was moved from ${it.from} to ${it.host}`,
   },
   'volume.standby': {
-    when: 'The host with the data of a volume has chosen a host for a standby copy.',
-    words: (it) => `${it.host} is to keep a standby copy of volume ${it.detail}`,
+    when: 'The primary of a volume has chosen a host for a standby copy.',
+    words: (it) => `${it.host} will keep a standby copy of volume ${it.detail}`,
   },
   'volume.taken-over': {
-    when: '`shoal volume use` or `failover` has made a standby copy the data. `cause` says which writes that gives up.',
+    when: '`shoal volume use` or `failover` has failed a volume over to a standby copy. `cause` says which writes are lost.',
     words: (it) =>
-      `${it.host} takes over volume ${it.detail}${it.from ? ` from ${it.from}` : ''} with its standby copy`,
+      `volume ${it.detail} fails over${it.from ? ` from ${it.from}` : ''} to the standby copy on ${it.host}`,
   },
   'volume.reverted': {
-    when: '`shoal volume revert` has made a set-aside volume the data again. `cause` names that volume.',
-    words: (it) => `volume ${it.detail} goes back to the data that ${it.host} had set aside`,
+    when: '`shoal volume revert` has put a set-aside volume back in use. `cause` shows that volume.',
+    words: (it) => `volume ${it.detail} reverts to the data that ${it.host} had set aside`,
   },
   'backup.deleted': {
-    when: 'A backup on the schedule has deleted older ones by `keep`. `cause` names them.',
+    when: 'A scheduled backup has deleted older ones according to `keep`. `cause` lists them.',
     words: (it) => `old backups of ${it.detail} were deleted`,
   },
   'volume.frozen': {
-    when: 'A host has no lease on volumes with `failover: fenced`, and has frozen a task that uses them.',
-    words: (it) => `${it.host} has no lease on ${it.detail}, and freezes its task`,
+    when: 'A host has no lease on volumes with `failover: fenced`, and has paused a task that uses them.',
+    words: (it) => `${it.host} has no lease on ${it.detail}, and pauses its task`,
   },
   'volume.thawed': {
-    when: 'A frozen task goes on, since its host has a lease again, or an operator has chosen it.',
-    words: (it) => `the task with ${it.detail} goes on on ${it.host}`,
+    when: 'A paused task resumes, since its host has a lease again, or an operator has chosen that host.',
+    words: (it) => `the task with ${it.detail} resumes on ${it.host}`,
   },
   'volume.set-aside': {
-    when: 'A host has kept data that tasks no longer use, as after a takeover. `cause` names the volume that has it.',
-    words: (it) => `${it.host} has set its former data of volume ${it.detail} aside`,
+    when: 'A host has kept data that tasks no longer use, for example after a failover. `cause` shows the volume that has it.',
+    words: (it) => `${it.host} has set its old data of volume ${it.detail} aside`,
   },
   'network.created': {
     when: '`docker network create` or a restore has created a network.',
@@ -307,7 +307,7 @@ export const EVENT_KINDS = {
     words: (it) => `network ${it.detail} was removed`,
   },
   'encryption.on': {
-    when: '`shoal network encrypt on`, `shoal init --encrypt` or a restore has turned encryption on. The hosts then change over.',
+    when: '`shoal network encrypt on`, `shoal init --encrypt` or a restore has turned encryption on. The hosts then switch to it.',
     words: () => 'encryption between hosts was turned on',
   },
   'encryption.off': {
@@ -315,9 +315,9 @@ export const EVENT_KINDS = {
     words: () => 'encryption between hosts was turned off',
   },
   'network.conflict': {
-    when: 'Two hosts created one network at once, with different settings.',
+    when: 'Two hosts created the same network at the same time, with different settings.',
     words: (it) =>
-      `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} do not count`,
+      `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} are ignored`,
   },
 } satisfies Record<string, { when: string; words: (it: Subject) => string }>;
 

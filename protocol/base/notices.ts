@@ -12,7 +12,7 @@ export const NOTICES = {
   ],
   'removal-ignored': [
     'warn',
-    'this host does not obey a removal by the other side of a partition: if that side still runs there are two meshes, so run `shoal leave --force` and `shoal join` on the hosts of one side',
+    'this host ignores its removal by the other side of a partition: if that side is still running there are two meshes, so run `shoal leave --force` and `shoal join` on the hosts of one side',
   ],
   'row-aside': ['warn', 'a row is kept aside: the clock of the host that wrote it is too far ahead'],
   'store-failed': ['error', 'the store cannot be written: this host is read-only. Check its disk.'],

@@ -40,11 +40,11 @@ function whyStays(state: State, service: Service, { row, body }: ClaimEntry): st
   const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
   if (hasVolumes(service) || unnamedFor(state, row.id).length > 0) return 'its data is there';
-  if (state.groups.has(row.id)) return 'it lives with the task of another service';
-  if (body.placed === undefined) return 'its host did not suit before the upgrade either';
+  if (state.groups.has(row.id)) return 'it must run on the same host as a task of another service';
+  if (body.placed === undefined) return 'its host did not meet the constraints before the upgrade either';
   const item = itemOf(service, row.id);
   const isTaken = candidatesOf(state).some(
     (host) => firstRefusal({ ...host, pauses: new Map() }, item) === null,
   );
-  return isTaken ? null : 'no other host fits';
+  return isTaken ? null : 'no other host is suitable';
 }

@@ -46,7 +46,7 @@ interface Obstacle {
 export function obstacleToReturn(state: State, service: Service): Obstacle | null {
   if (needsOperator(state, service) && !liveHosts(state).some((host) => !isWorker(state.table, host)))
     return {
-      why: 'only an operator host may go back by more than one version',
+      why: 'only an operator host can roll back by more than one version',
       until: Number.POSITIVE_INFINITY,
     };
   const [missing] = missingHosts(state, service);

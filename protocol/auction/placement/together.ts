@@ -30,8 +30,8 @@ export function leaderElsewhere(state: State, host: HostId, slot: Slot): string 
   if (place === host) return null;
   const name = taskName(state, leader);
   return place === null
-    ? `waits for a host for ${name}, with which it lives together`
-    : `lives together with ${name} on ${hostName(state, place)}`;
+    ? `waiting for a host for ${name}, which must run on the same host`
+    : `must run together with ${name} on ${hostName(state, place)}`;
 }
 
 /**

@@ -146,7 +146,7 @@ export function onActionEnded(state: State, { token, outcome }: Extract<Event, {
     return finish(state, action, outcome.result);
   }
   if (standbys.failures.get(volume)?.error !== outcome.error)
-    log(state, 'warn', 'work on a standby copy has failed', {
+    log(state, 'warn', 'an operation on a standby copy failed', {
       job: action.do,
       volume,
       error: outcome.error,

@@ -72,7 +72,7 @@ function whyNotYet(
   if (suspension) return suspension.message;
   const alive = liveHosts(state).filter((host) => hostState(state, host) === 'alive');
   const { since } = standbys.majority;
-  if (since === null || !isMajority(state, alive)) return `${here} does not hear a majority of the hosts`;
+  if (since === null || !isMajority(state, alive)) return `${here} cannot reach a majority of the hosts`;
   const ranked = standbysOf(state, volume).filter(({ host }) => liveHosts(state).includes(host));
   const turn = ranked.findIndex(({ host }) => host === self);
   if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
@@ -81,12 +81,12 @@ function whyNotYet(
   if (fault !== undefined) return fault;
   const failedMs = now - Math.max(since, membership.peers.get(owner)?.stateSince ?? now);
   if (failedMs < afterMs + turn * TURN_MS)
-    return `${hostName(state, owner)} has not been failed for ${timeWord(afterMs)} yet`;
+    return `${hostName(state, owner)} has not been down for ${timeWord(afterMs)} yet`;
   const { fence } = planOf(state, volume) ?? {};
   if (isFenced && !fence?.heirs.includes(self))
-    return `${hostName(state, owner)} has not promised to freeze its tasks, and may still write`;
+    return `${hostName(state, owner)} has not confirmed that it will pause its tasks, and may still be writing`;
   // An owner that has not heard of a change of `failover` still counts on its lease.
   if (fence?.heirs.includes(self) && !isClear(state, volume))
-    return `the lease of ${hostName(state, owner)} may still run`;
-  return seesImages(state, volume) ? null : `${here} looks at the images`;
+    return `the lease of ${hostName(state, owner)} may not have expired yet`;
+  return seesImages(state, volume) ? null : `${here} is checking the images`;
 }

@@ -94,11 +94,11 @@ export function whyNoLease(state: State, volumes: readonly string[]): string | n
   if (volume === undefined) return null;
   const heirs = heirsOf(state, volume).map((host) => hostName(state, host));
   const use = `\`shoal volume use ${volume} ${hostWord(state, state.self)}\``;
-  return `${hostName(state, state.self)} has no lease on ${volume}, since it reaches neither a majority nor ${heirs.join(' and ')}, which may take over: if the others are off, ${use} lets it go on`;
+  return `${hostName(state, state.self)} has no lease on ${volume}, since it can reach neither a majority nor ${heirs.join(' and ')}, which may take over: if the others are off, ${use} resumes it`;
 }
 
 export const whyFrozen = (state: State, container: ObservedContainer): string =>
-  `is frozen: ${whyNoLease(state, volumesIn(state, container)) ?? 'another host has taken its data over'}`;
+  `is paused: ${whyNoLease(state, volumesIn(state, container)) ?? 'its data has failed over to another host'}`;
 
 /** Warns an operator who chooses the owner of a fenced volume while other hosts could take over. */
 export function choiceWarning(state: State, volume: string, host: HostId): string[] {
@@ -107,7 +107,7 @@ export function choiceWarning(state: State, volume: string, host: HostId): strin
   const here = hostName(state, host);
   const there = away.map((one) => hostName(state, one)).join(' or ');
   return [
-    `${here} now runs the tasks without a lease. If ${there} is only cut off and takes over, both write, and the writes on ${here} are set aside when the hosts meet`,
+    `${here} now runs the tasks without a lease. If ${there} is only disconnected and takes over, both hosts write, and the writes on ${here} are set aside when the hosts reconnect`,
   ];
 }
 

@@ -38,7 +38,7 @@ export function takeOver(
   const away = [...set.volumes, ...set.fixed].filter((one) => homeOf(state, one) !== host);
   const taken = away.filter((one) => hasStandby(state, one, host));
   const standbys = taken.flatMap((one) => standbysOf(state, one).filter((held) => held.host === host));
-  const loss = `gives up ${lossText(state, volume, Math.max(...standbys.map(({ lostMs }) => lostMs)))}`;
+  const loss = `loses ${lossText(state, volume, Math.max(...standbys.map(({ lostMs }) => lostMs)))}`;
   const from = owner === null ? null : hostName(state, owner);
   for (const one of away) if (!taken.includes(one)) writeHome(state, one, host, false);
   takeOverAndTell(
@@ -53,7 +53,7 @@ export function takeOver(
   for (const detail of taken)
     happened(state, { kind: 'volume.taken-over', host, from, detail, cause, by: isAuto ? null : state.self });
   const notes = [
-    `${hostName(state, host)} takes over ${taken.join(', ')} with its standby copy, which ${loss}`,
+    `${taken.join(', ')} ${taken.length > 1 ? 'fail' : 'fails'} over to the standby copy on ${hostName(state, host)}, which ${loss}`,
     ...new Set(standbys.flatMap(({ fault }) => fault ?? [])),
   ];
   return { notes: owner === null || isOut(state, owner) ? notes : [...notes, fateOfFormer(state, owner)] };
@@ -110,7 +110,7 @@ export function takeOverAndTell(
 const fateOfFormer = (state: State, owner: HostId): string =>
   liveHosts(state).includes(owner)
     ? `${hostName(state, owner)} stops its tasks, and sets its data aside`
-    : `if tasks still run on ${hostName(state, owner)}, they write until it hears of this; it then stops them, and sets its data aside`;
+    : `if tasks are still running on ${hostName(state, owner)}, they keep writing until it learns of the failover; it then stops them, and sets its data aside`;
 
 function refuseTakeover(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
   const target = hostName(state, host);
@@ -132,7 +132,7 @@ function refuseTakeover(state: State, set: VolumeSet, volume: string, host: Host
   if (owner && liveHosts(state).includes(owner) && isWell(owner))
     return failure(
       'BUSY',
-      `${hostName(state, owner)} is alive and has ${volume}, so a takeover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,
+      `${hostName(state, owner)} is alive and has ${volume}, so a failover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,
     );
   const why = whyNotThere(state, set, volume, host);
   return why === null ? null : failure('BAD_REQUEST', why);
@@ -143,12 +143,12 @@ export function whyNotThere(state: State, set: VolumeSet, volume: string, host: 
   for (const one of [...set.volumes, ...set.fixed]) {
     const home = homeOf(state, one);
     if (home === null || home === host || !isCreated(state, one) || hasStandby(state, one, host)) continue;
-    return `the tasks of ${volume} also need ${one}, of which ${hostName(state, host)} has no standby copy: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that one begin empty`;
+    return `the tasks of ${volume} also need ${one}, of which ${hostName(state, host)} has no standby copy: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that one start empty`;
   }
   const [database] = set.users
     .flatMap(({ slot }) => databasesOf(state, slot))
     .filter((one) => one.host !== host);
   if (database)
-    return `${database.task} keeps its database in ${database.path}, which has no name and no standby: ${forgetAdvice(state, database.volume, database.host)}`;
+    return `${database.task} keeps its database in ${database.path}, which is an anonymous volume and has no standby: ${forgetAdvice(state, database.volume, database.host)}`;
   return whyNoRoom(state, host, set.users);
 }

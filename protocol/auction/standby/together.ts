@@ -52,7 +52,7 @@ function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
   const volumes = sets.flatMap((set) => set.volumes);
   const wasPauseTooLong = volumes.some((volume) => planOf(state, volume)?.isApart);
   if (wasPauseTooLong)
-    return 'their joint pause would be too long: `shoal host volumes` or `max_pause` makes it fit';
+    return 'pausing them together would take too long: shorten the pause with `shoal host volumes`, or raise `max_pause`';
   const owner = ownerOf(state, sets[0]!);
   const otherHosts = presentHosts(state).filter((host) => host !== owner);
   const copiesTogether = possibleCopies(state, mergeSets(sets), otherHosts);
@@ -101,7 +101,7 @@ function explainSeparation(
     return `their settings differ: ${advice}`;
   }
   if (!isSameOwner)
-    return `they lie on ${hostName(state, owner)} and ${hostName(state, otherOwner)}: ${move} gives them one`;
+    return `they are on ${hostName(state, owner)} and ${hostName(state, otherOwner)}: ${move} puts them on one host`;
   const alike = setsOfStack.filter((set) => hasOwnerAndSettings(state, set, owner, other.settings));
   return whyApart(state, alike);
 }
@@ -122,7 +122,7 @@ export function momentNotes(state: State, stack: string | null): { volumes: stri
     const why = explainSeparation(state, first, set, sets);
     return {
       volumes: [volume, other],
-      text: `${volume} and ${other} take over from different moments, since ${why}`,
+      text: `${volume} and ${other} would fail over to different points in time, since ${why}`,
     };
   });
 }

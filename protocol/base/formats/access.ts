@@ -61,7 +61,7 @@ export const readOptions = (text = ''): { option: string; route: string | undefi
 export function optionsFault(text: string | undefined): string | null {
   const wrong = readOptions(text).find(({ option }) => !PROXY_OPTIONS.some((one) => one === option))?.option;
   if (wrong === undefined) return null;
-  return `'${wrong.slice(0, 100)}' is none of ${PROXY_OPTIONS.join(', ')}${hint(wrong, PROXY_OPTIONS)}`;
+  return `'${wrong.slice(0, 100)}' is not one of ${PROXY_OPTIONS.join(', ')}${hint(wrong, PROXY_OPTIONS)}`;
 }
 
 export const accessOf = (spec: ServiceSpec | undefined): string | undefined =>

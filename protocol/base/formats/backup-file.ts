@@ -21,7 +21,7 @@ export const documentOf = (backup: Backup, sha256: Hash): BackupDocument => ({
 export function faultOfDocument(value: unknown, sha256: Hash): string | null {
   const { format, version, sha256: sum, backup } = (value ?? {}) as Partial<BackupDocument>;
   if (format !== FORMAT || typeof version !== 'number' || backup === undefined)
-    return 'is not a backup of shoal';
+    return 'is not a shoal backup';
   if (version > VERSION)
     return `has format ${version}, but this shoal reads only up to ${VERSION}: restore it with the newer shoal that wrote it`;
   return sha256(JSON.stringify(backup)) === sum ? null : 'is damaged: its checksum is wrong';

@@ -36,4 +36,4 @@ export const deletedText = (deleted: readonly ListedBackup[]): string =>
 
 /** For a restore whose host was lost after it had got all files. */
 export const unknownOutcome = (volume: string): string =>
-  `the outcome is unknown: ${volume} is whole, but may have the restored files or its former ones. It was restored if \`shoal volume ls\` has the former ones as set aside; otherwise look into it`;
+  `the outcome is unknown: ${volume} is complete, but may have either the restored files or its previous ones. It was restored if \`shoal volume ls\` shows the previous ones as set aside; otherwise check its contents`;

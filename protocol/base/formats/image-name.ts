@@ -40,18 +40,18 @@ const DIGEST = /^(sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128})$
 /** Says why Docker would refuse this name and how to write it; null if the name is correct. */
 export function imageFault(image: string): string | null {
   const fault = image === '' ? 'it is empty: write NAME:TAG' : faultOf(image);
-  return fault && `'${image}' is no name of an image: ${fault}`;
+  return fault && `'${image}' is not a valid image name: ${fault}`;
 }
 
 function faultOf(image: string): string | null {
   if (/\s/.test(image)) return `spaces are not allowed: write '${image.trim().replace(/\s+/g, '-')}'`;
-  if (/^[0-9a-f]{64}$/.test(image)) return `64 hex digits are an id, no name: write 'sha256:${image}'`;
+  if (/^[0-9a-f]{64}$/.test(image)) return `64 hex digits are an id, not a name: write 'sha256:${image}'`;
   const scheme = /^[a-z]+:\/\//i.exec(image)?.[0];
-  if (scheme) return `leave out '${scheme}': write '${image.slice(scheme.length)}'`;
+  if (scheme) return `omit '${scheme}': write '${image.slice(scheme.length)}'`;
   const [tagged = '', digest, ...more] = image.split('@');
   if (more.length > 0) return "there is more than one '@': write NAME:TAG@DIGEST";
   if (digest !== undefined && !DIGEST.test(digest))
-    return `'${digest}' is no digest: write sha256: and its 64 hex digits, or leave out '@${digest}'`;
+    return `'${digest}' is not a digest: write sha256: and its 64 hex digits, or omit '@${digest}'`;
   const colon = tagged.indexOf(':', tagged.lastIndexOf('/') + 1);
   if (colon < 0) return nameFault(tagged);
   const name = tagged.slice(0, colon);
@@ -59,10 +59,10 @@ function faultOf(image: string): string | null {
 }
 
 function tagFault(name: string, tag: string): string | null {
-  if (tag === '') return `there is no tag behind ':': write '${name}' or '${name}:TAG'`;
+  if (tag === '') return `there is no tag after ':': write '${name}' or '${name}:TAG'`;
   if (tag.includes(':')) return `there is more than one tag: write '${name}:${tag.split(':')[0] || 'TAG'}'`;
   if (TAG.test(tag)) return null;
-  return `'${tag}' is no tag: use at most 128 characters (letters, digits, '_', '.' and '-'), and do not begin with '.' or '-'`;
+  return `'${tag}' is not a valid tag: use at most 128 characters (letters, digits, '_', '.' and '-'), and do not begin with '.' or '-'`;
 }
 
 function nameFault(name: string): string | null {
@@ -71,9 +71,9 @@ function nameFault(name: string): string | null {
     .filter((part) => part !== '')
     .join('/');
   if (filled === '') return 'there is no name: write NAME:TAG';
-  if (filled !== name) return `there is nothing before or behind a '/': write '${filled}'`;
+  if (filled !== name) return `there is nothing before or after a '/': write '${filled}'`;
   const host = registryIn(name);
-  if (host !== null && !HOST.test(host)) return `'${host}' is no address of a registry: write HOST:PORT/NAME`;
+  if (host !== null && !HOST.test(host)) return `'${host}' is not a registry address: write HOST:PORT/NAME`;
   const path = host === null ? name : name.slice(host.length + 1);
   const wrong = path.split('/').find((part) => !PART.test(part));
   if (wrong === undefined)
@@ -82,7 +82,7 @@ function nameFault(name: string): string | null {
     const small = path.toLowerCase();
     return `capital letters are not allowed: write '${host === null ? small : `${host}/${small}`}'`;
   }
-  return `'${wrong}' is no name: use lowercase letters and digits, with '.', '_', '__' or '-' between them`;
+  return `'${wrong}' is not a valid name: use lowercase letters and digits, with '.', '_', '__' or '-' between them`;
 }
 
 /** Short name of an image: with its tag, or with the first letters of its digest if it has no tag. */

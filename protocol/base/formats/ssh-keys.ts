@@ -60,16 +60,16 @@ function readKey(line: string): string | { why: string } {
 /** Returns the keys of a file, or what is wrong with it. The reason repeats no part of a key. */
 export function readKeys(text: string): string[] | { why: string } {
   if (/PRIVATE KEY|^PuTTY-User-Key-File/m.test(text))
-    return { why: 'this is a private key: keep it secret, and give the file that ends with .pub' };
+    return { why: 'this is a private key: keep it secret, and use the file that ends with .pub' };
   if (/^-+ ?BEGIN /m.test(text))
-    return { why: "the key is not in OpenSSH's form: convert it with `ssh-keygen -i -f FILE`" };
+    return { why: "the key is not in OpenSSH format: convert it with `ssh-keygen -i -f FILE`" };
   const keys = new Set<string>();
   for (const [at, line] of text.split('\n').entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const key = readKey(line.trim());
     if (typeof key !== 'string') return { why: `line ${at + 1}: ${key.why}` };
     if (keys.add(key).size > MAX_KEYS)
-      return { why: `a user has at most ${MAX_KEYS} keys: add further users` };
+      return { why: `a user can have at most ${MAX_KEYS} keys: add more users` };
   }
   return keys.size > 0 ? [...keys] : { why: `there is no key: ${MAKE}` };
 }

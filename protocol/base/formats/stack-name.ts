@@ -7,7 +7,7 @@ export const isReserved = (name: string): boolean =>
 /** Returns one line about a wrong name of a stack, or undefined. The name is part of DNS names, and some of those are reserved. */
 export const stackFault = (name: string): string | undefined => {
   if (!/^[a-zA-Z0-9]([a-zA-Z0-9_-]*[a-zA-Z0-9])?$/.test(name)) {
-    return `expected a stack's name of letters, digits, - and _ between them, found '${name}'`;
+    return `expected a stack name of letters and digits, with - and _ between them, found '${name}'`;
   }
-  return isReserved(name) ? `the stack's name '${name}' is reserved in DNS; choose another` : undefined;
+  return isReserved(name) ? `the stack name '${name}' is reserved in DNS; choose another` : undefined;
 };

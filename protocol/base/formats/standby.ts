@@ -104,11 +104,11 @@ function readCopies(label: string): Map<string, StandbySettings> | string {
       if (key === 'copies') given.copies = Number(value);
       else if (key === 'failover' && ['auto', 'manual'].includes(value)) given.isAuto = value === 'auto';
       else if (key === 'failover' && value === 'fenced')
-        return `leave out '${part}', and name the volume in the label ${FENCED_LABEL}`;
+        return `omit '${part}', and list the volume in the label ${FENCED_LABEL}`;
       else if (key === 'max_pause')
-        return `leave out '${part}', and write VOLUME=${value} in the label ${MAX_PAUSE_LABEL}`;
+        return `omit '${part}', and write VOLUME=${value} in the label ${MAX_PAUSE_LABEL}`;
       else if (Object.hasOwn(TIMES, key) && ms !== null) given[TIMES[key as keyof typeof TIMES]] = ms;
-      else return `'${part}' is none of copies=1, every=1m, failover=auto, after=2m and max_age=5m`;
+      else return `'${part}' is not one of copies=1, every=1m, failover=auto, after=2m and max_age=5m`;
     }
     const fault = standbyFault(given);
     if (fault !== null) return fault;

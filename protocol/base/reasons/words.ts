@@ -17,7 +17,7 @@ const MIB = 1024 * 1024;
  * Shown when a job starts again although it ended well. Compose would leave it ended; here, as in Swarm, a service
  * without a restart policy runs for ever.
  */
-const JOB_HINT = ', since no restart: is written; for a job write restart: "no"';
+const JOB_HINT = ', since restart: is not set; for a job write restart: "no"';
 /** `docker stack deploy` drops `x-shoal`, and with it a schedule. */
 const SCHEDULE_HINT = `, and for a schedule the label ${SCHEDULE_LABEL}`;
 
@@ -32,52 +32,52 @@ const last = ({ output }: { output?: string | undefined }): string => (output ? 
 const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => string } = {
   'image-failed': ({ text }, { tries }) => `image cannot be pulled${tries}: ${text}`,
   'start-failed': ({ text }, { tries }) => `start failed${tries}: ${text}`,
-  'port-held': () => 'its host port is held by another task of this host',
+  'port-held': () => 'its host port is in use by another task on this host',
   exited: (it) => `exited with code ${it.code ?? 'unknown'}${last(it)}`,
   'out-of-memory': (it) =>
     `out of memory${it.limitBytes ? `: limit ${Math.round(it.limitBytes / MIB)} MiB` : ''}${last(it)}`,
   unhealthy: (it) => `became unhealthy${last(it)}`,
   'never-healthy': (it) => `did not become healthy in time${last(it)}`,
   'container-removed': () => 'its container was removed',
-  'container-lost': () => 'its container was gone when the agent looked',
+  'container-lost': () => 'its container was gone when the agent checked',
   told: ({ text }) => text,
 
   'scaled-down': () => 'scaled down',
   stopped: () => 'stopped by a command',
   'run-over': () => 'its run is over',
   unsuitable: () => 'its host no longer meets the constraints',
-  outdated: () => 'a newer version is wanted',
+  outdated: () => 'a newer version was deployed',
   replaced: ({ by }, { host }) => `replaced by the new version on ${host(by)}`,
-  'gives-way': ({ to }, { host }) => `ended before the new version starts on ${host(to)}`,
+  'gives-way': ({ to }, { host }) => `stopped before the new version starts on ${host(to)}`,
   'port-needed': () => 'the new version needs its host port',
   'data-needed': () => 'the new version needs its volumes',
-  'put-back': () => 'the version before runs again',
+  'put-back': () => 'the previous version is running again',
   yielded: ({ to }, { host }) => `${host(to)} runs it too, and one is enough`,
   'too-late': ({ to }, { host }) => `${host(to)} was first`,
-  outbid: () => 'another host made a better bid',
+  outbid: () => 'another host was a better fit',
   drained: ({ to }, { host }) => (to ? `its host is drained: ${host(to)} took over` : 'its host is drained'),
-  moved: ({ to }, { host }) => `moved to ${host(to)} to even out the hosts`,
-  'taken-over': () => 'another host took over while its host was away',
+  moved: ({ to }, { host }) => `moved to ${host(to)} to balance the hosts`,
+  'taken-over': () => 'another host took over while its host was unreachable',
   'no-room': ({ text }) => `other tasks run on its host now: ${text}`,
   refused: ({ text }) => `its host could not start it after all: ${text}`,
   'bid-withdrawn': () => 'its host cannot start it now',
-  'bid-outlived': () => 'its host has restarted since it bid',
+  'bid-outlived': () => 'its host has restarted since it offered to run the task',
   'left-to-others': () => 'left to other hosts',
 
   'starts-again': ({ pauseMs, isJob }) =>
     `starts again in ${(pauseMs / 1_000).toFixed(1)} s${isJob ? JOB_HINT + SCHEDULE_HINT : ''}`,
-  'given-up': ({ restarts }) => `given up after ${restarts} restart${restarts === 1 ? '' : 's'}`,
+  'given-up': ({ restarts }) => `gave up after ${restarts} restart${restarts === 1 ? '' : 's'}`,
   'waits-for': ({ service, condition, isMissing }) =>
     `waits for ${service}${isMissing ? ', which does not exist' : ` ${GOALS[condition]}`}`,
   follows: ({ service }) => `restarts when the update of ${service} is complete`,
   'other-writer': ({ text }) => text,
   resumed: () => 'starts again, since its host has restarted',
-  'address-lost': () => 'ended before its successor with a new address was ready',
-  'ended-unsaid': () => 'ended while the disk was full',
-  'awaits-end': () => 'waits until the old task has ended',
+  'address-lost': () => 'stopped before its replacement with a new address was ready',
+  'ended-unsaid': () => 'exited while the disk was full',
+  'awaits-end': () => 'waiting for the old task to stop',
   'not-healthy-yet': () => 'started, not healthy yet',
   adopted: () => 'adopted: its container was already running, but the agent had no record of it',
-  offered: ({ to }, { host }) => `moves to ${host(to)} to even out the hosts`,
+  offered: ({ to }, { host }) => `moving to ${host(to)} to balance the hosts`,
 };
 
 export const wordsFor = <K extends Reason['kind']>(reason: ReasonOf<K>, names: Names): string =>

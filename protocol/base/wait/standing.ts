@@ -103,14 +103,14 @@ export const judge = (
     isDone: service !== undefined && isComplete && !isLost,
     isWatched: service?.isWatched === true,
     progress: isReplaced
-      ? 'another command has changed it meanwhile'
+      ? 'another command has changed it in the meantime'
       : (progress ?? restText(jobs, hasFormer)),
   };
 };
 
 const restText = (jobs: readonly TaskInfo[], hasFormer: boolean): string | null => {
-  if (jobs.length > 0) return 'has not ended yet';
-  return hasFormer ? 'tasks of a former release still run' : null;
+  if (jobs.length > 0) return 'has not finished yet';
+  return hasFormer ? 'tasks of a previous version are still running' : null;
 };
 
 /** Pairs the specifications of a deploy with its results. */

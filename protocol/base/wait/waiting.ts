@@ -126,7 +126,7 @@ function createStartCheck(
 }
 
 const UNANSWERED = { isDone: false, isWatched: false, jobs: [], progress: 'the agent does not answer' };
-const REMOVED = { isLost: true, isReplaced: true, progress: 'another command has removed it meanwhile' };
+const REMOVED = { isLost: true, isReplaced: true, progress: 'another command has removed it in the meantime' };
 
 /**
  * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a
@@ -155,7 +155,7 @@ function createWatch({ monitorMs, watchesAll }: WaitLimits) {
       );
     });
     if (!standing.isDone || young.length === 0) return standing;
-    const progress = `watches the new tasks for ${Math.round(watchMs / 100) / 10} s`;
+    const progress = `monitoring the new tasks for ${Math.round(watchMs / 100) / 10} s`;
     return { ...standing, isDone: false, isWatched: true, progress };
   };
 }

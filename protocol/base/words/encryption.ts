@@ -22,7 +22,7 @@ export function mixedText({ isOn, hosts, pairs, openPairs, obstacle }: Encryptio
   return [
     cutOff.length > 0 && `the containers of ${fewOf(cutOff)} are cut off, since ${obstacle}`,
     openPairs > 0 &&
-      `${named} ${openPairs > 1 ? 'are' : 'is'} ${isOn ? 'not encrypted yet' : 'still changing over'}: ${fixes.join(', and ') || 'run `shoal doctor`'}`,
+      `${named} ${openPairs > 1 ? 'are' : 'is'} ${isOn ? 'not encrypted yet' : 'still switching'}: ${fixes.join(', and ') || 'run `shoal doctor`'}`,
   ]
     .filter(Boolean)
     .join('; ');

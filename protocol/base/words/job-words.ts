@@ -38,7 +38,7 @@ export const resultText = ({ result, exitCode }: JobRun): string =>
 
 /** Says why a job is not well; null if it is. */
 export function jobFault(job: JobInfo): string | null {
-  if (job.waiting?.why) return `a run is due and has not begun: ${job.waiting.why}`;
+  if (job.waiting?.why) return `a run is due and has not started: ${job.waiting.why}`;
   const last = lastEnded(job);
   if (!last || !isFailed(last.result)) return null;
   return `the last run ${last.result === 'lost' ? 'was ' : ''}${resultText(last)} on ${last.host}`;

@@ -2,4 +2,4 @@
 export const lostAdvice = (volume: string, isOnEachHost: boolean): string =>
   isOnEachHost
     ? `run \`shoal volume restore ${volume} --host HOST < FILE\` for each host that had data, then \`shoal volume forget ${volume}\``
-    : `run \`shoal volume restore ${volume} < FILE\`, or start empty by \`shoal volume forget ${volume}\``;
+    : `run \`shoal volume restore ${volume} < FILE\`, or start empty with \`shoal volume forget ${volume}\``;

@@ -23,7 +23,7 @@ export function copiedText(copied: Copied['copied']): string {
 /** Says what a move that broke off after this progress has left on its target; null if nothing. */
 export const keptText = (copied: Copied['copied'] | undefined): string | null =>
   copied?.isKept
-    ? `${copied.to} keeps what has arrived for ${PARTIAL_HOURS} hours, so the same command goes on from there; \`shoal volume rm ${copied.volume} --host ${copied.to}\` deletes it`
+    ? `${copied.to} keeps the data copied so far for ${PARTIAL_HOURS} hours, so the same command resumes from there; \`shoal volume rm ${copied.volume} --host ${copied.to}\` deletes it`
     : null;
 
 /** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
@@ -34,7 +34,7 @@ export const leftText = ({ tasks, containers }: Left): string =>
     ? `${tasks.length} to move, ${tasks.map(({ name }) => name).join(', ')}`
     : containers === null
       ? 'its containers are not counted yet'
-      : `${containers} container${containers === 1 ? ' still stops' : 's still stop'}`;
+      : `${containers} container${containers === 1 ? ' is still stopping' : 's are still stopping'}`;
 
 export const isEmpty = ({ tasks, containers }: Left): boolean => tasks.length === 0 && containers === 0;
 
@@ -68,9 +68,9 @@ export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo
 export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>
     unnamed?.isDatabase
-      ? `${unnamed.task} stops, since its data is in a volume without a name on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes`
+      ? `${unnamed.task} stops, since its data is in an anonymous volume on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes`
       : unnamed
-        ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
+        ? `${unnamed.task} starts with an empty ${unnamed.path} if it moves to another host: its files stay in volume ${name} on ${host}`
         : [],
   );
 

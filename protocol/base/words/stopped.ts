@@ -4,5 +4,5 @@ export const stoppedText = (name: string): string => `${name} is stopped: \`shoa
 
 export const endedText = (mayRunOn: readonly string[]): string =>
   mayRunOn.length === 0
-    ? 'all tasks have ended'
-    : `the tasks have ended where hosts answer; on ${mayRunOn.join(', ')} they may run on until the agent is back`;
+    ? 'all tasks have stopped'
+    : `the tasks have stopped on all reachable hosts; on ${mayRunOn.join(', ')} they may keep running until the agent is back`;

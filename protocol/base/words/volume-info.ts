@@ -12,9 +12,9 @@ export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => s
     const { stage, state, takenAt, fault } = copy;
     const isBehind = isLate && (stage === 'behind' || stage === 'first');
     const parts = [
-      stage === 'former' ? 'former standby' : 'standby',
+      stage === 'former' ? 'previous standby' : 'standby',
       takenAt === null ? '' : `${ageOf(takenAt)} old`,
-      stage === 'first' ? 'no whole copy yet' : '',
+      stage === 'first' ? 'no complete copy yet' : '',
       isBehind ? 'late' : '',
       fault ? 'no image' : '',
       state === 'alive' ? '' : `host ${state}`,
@@ -39,11 +39,11 @@ const seconds = (ms: number): string => `${Number((ms / 1_000).toFixed(2))} s`;
 /** Null unless the last pause took half of its limit or more. */
 export const pauseWarning = ({ name, lastPause }: VolumeInfo): string | null =>
   lastPause?.advice
-    ? `the last pause of ${name} took ${seconds(lastPause.ms)}, and a copy is given up at ${seconds(lastPause.limitMs)}: ${lastPause.advice}`
+    ? `the last pause of ${name} took ${seconds(lastPause.ms)}, and a sync is aborted at ${seconds(lastPause.limitMs)}: ${lastPause.advice}`
     : null;
 
 const ASIDE = {
-  owner: (of: string) => `${of} of its former owner, written until`,
+  owner: (of: string) => `${of} of its previous primary, written until`,
   copy: (of: string) => `an older copy of ${of}, as of`,
   standby: (of: string) => `a standby of ${of}, as of`,
   restore: (of: string) => `${of} before the restore of`,
@@ -56,7 +56,7 @@ const ASIDE = {
 export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
   const { unnamed, aside } = volume;
   const parts = [
-    unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
+    unnamed ? `${unnamed.isFormer ? 'previous ' : ''}${unnamed.path} of ${unnamed.task}` : '',
     aside
       ? `set aside: ${ASIDE[aside.kind](aside.of)} ${secondText(aside.at)}`
       : isSetAside(volume.name)
@@ -69,7 +69,7 @@ export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
     volume.usedBy.length > 0 || unnamed?.isFormer || aside
       ? ''
       : volume.services.length > 0
-        ? 'waits for its task'
+        ? 'waiting for its task'
         : 'no service',
     copy.state === 'alive' ? '' : `host ${copy.state}`,
     copy.isUsed && volume.lastPause ? `last pause ${seconds(volume.lastPause.ms)}` : '',

@@ -122,7 +122,7 @@ export function dropRelease(state: State, { id, next }: Service): boolean {
   return next?.spec !== undefined;
 }
 
-export const DROPPED = 'the release that waited is dropped';
+export const DROPPED = 'the pending version is dropped';
 
 /** Puts the releases in place that need not wait any more, and wakes first tasks that have waited. */
 export function advanceReleases(state: State): void {

@@ -47,7 +47,7 @@ function writeAll(state: State, change: Change, held: Service, { spec, pin, awai
     return { changed: [...changed, NEXT_GROUP], changes: [...changes, DROPPED] };
   if (changed.length > 0) return { changed, changes };
   if (isWhole(change) && isPaused(state, held))
-    return { changed: [resumeUpdate(state, held)], changes: ['the update goes on'] };
+    return { changed: [resumeUpdate(state, held)], changes: ['the update resumes'] };
   return { changed, changes: [] };
 }
 

@@ -124,7 +124,7 @@ function refuseNow(state: State, { command }: Command): Failure | null {
   if (state.identity.role !== 'operator') {
     return failure(
       'NOT_ALLOWED',
-      'this host joined as a worker: give the command on a host that joined as operator',
+      'this host joined as a worker: run the command on a host that joined as operator',
     );
   }
   return clockRefusal(state);
@@ -157,13 +157,13 @@ function clockRefusal(state: State): Failure | null {
   if (Math.abs(first) > maxClockSkewMs) {
     return failure(
       'CLOCK_OFF',
-      `the clock of ${name} differs from its neighbours' by ${seconds(-first)} s: set it right first`,
+      `the clock of ${name} differs from its neighbours' by ${seconds(-first)} s: correct it first`,
     );
   }
-  const ahead = `the clock of ${name} was ahead, its stamps still are by ${seconds(aheadMs - first)} s`;
+  const ahead = `the clock of ${name} was ahead, and its timestamps are still ahead by ${seconds(aheadMs - first)} s`;
   return failure(
     'CLOCK_OFF',
-    `${ahead}: other hosts would not take them, so give the command on another host`,
+    `${ahead}: other hosts would not accept them, so run the command on another host`,
   );
 }
 

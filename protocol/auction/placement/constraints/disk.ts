@@ -6,5 +6,5 @@ import type { Filter } from './filter.ts';
  */
 export const disk: Filter = {
   name: 'disk',
-  refuse: ({ disk: held }) => (held?.isFull ? `disk is full to ${Math.floor(held.usedMille / 10)} %` : null),
+  refuse: ({ disk: held }) => (held?.isFull ? `disk is ${Math.floor(held.usedMille / 10)} % full` : null),
 };

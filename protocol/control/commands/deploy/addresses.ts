@@ -19,12 +19,12 @@ export function addressNotes(state: State, deployed: readonly Deployed[]): strin
   const overlay = liveHosts(state).filter((host) => blockOf(state, host) !== undefined);
   const readers = deployed.filter(({ spec }) => spec.Labels?.[METRICS_LABEL] === 'true');
   if (overlay.length === 0)
-    return readers.map(({ spec }) => `${spec.Name} can read no metrics: no host has the overlay network`);
+    return readers.map(({ spec }) => `${spec.Name} cannot read metrics: no host has the overlay network`);
   const wanting = deployed.filter(({ spec }) => canHaveAddresses(spec) && !saysDnsrr(spec));
   const without = wanting.filter(({ held }) => held && storedBlock(state.table, held.id) === null);
   return without.length > 0 ? [keptAnswers(without.map(({ spec }) => spec.Name))] : [];
 }
 
 const keptAnswers = (names: readonly string[]): string =>
-  `${names.join(', ')}: deployed by a version before 0.3, so clients get addresses that end with each container; ` +
-  'run `shoal deploy` with `deploy: {endpoint_mode: vip}` for an address that stays (no container is replaced), or `dnsrr` to keep it so';
+  `${names.join(', ')}: deployed by a version before 0.3, so clients get addresses that change with each container; ` +
+  'run `shoal deploy` with `deploy: {endpoint_mode: vip}` for a stable virtual IP (no container is replaced), or `dnsrr` to keep the current behaviour';

@@ -31,8 +31,8 @@ export function refusedNotes(state: State, held: Service | undefined, spec: Serv
   const last = set && checksOf(state, set.tag)?.memory;
   const refusal = last?.digest === digestOf(image) && refusalOf(state, held, last.digest, last);
   if (!refusal) return [];
-  const fate = refusal.hasFailed ? 'has failed before' : 'was taken back before';
+  const fate = refusal.hasFailed ? 'has failed before' : 'was rolled back before';
   return [
-    `${spec.Name} gets ${pinnedText(image)}, which ${fate}: a deploy with \`--pull missing\` keeps the present image`,
+    `${spec.Name} gets ${pinnedText(image)}, which ${fate}: a deploy with \`--pull missing\` keeps the current image`,
   ];
 }

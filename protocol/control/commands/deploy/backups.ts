@@ -19,7 +19,7 @@ export function backupNotes(state: State, deployed: readonly Deployed[]): string
     const ended = (held ? names(held.spec) : [])
       .filter((name) => !deployed.some((one) => names(one.spec).includes(name)))
       .filter((name) => isAskedOnlyBy(state, name, deployed))
-      .map((name) => `${name} gets no more backups; its repository stays`);
+      .map((name) => `${name} is no longer backed up; its repository is kept`);
     const isSame = held?.spec.Labels?.[BACKUP_LABEL] === spec.Labels?.[BACKUP_LABEL];
     return [
       ...ended,
@@ -46,7 +46,7 @@ const newNotes = (state: State, name: string, { to, password, volume }: BackupSe
     : []),
   ...(volume === undefined && presentHosts(state).some((host) => !isOperator(state, host))
     ? [
-        `a worker that has a volume of ${name}, or its standby, gets the password of its backups, which hold all secrets of the stack`,
+        `a worker that has a volume of ${name}, or its standby, gets the password of its backups, which contain all secrets of the stack`,
       ]
     : []),
 ];
@@ -54,5 +54,5 @@ const newNotes = (state: State, name: string, { to, password, volume }: BackupSe
 const gapNotes = (spec: ServiceSpec, { volume, exclude = [] }: BackupSettings): string[] =>
   (volume === undefined ? mountedBy(spec) : []).flatMap((source) => {
     const why = !exclude.includes(source) && whyLeftOut({ spec }, source);
-    return why ? `backups leave out ${source}, since ${why}` : [];
+    return why ? `backups omit ${source}, since ${why}` : [];
   });

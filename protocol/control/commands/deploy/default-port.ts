@@ -33,6 +33,6 @@ export function defaultPortNotes(spec: ServiceSpec): string[] {
   if (!route || mayServeHttp(port)) return [];
   const example = routeText({ ...route, port: 3000 });
   return [
-    `${routeKey(route)} leads to port ${port}, which seldom serves HTTP: write the port behind the name, as in ${example}`,
+    `${routeKey(route)} is routed to port ${port}, which rarely serves HTTP: write the port after the name, as in ${example}`,
   ];
 }

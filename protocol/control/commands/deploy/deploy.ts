@@ -49,7 +49,7 @@ interface Checked extends Step {
 /** Deploys all services or none. */
 export function deploy(state: State, command: Deploy): DeployResult[] | Failure {
   const { stack, prune = false, files = [] } = command;
-  if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: name it');
+  if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: specify its name');
   const prepared = prepareFiles(state, files, stack);
   if ('code' in prepared) return prepared;
   const source = sourceOf(state, command);
@@ -187,7 +187,7 @@ function othersIn(state: State, stack: string | null, kept: readonly Step[]): Se
 
 function removalResults(state: State, removed: Service[]): DeployResult[] {
   const volumes = volumesLeftBy(state, removed);
-  const notes = volumes.length > 0 ? [`the data of removed services stays in ${volumes.join(', ')}`] : [];
+  const notes = volumes.length > 0 ? [`the data of removed services is kept in ${volumes.join(', ')}`] : [];
   return removed.map(({ name, id }, at) => ({
     service: name,
     id,

@@ -53,7 +53,7 @@ export function swapNotes(
   return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
     const old = before.get(target);
     if (old === undefined || old === source || told.has(target) || !isCreated(state, old)) return [];
-    return `${spec.Name}: ${target} now shows ${source}. The data that it showed so far stays in ${old}`;
+    return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}`;
   });
 }
 
@@ -126,7 +126,7 @@ function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindin
     if (home === null || others.length === 0) return [];
     const names = sortedNames(state, others);
     const own = filledHosts(findings, folder).includes(home) ? 'uses' : 'starts empty in';
-    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, not with the files of that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` chooses those`;
+    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` chooses those`;
   });
 }
 

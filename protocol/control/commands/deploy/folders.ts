@@ -61,11 +61,11 @@ export function folderNotes(state: State, source: Source, step: Step): string[] 
     const hosts = sortedNames(state, [...new Set(all.map(({ host }) => host))]).join(', ');
     const then = isRenewed(first)
       ? 'its tasks get new containers'
-      : 'its tasks keep the former files, and cannot start anew there';
+      : 'its tasks keep the old files, and cannot be restarted there';
     const isDevice = madeOf(spec).some(([, made]) => deviceOf(made) === first.path);
     const but =
       isDevice && isRenewed(first)
-        ? '. Docker keeps the former folder while any container has its volume: if several do, scale them to 0 first'
+        ? '. Docker keeps the old folder while any container uses its volume: if several do, scale them to 0 first'
         : '';
     return `${first.path} on ${hosts} ${HAPPENED[first.change]}, so ${then}${but}`;
   });
@@ -73,19 +73,19 @@ export function folderNotes(state: State, source: Source, step: Step): string[] 
     const server = mountsOf(source, path).find(({ type }) => isServerType(type));
     if (sharedAt === undefined)
       return server && isWritten && !isGlobal(spec)
-        ? `${path} lies on ${server.type}. If all hosts share it, \`x-shoal: {shared: true}\` at its mount lets the tasks spread and move; in a partition even a single replica may then write twice`
+        ? `${path} is on ${server.type}. If all hosts share it, \`x-shoal: {shared: true}\` on its mount lets the tasks spread and move; in a network partition even a single replica may then write from two hosts at once`
         : [];
     const isNew =
       !held || !sharedFoldersOf(held.spec).includes(path) || replicasOf(held.spec) !== replicasOf(spec);
     return [
       ...(isNew && isWritten
         ? [
-            `several hosts may write ${path} at the same time: in an update, and in a partition, even a single replica writes twice`,
+            `several hosts may write ${path} at the same time: during an update or a network partition, even a single replica can run twice`,
           ]
         : []),
       ...(sharedAt === '/'
         ? [
-            `no host has ${path} on a mount of its own, so each host with that path takes tasks: is it shared?`,
+            `${path} is not on a separate mount on any host, so every host with that path accepts tasks: is it really shared?`,
           ]
         : []),
     ];
@@ -99,7 +99,7 @@ export function folderNotes(state: State, source: Source, step: Step): string[] 
       ? (source.findings?.volumes?.unjudged?.filter(runsOn) ?? [])
       : [];
   const ofSilent = sortedNames(state, silent).map(
-    (host) => `${host} did not answer, so nobody has checked whether its bind mounts were replaced`,
+    (host) => `${host} did not answer, so shoal could not check whether its bind mounts were replaced`,
   );
   return [...ofStale, ...ofSilent, ...ofSharing].map((text) => `${spec.Name}: ${text}`);
 }

@@ -82,13 +82,13 @@ function atHome(use: Use): Failure | string | null {
     const mayStartElsewhere = specifiedSlots(after, use.service).length > 0;
     if (filled.length > 0 && !mayStartElsewhere) return null;
     if (filled.length === 0) return refusal(use, 'the hosts', `copy it to ${path} on a host`);
-    return refusal(use, 'a later host, since none can take it now', `let it run on ${namesOf(use, filled)}`);
+    return refusal(use, 'whichever host runs it later, since none can run it now', `let it run on ${namesOf(use, filled)}`);
   }
   const host = hostName(after, home);
   if (filled.includes(home)) return otherFilesNote(use, [home]);
   if (silent.includes(home)) {
     if (isCreated(before, path)) return otherFilesNote(use, [home]);
-    return failure('BAD_SPEC', `${use.service.name}: ${host} did not say whether it has ${path}: try again`);
+    return failure('BAD_SPEC', `${use.service.name}: ${host} did not report whether it has ${path}: try again`);
   }
   // An operator has chosen this folder, or it had files that the tasks have deleted since.
   if (!isFile && filledHome(before, path) === home) return emptyNote(use, [home]);
@@ -102,7 +102,7 @@ function atHome(use: Use): Failure | string | null {
   return refusal(
     use,
     host,
-    `copy it by \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`. To begin without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
+    `copy it with \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`. To start without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
   );
 }
 
@@ -146,15 +146,15 @@ const inPlace = ({ service, file }: Use, where: string): string =>
 const refusal = (use: Use, where: string, otherwise: string): Failure =>
   failure(
     'BAD_SPEC',
-    `${inPlace(use, where)}. If the service only reads it, mount it as ${use.file.written.startsWith('.') ? '' : 'a relative path and '}read-only (:ro), and small files travel with it. Otherwise ${otherwise}`,
+    `${inPlace(use, where)}. If the service only reads it, mount it as ${use.file.written.startsWith('.') ? '' : 'a relative path and '}read-only (:ro), and small files are deployed with it. Otherwise ${otherwise}`,
   );
 
 const emptyNote = (use: Use, hosts: readonly HostId[]): string =>
-  `${use.service.name}: ${use.file.path} has no files on ${namesOf(use, hosts)}, and those of this machine do not travel there`;
+  `${use.service.name}: ${use.file.path} has no files on ${namesOf(use, hosts)}, and the files on this machine are not copied there`;
 
 function otherFilesNote(use: Use, hosts: readonly HostId[]): string | null {
   const { after, service, file } = use;
   const others = hosts.filter((host) => !(file.isHere && host === after.self));
   if (others.length === 0 || !file.isOfProject) return null;
-  return `${service.name} uses ${file.path} of ${namesOf(use, others)}: changes to ${file.written} on this machine do not reach it`;
+  return `${service.name} uses ${file.path} on ${namesOf(use, others)}: changes to ${file.written} on this machine do not reach it`;
 }

@@ -56,7 +56,7 @@ function noteOf(
   { why, isLocal }: { why: string; isLocal: boolean },
 ): string | null {
   const tag = familiarImage(withoutDigest(image));
-  if (isFixed(image)) return `${Name} keeps its present release of ${tag} (${why})`;
+  if (isFixed(image)) return `${Name} keeps its current version of ${tag} (${why})`;
   return isLocal ? null : `${Name}: each host runs the ${tag} that it has or can pull (${why})`;
 }
 

@@ -21,7 +21,7 @@ export function pruneNotes(state: State, results: readonly DeployResult[], since
   );
   if (!waiting) return [];
   return [
-    `--prune removes services at once, while ${waiting.service} still waits for its dependencies: to avoid a gap, deploy without --prune first`,
+    `--prune removes services immediately, while ${waiting.service} is still waiting for its dependencies: to avoid downtime, deploy without --prune first`,
   ];
 }
 

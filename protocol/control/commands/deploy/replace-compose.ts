@@ -54,7 +54,7 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
   if (oneOff)
     return failure(
       'BUSY',
-      `container ${oneOff.name} of \`docker compose run\` still runs: wait for its end, or stop it`,
+      `container ${oneOff.name} of \`docker compose run\` is still running: wait for it to finish, or stop it`,
     );
   const own = project.containers.filter(({ isOneOff }) => !isOneOff);
   const containers = own.map((one) => ({
@@ -75,7 +75,7 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
   if (fault) return failure('BAD_SPEC', fault);
   const notes = containers
     .filter((container) => container.isRunning && !pairs.some((pair) => pair.container === container))
-    .map(({ name }) => `container ${name} stops, and the file has no task in its place; its data stays`);
+    .map(({ name }) => `container ${name} stops, and the file has no task to replace it; its data is kept`);
   const ordered = containers.map((container) => withNeeds(given.stack, container, specs));
   return {
     command,
@@ -92,7 +92,7 @@ const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly
       .filter(({ source, target }) => scratch.includes(source) && !isScratchPath(target))
       .map(
         ({ source, target }) =>
-          `${target} of ${name} begins anew, since its image has files there; the present files stay in volume ${source}`,
+          `${target} of ${name} starts over, since its image has files there; the current files are kept in volume ${source}`,
       ),
   );
 
@@ -188,7 +188,7 @@ function runsAlready(state: State, { service, path }: Handover): string | null {
   const held = serviceNamed(state, service);
   return held &&
     runningClaims(state, held).some(({ row, body }) => body.containerId !== null || row.origin !== state.self)
-    ? `${service} is deployed already, with another ${path} than Compose's container: run \`shoal rm ${service}\` first`
+    ? `${service} is already deployed, with a different ${path} than Compose's container: run \`shoal service rm ${service}\` first`
     : null;
 }
 
@@ -199,7 +199,7 @@ function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: Han
   const sources = spec && !isGlobal(spec) ? sourcesOf(spec) : [];
   for (const { task, action, to, why } of plan.tasks) {
     if (action === 'end') continue;
-    if (to === null) return `no host can take ${task}: ${why}`;
+    if (to === null) return `no host can run ${task}: ${why}`;
     const pair = pairs.find(({ spec, replica }) => task === `${spec.Name}.${replica}`);
     const data = pair?.container.data.find(({ source }) => sources.includes(source));
     const unnamed = handovers.find(({ service, replica }) => task === `${service}.${replica}`);

@@ -25,7 +25,7 @@ export function setByHandNotes(
       .filter((file) => firstUser(file) === spec)
       .map(
         ({ kind, name }) =>
-          `${kind} ${name} was set by hand, and this deploy replaces it with the content of the compose file`,
+          `${kind} ${name} was set manually, and this deploy replaces it with the content of the compose file`,
       ),
   );
 }

@@ -11,7 +11,7 @@ const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
 /** Folders of a host that contain the engine's or the agent's socket. */
 const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
 
-const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_LABEL}=read-only, lets it only read`;
+const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_LABEL}=read-only, makes it read-only`;
 
 export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
   const binds = mountsOf(spec).filter((mount): mount is Mount & { Type: 'bind' } => mount.Type === 'bind');
@@ -19,7 +19,7 @@ export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): s
     return binds
       .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))
       .map(
-        ({ Source }) => `${spec.Name} reaches a socket with all rights through its bind mount of ${Source}`,
+        ({ Source }) => `${spec.Name} has full access to a socket through its bind mount of ${Source}`,
       );
   const sockets = binds.filter(isDockerSocket);
   if (sockets.length > 0 && held && asksReadOnly(labelsOf(held)))

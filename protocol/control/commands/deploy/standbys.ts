@@ -37,7 +37,7 @@ function notesOf(state: State, set: VolumeSet): string[] {
   const isFew = presentHosts(state).length < 3;
   const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
   const failover = `\`failover: ${failoverOf(settings)}\``;
-  const manual = `only \`shoal volume use\` takes over${settings.isFenced ? ', and nothing is frozen' : ''}`;
+  const manual = `you can only fail over manually with \`shoal volume use\`${settings.isFenced ? ', and nothing is paused' : ''}`;
   return [
     whyTooFew(state, set, settings, owner, keepers),
     fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,
@@ -45,9 +45,9 @@ function notesOf(state: State, set: VolumeSet): string[] {
     settings.isAuto &&
       !isFew &&
       !hasOperator &&
-      `${failover} needs a standby on an operator host, and none suits: ${manual}`,
+      `${failover} needs a standby on an operator host, and none is suitable: ${manual}`,
     settings.isAuto &&
       !settings.isFenced &&
-      `with ${failover} an owner that is cut off goes on taking writes, which a takeover gives up: \`failover: fenced\` freezes it`,
+      `with ${failover} a disconnected primary keeps accepting writes, which a failover loses: \`failover: fenced\` pauses it`,
   ].flatMap((text) => (text ? `${volumes.join(', ')}: ${text}` : []));
 }

@@ -69,7 +69,7 @@ export function writerNotes(
       const on = `${service.name} on ${hostName(state, host)}`;
       return blocked
         ? `a new task of ${on} ${blocked}`
-        : `${on} shares ${volume} with container ${writer.container}, and both write it`;
+        : `${on} shares ${volume} with container ${writer.container}, and both write to it`;
     });
   });
   return [...new Set(notes)];

@@ -126,7 +126,7 @@ export function editHost(
 function roleFault(state: State, host: string, role: NodeSpec['Role']): string | null {
   if (role === roleOf(state, host)) return null;
   if (isWorker(state.table, host))
-    return 'joined as a worker, and its certificate says so: let it leave, and join with the token for managers';
+    return 'joined as a worker, and its certificate says so: make it leave, and rejoin with the manager token';
   const others = presentHosts(state).filter((one) => one !== host);
   const isLast = role === 'worker' && others.every((one) => roleOf(state, one) === 'worker');
   return isLast ? 'is the last manager of the swarm: promote another node first' : null;

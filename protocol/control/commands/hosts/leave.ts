@@ -32,12 +32,12 @@ function lossOf(state: State): string | null {
   const silent = presentHosts(state).filter((host) => host !== state.self);
   const services = [...state.services.values()].map(({ name }) => name).sort();
   const what = services.length === 0 ? 'the mesh' : `the mesh and ${listed(services, 'service')}`;
-  if (silent.length === 0) return `is the last host: ${what} would end with it`;
+  if (silent.length === 0) return `is the last host: ${what} would be lost with it`;
   const others = listed(
     silent.map((host) => hostName(state, host)),
     'host',
   );
-  return `is the last host alive: ${what} would be gone until ${others} came back, with what changed meanwhile lost`;
+  return `is the last host alive: ${what} would be gone until ${others} came back, and changes made in the meantime would be lost`;
 }
 
 /** `service web`, `5 services (api, db, web ...)`. */

@@ -47,11 +47,11 @@ function removeOne(state: State, host: HostId): string[] {
     ...lostHomeNotes(state, host),
     ...remoteVolumesAt(state, host).map(
       (volume) =>
-        `${name} may still write ${volume}: once it has stopped, \`shoal volume use ${volume} HOST\` lets another host take over`,
+        `${name} may still be writing to ${volume}: once it has stopped, \`shoal volume use ${volume} HOST\` fails over to another host`,
     ),
   ];
   const invite = endInviteOf(state, host);
-  if (invite !== null) notes.push(`the invite ${invite}, by which ${name} joined, admits no more hosts`);
+  if (invite !== null) notes.push(`the invite ${invite}, with which ${name} joined, can no longer be used`);
   revoke(state, host);
   // The host's own record goes, so this row keeps its name for messages about its volumes.
   writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name });
@@ -68,7 +68,7 @@ function refuseAlways(state: State, hosts: HostId[]): Failure | null {
   if (state.gossip.synced || isAlone) return null;
   return failure(
     'BAD_REQUEST',
-    `${self} has just started and may not know all that was deployed: try again in a few seconds, or on another host`,
+    `${self} has just started and may not know everything that was deployed: try again in a few seconds, or on another host`,
   );
 }
 
@@ -77,7 +77,7 @@ function refuseLive(state: State, hosts: HostId[]): Failure | null {
   if (live === undefined) return null;
   return failure(
     'BAD_REQUEST',
-    `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to put it out`,
+    `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to remove it anyway`,
   );
 }
 

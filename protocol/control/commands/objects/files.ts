@@ -46,7 +46,7 @@ export function chooseVersions(
   const near = hint(name, new Set(known.map((version) => version.name)));
   return failure(
     'BAD_SPEC',
-    `service ${spec.Name}: no such ${kind}: ${name}${near || `; \`shoal ${kind} set ${name} FILE\` makes it`}`,
+    `service ${spec.Name}: no such ${kind}: ${name}${near || `; \`shoal ${kind} set ${name} FILE\` creates it`}`,
   );
 }
 
@@ -97,7 +97,7 @@ export function removeFile(
   if (services.length > 0)
     return failure(
       'BUSY',
-      `${services.join(', ')} uses ${kind} ${name}: remove the service first, or deploy it without`,
+      `${services.join(', ')} uses ${kind} ${name}: remove the service first, or deploy it without the ${kind}`,
     );
   remove(state, FILE_TYPES[kind], name);
   tellFile(state, newest, 'removed');

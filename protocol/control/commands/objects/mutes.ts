@@ -23,9 +23,9 @@ export function muteTroubles(state: State, { name, forMs }: Extract<Command, { c
   const present = listTroubles(state).map(({ kind, subject }) => `${kind}:${subject.name}`);
   if (forMs === 0) {
     const muted = [...mutesOf(state)].flatMap(([key, until]) => (until < LAST_DATE_MS ? key : []));
-    return write(state, muted, name, null, 'muted trouble', 'shoal alerts');
+    return write(state, muted, name, null, 'muted problem', 'shoal alerts');
   }
-  return write(state, present, name, Math.floor(state.wall + forMs), 'trouble', 'shoal alerts');
+  return write(state, present, name, Math.floor(state.wall + forMs), 'problem', 'shoal alerts');
 }
 
 export function dismissRisks(
@@ -55,7 +55,7 @@ function write(
     );
   const lasting = mutesOf(state);
   if (until !== null && new Set([...lasting.keys(), ...names]).size > (mute.most ?? 0))
-    return failure('BAD_REQUEST', `a mesh has at most ${mute.most} mutes and dismissed risks: end some`);
+    return failure('BAD_REQUEST', `a mesh can have at most ${mute.most} mutes and dismissed risks: remove some`);
   for (const held of list(state, mute)) if (!lasting.has(held.name)) remove(state, mute, held.name);
   for (const key of names)
     if (until === null) remove(state, mute, key);

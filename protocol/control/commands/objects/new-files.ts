@@ -59,17 +59,17 @@ export function prepareFiles(
   };
 }
 
-const MESH_FULL = `configs and secrets of all stacks together have ${inMb(MAX_MESH_BYTES)} at most: remove some, or put large files into an image or a volume`;
+const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_MESH_BYTES)} in total: remove some, or put large files into an image or a volume`;
 
 const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
 
 function faultOf({ kind, name, bytes }: Content): string | null {
   const { pattern, advice: rule } = FILE_TYPES[kind].names;
-  if (!pattern.test(name)) return `'${name}' is no name of a ${kind}: ${rule}`;
+  if (!pattern.test(name)) return `'${name}' is not a valid ${kind} name: ${rule}`;
   if (bytes.length <= MAX_BYTES[kind]) return null;
   const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
-  return `${kind} ${name} has ${bytes.length} bytes, at most ${MAX_BYTES[kind]} are possible: ${advice}`;
+  return `${kind} ${name} has ${bytes.length} bytes, but the limit is ${MAX_BYTES[kind]}: ${advice}`;
 }
 
 /**
@@ -87,7 +87,7 @@ function versionsInTheWay({ table }: State, unneeded: ReadonlySet<Version>, adde
 function stackFault(contents: readonly Content[], stack: string | null): string | null {
   const total = sizeOf(contents.map(({ bytes }) => bytes));
   if (stack === null || total <= MAX_STACK_BYTES) return null;
-  return `the files of stack ${stack} have ${total} bytes together, at most ${MAX_STACK_BYTES} are possible: put large ones into an image or a volume`;
+  return `the files of stack ${stack} have ${total} bytes in total, but the limit is ${MAX_STACK_BYTES}: put large ones into an image or a volume`;
 }
 
 function inMb(bytes: number): string {

@@ -32,27 +32,27 @@ const REMOVALS_KEPT = 100;
 function mountFault(state: State, path: string, all: readonly string[]): string | null {
   if (!path.startsWith('/') || /[{\p{Cc}]/u.test(path))
     return 'write a path that begins with /, without a template';
-  if (OF_SYSTEM.test(path)) return 'this folder may give root: choose one such as /srv/shop/uploads';
+  if (OF_SYSTEM.test(path)) return 'this folder could grant root access: choose one such as /srv/shop/uploads';
   const other = nestedWith(state, path) ?? all.find((one) => one !== path && isBelow(path, one));
   return other
-    ? `${other} is mounted too, and a symbolic link in one could replace the other: choose a folder of its own`
+    ? `${other} is mounted too, and a symbolic link in one could replace the other: choose a separate folder`
     : null;
 }
 
 function faultOf(state: State, { role, stacks, domains, access, mounts }: User): string | null {
   if (role === 'admin' && stacks.length > 0)
-    return 'an admin has all stacks: leave out --stack, or give --role deploy';
-  if (role === 'deploy' && stacks.length === 0) return 'a deployer needs its stacks: name each with --stack';
+    return 'an admin has access to all stacks: omit --stack, or use --role deploy';
+  if (role === 'deploy' && stacks.length === 0) return 'a deployer needs at least one stack: specify each with --stack';
   if (role !== 'deploy' && domains.length + mounts.length > 0)
     return '--domain and --mount are for --role deploy';
   if (access !== null && domains.length === 0)
-    return '--access is the rule for the names of --domain: give that too';
+    return '--access sets the access rule for the names of --domain: add --domain too';
   const rule = access === null ? null : findRule(state, access);
   const faults = (flag: string, all: string[], fault: (one: string) => string | null | undefined) =>
     all.flatMap((one) => (fault(one) ? `${flag} ${one}: ${fault(one)}` : []));
   const patternFault = (one: string) =>
     one === '*'
-      ? 'that would be every stack: name them, or give --role admin'
+      ? 'that would match every stack: list them, or use --role admin'
       : stackFault(one.replace(/\*$/, 'x'));
   return (
     [
@@ -85,10 +85,10 @@ function notesOn(state: State, user: User): string[] {
     ...others.flatMap((one) => {
       const shared = [...new Set(thingsOf(one).filter((thing) => reached.includes(thing)))];
       return shared.length > 0
-        ? `${user.name} reaches ${one.name} by ${fewOf(shared, 3)}, and may gain what that service may do`
+        ? `${user.name} can reach ${one.name} through ${fewOf(shared, 3)}, and could gain the privileges of that service`
         : [];
     }),
-    ...user.mounts.map((path) => `${path} now belongs to ${user.name} on all hosts: run nothing from it`),
+    ...user.mounts.map((path) => `${path} now belongs to ${user.name} on all hosts: do not run anything from it`),
   ];
 }
 
@@ -102,7 +102,7 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
   const known = knownUsers(state);
   const owner = known.find((one) => one.name !== name && one.keys.some((key) => keys.includes(key)));
   const fault = owner
-    ? `the user ${owner.name} has this key: give ${name} a key of its own`
+    ? `the user ${owner.name} already has this key: give ${name} a different key`
     : faultOf(state, user);
   if (fault !== null) return failure('BAD_REQUEST', fault);
   const wildcards = domains.filter(isWildcard);
@@ -117,7 +117,7 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
     ...wildcards.flatMap((one) =>
       zoneOf(state, one)
         ? []
-        : `${one} is in no DNS zone of the mesh: point it to the hosts yourself; each name then orders a certificate of its own`,
+        : `${one} is not in any DNS zone of the mesh: point it to the hosts yourself; each name then gets a certificate of its own`,
     ),
   ];
   return { isNew: !known.some((one) => one.name === name), notes };

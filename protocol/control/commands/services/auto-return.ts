@@ -63,9 +63,9 @@ export function reviewRelease(state: State, service: Service): void {
   const kept = keptDespite(state.table, id, auto);
   const former = keptGenerations(state.table, id).at(-1);
   if (kept !== undefined && stampedAt(kept) < auto.stamp)
-    goBack(state, service, kept, 'an operator has ended its automatic updates at the same time');
+    goBack(state, service, kept, 'an operator turned off its automatic updates at the same time');
   else if (droppedImage(state.table, id) === auto.image)
-    goBack(state, service, former, 'the release was dropped on the other side of a partition');
+    goBack(state, service, former, 'the version was dropped on the other side of a partition');
   else if (failure !== undefined && !all.some((one) => obstacleToReturn(state, one)))
     goBack(state, service, former, failure);
 }
@@ -95,7 +95,7 @@ function failedUpdate(state: State, service: Service): string | null {
   if (isOfRequests(why ?? '')) return why;
   const tolerated = updatePolicyOf(service).maxFailureRatio * desiredSlots(state, service).length;
   if (slots.size <= tolerated && !isStopped(state, service)) return null;
-  return why ?? `${service.name} did not get healthy`;
+  return why ?? `${service.name} did not become healthy`;
 }
 
 /** True if an operator's later command has left a service without the image that the update was to give it. */

@@ -61,14 +61,14 @@ export function routeNotes(held: ServiceSpec, spec: ServiceSpec): string[] {
   if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
   const kept = routeText({ ...moved, port: before });
   return [
-    `${routeKey(moved)} now leads to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
+    `${routeKey(moved)} is now routed to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
   ];
 }
 
 const inFile = (route: Route, { name }: Service): Failure =>
   failure(
     'BAD_REQUEST',
-    `${route.name}${route.path} stands in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
+    `${route.name}${route.path} is set in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
   );
 
 export function expose(
@@ -86,7 +86,7 @@ export function expose(
   if (access !== undefined && isInFile !== undefined)
     return failure(
       'BAD_REQUEST',
-      `the compose file decides who reaches ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there, and deploy again`,
+      `the compose file decides who can access ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there, and deploy again`,
     );
   const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
   const spec = withDefaultPort(
@@ -98,7 +98,7 @@ export function expose(
     services: [{ held: service, spec, part: 'labels' }],
   });
   if (isFailure(applied)) return applied;
-  const note = `the compose file has a domain of ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or a deploy after \`shoal rm\` leaves it open`;
+  const note = `the compose file has a domain of ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or a deploy after \`shoal service rm\` leaves it unprotected`;
   const isOfFile = unlessPublic(access) !== undefined && writtenRoutes(spec).length > 0;
   return { service: service.name, routes: routes.map(routeText), ...(isOfFile && { notes: [note] }) };
 }

@@ -21,7 +21,7 @@ export function removeServices(state: State, names: string[]): { removed: string
 
 /** Asks for `--stack` instead of removing a whole stack by mistake, since a removal cannot be undone. */
 const stackRefusal = (name: string): Failure =>
-  failure('NOT_FOUND', `${name} is a stack: \`shoal rm --stack ${name}\` removes all of it`);
+  failure('NOT_FOUND', `${name} is a stack: \`shoal stack rm ${name}\` removes all of it`);
 
 export function removeStack(state: State, stack: string): { removed: string[] } | Failure {
   const services = findStack(state, stack);

@@ -23,15 +23,15 @@ export function restartTask(state: State, slot: Slot): { restarting: string } | 
     return engineDown === ''
       ? STILL_STARTING
       : failure('NOT_RUNNING', `its container engine does not answer: ${engineDown}`);
-  if (!service || running.length === 0) return failure('NOT_RUNNING', `${name} does not run here now`);
+  if (!service || running.length === 0) return failure('NOT_RUNNING', `${name} is not running on this host`);
   if (service.schedule)
     return failure(
       'BUSY',
-      `${name} is a scheduled task, which begins only once: after its end, \`shoal job run\` runs it again`,
+      `${name} is a scheduled task, which starts only once: after it has finished, \`shoal job run\` runs it again`,
     );
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));
-  if (!work || work.replaces !== undefined) return failure('BUSY', `${name} is being replaced already`);
+  if (!work || work.replaces !== undefined) return failure('BUSY', `${name} is already being replaced`);
   replaceContainer(state, service, work);
   return { restarting: name };
 }

@@ -99,7 +99,7 @@ export function storeStackFile(
   if (text === null || fault) remove(state, stackFile, stack);
   const most = Math.floor(state.config.tunables.maxBodyBytes / 1024);
   return {
-    notes: fault ? [`\`shoal stack config\` cannot show this file, since it has over ${most} KB`] : [],
+    notes: fault ? [`\`shoal stack config\` cannot show this file, since it is larger than ${most} KB`] : [],
   };
 }
 

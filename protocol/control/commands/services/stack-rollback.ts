@@ -68,13 +68,13 @@ function stepOf(state: State, { id, result, versions }: Touched, all: Service[])
   if (before === undefined) return null;
   const now = versionsOf(state, id).at(-1)?.number ?? 0;
   if (now === before && service.next?.spec) return { service, to: null, spec: null };
-  if (service.back) return 'it has gone back by itself';
+  if (service.back) return 'it was rolled back automatically';
   const made = versionNumbered(state, id, before);
   const spec = made && withMade(service.spec, made);
-  if (spec && changesOf(service.spec, spec).length === 0) return 'it has its former version';
+  if (spec && changesOf(service.spec, spec).length === 0) return 'it already has its previous version';
   if (now > after) return 'it was changed since';
   if (runsOnce(state, service, all)) return 'a job keeps its version, so that it does not run again';
-  if (!spec) return 'its former version is no longer kept';
+  if (!spec) return 'its previous version is no longer kept';
   return (
     refuseLostFiles(state, spec)?.message ?? { service, to: before, spec: { ...spec, Name: service.ownName } }
   );
@@ -106,7 +106,7 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
   if (!last)
     return failure(
       'BAD_REQUEST',
-      `no deploy of ${stack} is recorded: name each service that is to go back, such as ${found[0]?.name}`,
+      `no deploy of ${stack} is recorded: specify each service to roll back, such as ${found[0]?.name}`,
     );
   const all = membersOf(state, stack);
   const steps: Step[] = [];
@@ -161,11 +161,11 @@ export function rollbackStack(
   if (isFailure(planned)) return planned;
   const { steps, plan } = planned;
   if (deploy !== undefined && deploy !== plan.deploy.number)
-    return failure('STALE_VERSION', `${stack} was deployed again meanwhile: look at it, then repeat this`);
+    return failure('STALE_VERSION', `${stack} was deployed again in the meantime: check it, then repeat this command`);
   if (plan.asks.length > 0 && !force)
     return failure(
       'NOT_ALLOWED',
-      `${plan.asks.join(', ')} would get another image or other mounts for the same data: confirm that with force`,
+      `${plan.asks.join(', ')} would get a different image or different mounts for the same data: confirm that with force`,
     );
   const members = [...state.services.values()];
   const applied = applyChange(state, {

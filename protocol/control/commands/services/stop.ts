@@ -96,7 +96,7 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
     .filter((one) => !one.next?.spec && serviceInfo(state, one).update !== null)
     .map(
       ({ name }) =>
-        `the update of ${name} is not complete, and a start runs only the new release: \`shoal rollback ${name}\` takes it back`,
+        `the update of ${name} is not complete, and a start runs only the new version: \`shoal rollback ${name}\` undoes it`,
     );
 
 /** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */
@@ -112,6 +112,6 @@ function pruneNotes(state: State, services: readonly Service[]): string[] {
   if (volumes.length === 0) return [];
   const hosts = sortedNames(state, [...new Set(volumes.flatMap((name) => holdersOf(state, name)))]);
   return [
-    `Docker's prune of volumes on ${fewOf(hosts, 5)} could now delete ${fewOf(volumes, 5)}: run none there until the start`,
+    `pruning Docker's volumes on ${fewOf(hosts, 5)} could now delete ${fewOf(volumes, 5)}: do not prune there until you start the services again`,
   ];
 }

@@ -31,14 +31,14 @@ export function acceptTakeover(state: State, name: string): { notes: string[] } 
   if (open.length === 0)
     return failure(
       'NOT_FOUND',
-      `${name} has no takeover to accept: \`shoal alerts\` lists those that are open`,
+      `${name} has no failover to accept: \`shoal alerts\` lists those that are open`,
     );
   for (const { aside, ...one } of open)
     recordTakeover(state, { ...one, isLossAccepted: true, isDataAccepted: !!aside });
   const notes = open.map(({ aside, from }) =>
     aside
-      ? `${aside.name} takes room on ${from} until \`shoal volume rm ${aside.name}\` deletes it`
-      : `if ${from} returns, its data is set aside, and that is told`,
+      ? `${aside.name} uses disk space on ${from} until \`shoal volume rm ${aside.name}\` deletes it`
+      : `if ${from} returns, its data is set aside, and you get an alert`,
   );
   return { notes };
 }
@@ -59,7 +59,7 @@ function whyNoWayBack(state: State, all: readonly SetAside[], { name, of, host }
   if (isOnEachHost(state, of)) return `each host has its own ${of}: ${copyBack(name, of, there)}`;
   const home = homeOf(state, of);
   if (isSuperseded(state, of, host) || (home !== null && mustInstall(state, of, home)))
-    return `the takeover of ${of} is not complete on both hosts: try again in a moment`;
+    return `the failover of ${of} is not complete on both hosts: try again in a moment`;
   const { volumes, fixed, users } = setOf(state, of);
   const apart = [...volumes, ...fixed].find(
     (one) => !all.some((aside) => aside.of === one) && isCreated(state, one) && homeOf(state, one) !== host,
@@ -80,9 +80,9 @@ export function revertTo(
       .filter(({ of, isGone }) => of === name && !isGone)
       .reverse();
     const advice = own
-      ? `name one, such as ${own.name}`
+      ? `specify one, such as ${own.name}`
       : `\`shoal volume backup ${name}\` and \`shoal volume restore\` copy its files`;
-    return failure('NOT_FOUND', `${name} is no volume that this version has set aside: ${advice}`);
+    return failure('NOT_FOUND', `${name} is not a volume that this version of shoal has set aside: ${advice}`);
   }
   const all = asideWith(state, first);
   const [why] = all.flatMap((one) => whyNoWayBack(state, all, one) ?? []);
@@ -113,7 +113,7 @@ export function revertTo(
     })),
   );
   const notes = [
-    `the writes since ${secondText(first.at)} are set aside in turn, which \`shoal alerts\` tells`,
+    `the writes since ${secondText(first.at)} are set aside in turn, which \`shoal alerts\` reports`,
   ];
   return { volumes: all.map(({ of }) => of).sort(), host: hostName(state, host), notes };
 }

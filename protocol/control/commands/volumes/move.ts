@@ -33,8 +33,8 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   const { self } = state;
   const target = hostName(state, to);
   if (state.identity.role !== 'operator')
-    return failure('NOT_ALLOWED', `${hostName(state, self)} joined as a worker, so it cannot give data away`);
-  if (to === self) return failure('BAD_REQUEST', `${volume} is on ${target} already`);
+    return failure('NOT_ALLOWED', `${hostName(state, self)} joined as a worker, so it cannot move data to another host`);
+  if (to === self) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
   const unnamed = refuseUnnamed(state, volume);
   if (unnamed) return unnamed;
@@ -53,7 +53,7 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (unsettled !== undefined)
     return failure(
       'BUSY',
-      `the takeover of ${unsettled} is not complete on both hosts: try again in a moment`,
+      `the failover of ${unsettled} is not complete on both hosts: try again in a moment`,
     );
   const unleased = whyNoLease(state, volumes);
   if (unleased !== null) return failure('BUSY', unleased);
@@ -92,7 +92,7 @@ export function moveVolumes(
   by = state.self,
 ): Failure | null {
   const stray = volumes.find((name) => homeOf(state, name) !== state.self);
-  if (stray !== undefined) return failure('BAD_REQUEST', `the data of ${stray} was moved meanwhile`);
+  if (stray !== undefined) return failure('BAD_REQUEST', `the data of ${stray} was moved in the meantime`);
   const from = hostName(state, state.self);
   for (const name of volumes) {
     writeHome(state, name, to, isCreated(state, name), { movedFrom: state.self });

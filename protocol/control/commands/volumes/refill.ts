@@ -105,7 +105,7 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
     if (advice !== null)
       return {
         action: 'refuse',
-        why: `${volume} may need no backup: ${advice}. To go back to the backup anyway, run \`shoal volume restore ${volume} --at TIME --host HOST\``,
+        why: `${volume} may not need to be restored: ${advice}. To restore the backup anyway, run \`shoal volume restore ${volume} --at TIME --host HOST\``,
       };
     return isLost ? null : { action: 'fill', host: home };
   }
@@ -132,5 +132,5 @@ function whyNowhere(state: State, volume: string): string {
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );
   const wanted = constraints.length > 0 ? `, meets ${[...new Set(constraints)].join(', ')},` : '';
-  return `${volume} needs a host that takes tasks${wanted} and has the other volumes of its tasks: add or label one`;
+  return `${volume} needs a host that accepts tasks${wanted} and has the other volumes of its tasks: add or label one`;
 }

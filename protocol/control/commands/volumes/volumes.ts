@@ -30,10 +30,10 @@ type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 export function refuseUnnamed(state: State, volume: string): Failure | null {
   const use = unnamedUseOf(state, volume);
   if (!use) return null;
-  const advice = `mount it by \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under volumes of the file`;
+  const advice = `mount it with \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under the top-level volumes`;
   return failure(
     'BAD_REQUEST',
-    `tasks do not follow a volume without a name, such as ${use.path} of ${use.task}: ${advice}`,
+    `tasks do not follow an anonymous volume, such as ${use.path} of ${use.task}: ${advice}`,
   );
 }
 
@@ -44,7 +44,7 @@ export function useVolume(
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
-  if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is no name of a volume`);
+  if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is not a valid volume name`);
   const isRejoined = isThere && holders(state, volume).every((one) => isOut(state, one));
   const unnamed = isRejoined ? null : refuseUnnamed(state, volume);
   if (unnamed) return unnamed;
@@ -52,7 +52,7 @@ export function useVolume(
   if (isTakingOver(state, volume, host))
     return failure(
       'BUSY',
-      `${hostName(state, host)} is taking ${volume} over already: \`shoal ps\` shows what its task waits for`,
+      `${volume} is already failing over to ${hostName(state, host)}: \`shoal ps\` shows what its task is waiting for`,
     );
   const isReached = isRemoteVolume(state, volume) && hostState(state, host) === 'alive';
   if (!isThere && !isReached && !holders(state, volume).includes(host))
@@ -73,9 +73,9 @@ export function forgetVolume(
   const former = lostOn(state, volume);
   if (former !== null && (name ?? former) === former) return giveUpLost(state, volume);
   if (former !== null)
-    return failure('BAD_REQUEST', `no host has ${volume}: leave out --host to start empty`);
+    return failure('BAD_REQUEST', `no host has ${volume}: omit --host to start empty`);
   if (name === undefined)
-    return failure('BAD_REQUEST', `${volume} waits for no restore: name the lost host with --host`);
+    return failure('BAD_REQUEST', `${volume} is not waiting for a restore: specify the lost host with --host`);
   const host = findHolder(state, volume, name);
   if (isFailure(host)) return host;
   const standing = hostState(state, host);
@@ -87,7 +87,7 @@ export function forgetVolume(
     );
   }
   const advice = host === homeOf(state, volume) ? takeoverAdvice(state, volume) : null;
-  if (advice !== null) return failure('BUSY', `${volume} need not begin anew: ${advice}`);
+  if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
   giveUpCopy(state, volume, host);
   return null;
 }
