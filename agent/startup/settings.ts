@@ -191,7 +191,7 @@ function usersDir(given: string, runDir: string): string | null {
   if (given === '') return runDir === DEFAULTS['run-dir'] ? USERS_DIR : null;
   if (/^\/[\w./-]+$/.test(given)) return given;
   throw new SettingsError(
-    `--users-dir ${given}: write a path that begins with /, of letters, digits and . _ -`,
+    `--users-dir ${given}: use a path that starts with / and has only letters, digits and . _ -`,
   );
 }
 

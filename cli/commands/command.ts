@@ -40,7 +40,7 @@ export interface CommandEntry {
 
 /** Help for arguments that take several kinds of names. The agent looks for a name in this order. */
 export const NAMES =
-  'SERVICE, SERVICE.SLOT, STACK or HOST; write stack:NAME or host:NAME if a service has the same name';
+  'SERVICE, SERVICE.REPLICA, STACK or HOST; write stack:NAME or host:NAME if a service has the same name';
 
 /** Help for arguments that take a service or a stack. */
 export const STACKS = 'SERVICE or STACK; write stack:NAME if a service has the same name';

@@ -19,7 +19,7 @@ const inTask = (text: string): InTask | null => {
   if (at < 0 || /^[/.]/.test(text)) return null;
   const [target, path] = [text.slice(0, at), text.slice(at + 1)];
   if (target === '' || path === '')
-    throw new UsageError(`${text}: write SERVICE:/PATH or SERVICE.SLOT:/PATH`);
+    throw new UsageError(`${text}: write SERVICE:/PATH or SERVICE.REPLICA:/PATH`);
   return { target, path };
 };
 
@@ -85,7 +85,7 @@ const copy = async (context: Context, from: string, to: string): Promise<void> =
     throw new UsageError('both paths are in tasks: copy to this machine first, then to the other task');
   if (!source && !target)
     throw new UsageError(
-      'neither path is in a task: write SERVICE:/PATH or SERVICE.SLOT:/PATH for one of them',
+      'neither path is in a task: write SERVICE:/PATH or SERVICE.REPLICA:/PATH for one of them',
     );
   if (source) await copyOut(context, source, to);
   if (target) await copyIn(context, from, target);
@@ -102,7 +102,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .argument(
       '<from>',
-      'a path on this machine, or SERVICE.SLOT:/PATH in a task; - reads a tar from standard input',
+      'a path on this machine, or SERVICE.REPLICA:/PATH in a task; - reads a tar from standard input',
     )
     .argument('<to>', 'the same for the target; - writes a tar to standard output')
     .action((from: string, to: string) => act((context) => copy(context, from, to)));

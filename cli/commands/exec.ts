@@ -57,7 +57,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<target>', "SERVICE, SERVICE.SLOT, or a container's id")
+    .argument('<target>', "SERVICE, SERVICE.REPLICA, or a container's id")
     .argument('<command...>', 'the command and its arguments')
     .option('-i, --interactive', 'pass standard input to the command')
     .option('-t, --tty', 'run it in a terminal')

@@ -19,7 +19,7 @@ interface Options {
 }
 
 function verdictOf({ troubles, hosts, tasks, services, stopped = [] }: StatusInfo, style: Style): string {
-  const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} run`;
+  const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} running`;
   const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive${stopped.length > 0 ? `; stopped: ${fewOf(stopped, 5)}` : ''}`;
   if (troubles.length > 0)
     return style.bad(

@@ -61,7 +61,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.argument('<target>', 'SERVICE, SERVICE.SLOT or STACK').action((target: string) =>
+  command.argument('<target>', 'SERVICE, SERVICE.REPLICA or STACK').action((target: string) =>
     act(async (context) => {
       const envelope = await context.call('GET /why/:target', { params: { target } });
       show(context, envelope, (infos) =>

@@ -102,7 +102,7 @@ stop_agent() {
   tries=0
   while [ -n "$(agent_pids)" ]; do
     tries=$((tries + 1))
-    [ $tries -lt 100 ] || fail "the agent (process $(agent_pids)) ignores SIGTERM: end it and run this again"
+    [ $tries -lt 100 ] || fail "the agent (process $(agent_pids)) ignores SIGTERM: kill it and run this again"
     sleep 0.2
   done
 }
@@ -175,7 +175,7 @@ unpack() {
   tar -xzf "$package" -C "$staged" 2>/dev/null ||
     fail "$package cannot be unpacked to $OPT: it is damaged or the disk is full; nothing was changed"
   program=$staged/package/dist
-  [ -d "$program" ] || fail "$package holds no program: npm made it with its scripts turned off; nothing was changed"
+  [ -d "$program" ] || fail "$package contains no program: npm packed it with its scripts turned off; nothing was changed"
   why=$("$program/node_modules/.bin/node.v24" --version 2>&1) ||
     fail "the Node in $package does not run on this host ($(uname -m)): $why; nothing was changed"
   why=$(NODE_COMPILE_CACHE= "$program/cli/shoal" agent --help 2>&1) ||
@@ -223,7 +223,7 @@ write_ssh_line() {
   # sed can insert only before a line, and it replaces the file in one step.
   if remove_ssh_line && { [ -s "$BASHRC" ] || echo >>"$BASHRC"; } &&
     sed -i --follow-symlinks "1i $(printf %s "$line" | sed 's/\\/&&/g')" "$BASHRC"; then
-    say "docker -H ssh://root@$(uname -n) now reaches the whole mesh, by the first line of $BASHRC"
+    say "docker -H ssh://root@$(uname -n) now reaches the whole mesh, through the first line of $BASHRC"
   else
     say "$BASHRC cannot be changed: from other machines use docker -H ssh://root@$(uname -n)$socket"
   fi
@@ -238,14 +238,14 @@ has_account() { grep -q "^shoal:.*:$USERS:[^:]*\$" /etc/passwd; }
 # Makes the account for users. Root owns its home, and the agent writes its keys. sshd refuses an account whose password is `!`.
 make_account() {
   if ! has_account && { id shoal || grep -q '^shoal:' /etc/group; } >/dev/null 2>&1; then
-    say 'this host admits no users, since it has an account or group shoal of its own: rename that, and run this again'
+    say 'this host does not accept user logins, because it already has an account or group named shoal: rename that, and run this again'
   elif has_account || useradd --system --user-group --no-create-home --home-dir "$USERS" --shell /bin/sh --password '*' shoal; then
     mkdir -p "$USERS/.ssh" && chmod 755 "$USERS" "$USERS/.ssh" && chmod -R go+rX "$OPT"
     chcon -R -t ssh_home_t "$USERS/.ssh" 2>/dev/null || true
     mkdir -p -m 750 "$USERS/run" && chgrp shoal "$USERS/run"
     flush /etc
   else
-    say 'this host admits no users, since useradd has failed'
+    say 'this host does not accept user logins, because useradd failed'
   fi
 }
 
@@ -274,7 +274,7 @@ roll_back() {
   case $(label_of "$old") in 0.[12]*) nft delete table ip shoal-addresses 2>/dev/null || true ;; esac
   await_agent "$old" || fail "neither the agent of $label answers nor that of $(label_of "$old"): $log_hint"
   keep_only "$old"
-  [ "$old" != "$folder" ] || fail "the agent does not answer with the new flags, so it runs with the former ones again: $log_hint"
+  [ "$old" != "$folder" ] || fail "the agent does not answer with the new flags, so it runs with the previous ones again: $log_hint"
   fail "the agent of $label does not answer, so $(label_of "$old") runs again: $log_hint"
 }
 
@@ -292,7 +292,7 @@ keep_only() {
 enter_mesh() {
   if [ -z "$init$invite" ]; then return; fi
   if is_member; then
-    say 'this host is a member of a mesh already'
+    say 'this host is already a member of a mesh'
   elif [ -n "$init" ]; then
     "$LINK" init
   else
@@ -304,7 +304,7 @@ enter_mesh() {
 find_folder() {
   step 'reading the package'
   version=$(value_in version "$(tar -xzOf "$package" package/package.json 2>/dev/null)")
-  [ -n "$version" ] || fail "$package is no package of shoal, or it is damaged: nothing was changed"
+  [ -n "$version" ] || fail "$package is not a shoal package, or it is damaged: nothing was changed"
   digest=$(digest_of "$package")
   folder=$(unpacked_folder)
   if [ -n "$folder" ] && ! is_whole "$OPT/$folder"; then
@@ -334,7 +334,7 @@ install() {
   flush "${LINK%/*}"
   write_unit
   make_account
-  [ "$before" = "$folder" ] && say "$label is installed already" || say "installed $label"
+  [ "$before" = "$folder" ] && say "$label is already installed" || say "installed $label"
   run_agent
   # An upgrade adds no such line: a script that removes all containers of this host by ssh would then reach all hosts.
   if [ -z "$before" ] || grep -qs "$SSH_MARK\$" "$BASHRC"; then write_ssh_line; fi
@@ -349,7 +349,7 @@ run_agent() {
   elif has_systemd || [ -n "$start" ]; then
     start_agent && await_agent "$folder" || roll_back
     keep_only "$folder"
-    say "the agent of $label runs; no container was touched"
+    say "the agent of $label is running; no container was touched"
   else
     [ -z "$init$invite" ] || [ -n "$(awaited_answer)" ] ||
       fail "neither systemd nor an agent runs on this host: add --start, or run \`shoal agent &\` first"
@@ -367,10 +367,10 @@ remove_names() {
 leave_mesh() {
   if ! [ -x "$LINK" ] || ! is_member; then
     [ -n "$(agent_pids)" ] || [ -d /var/lib/shoal/store ] || return 0
-    say 'no agent answers, so the mesh does not know that this host leaves, and its containers run on: run `shoal host remove NAME` on another host'
+    say 'no agent answers, so the mesh does not know that this host is leaving, and its containers keep running: run `shoal host rm NAME` on another host'
   else
     "$LINK" leave --force ${keep:+--keep} ||
-      say 'this host could not leave the mesh, and its containers run on: run `shoal host remove NAME` on another host'
+      say 'this host could not leave the mesh, and its containers keep running: run `shoal host rm NAME` on another host'
   fi
 }
 
@@ -388,7 +388,7 @@ remove_network() {
     firewall_removal | sh || true
     return
   fi
-  say 'containers still use the overlay network, so it stays with its firewall; run these commands once they have ended:'
+  say 'containers still use the overlay network, so it stays with its firewall; run these commands once they have stopped:'
   echo "docker network rm$stays"
   firewall_removal
 }

@@ -2,9 +2,9 @@
 import type { Standing } from '../../protocol/base/wait/standing.ts';
 import { taskText } from '../../protocol/base/wait/wait-rows.ts';
 
-/** `all 3 tasks run` */
+/** `all 3 tasks are running` */
 export function doneText(standings: readonly Standing[]): string {
-  if (standings.length > 0 && standings.every(({ isStopped }) => isStopped)) return 'no task runs';
+  if (standings.length > 0 && standings.every(({ isStopped }) => isStopped)) return 'no task is running';
   const tasks = allText(sum(standings, 'running'), sum(standings, 'finished'));
   const jobs = standings.filter(({ isScheduled }) => isScheduled).length;
   if (jobs === 0) return tasks;
@@ -13,7 +13,7 @@ export function doneText(standings: readonly Standing[]): string {
 }
 
 interface Shortfall {
-  what: 'not done' | 'not all tasks run';
+  what: 'not done' | 'not all tasks are running';
   why: string;
   advice: string | undefined;
 }
@@ -24,18 +24,18 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
   const lost = late.filter(({ isLost }) => isLost);
   // Services that were merely on their way say nothing about the cause.
   const causes = lost.length > 0 ? lost : late;
-  const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';
+  const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks are running';
   return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes, stack) };
 }
 
 const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
-  [`${name}: ${running} of ${desired} run`, update, progress].filter((part) => part).join(', ');
+  [`${name}: ${running} of ${desired} running`, update, progress].filter((part) => part).join(', ');
 
 const allText = (all: number, finished: number): string => {
-  if (finished === 0) return all === 1 ? '1 task runs' : `all ${all} tasks run`;
+  if (finished === 0) return all === 1 ? '1 task is running' : `all ${all} tasks are running`;
   const over = finished === 1 ? '1 task has finished' : `${finished} tasks have finished`;
   if (finished >= all) return finished === 1 ? over : `all ${over}`;
-  return `${all - finished === 1 ? '1 task runs' : `${all - finished} tasks run`}, ${finished} finished`;
+  return `${all - finished === 1 ? '1 task is running' : `${all - finished} tasks are running`}, ${finished} finished`;
 };
 
 const sum = (standings: readonly Standing[], part: 'running' | 'finished'): number =>

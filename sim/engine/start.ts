@@ -105,7 +105,7 @@ function begin(attempt: Attempt): void {
         plan.soleWriter && whyBlocked(plan.soleWriter, writersBeside(engine, driver, plan.name));
       if (blocked) return fail(attempt, blocked, true);
       const copied = plan.volumes?.find(({ name }) => engine.frozen.has(name));
-      if (copied && !holder) return fail(attempt, `waits until ${copied.name} is copied`, true);
+      if (copied && !holder) return fail(attempt, `waiting until ${copied.name} is copied`, true);
       driver.underWay.add(plan);
       if (holder?.seen.state !== 'running') return createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);

@@ -78,7 +78,7 @@ const detailsIn = (text: string): string[] => DETAILS.filter((detail) => text.in
 it('a good first deploy of eight services prints at most 20 lines, with each warning once', async () => {
   answer(GOOD);
   const { code, err, lines } = await deploy();
-  expect([code, lines.at(-1)]).toEqual([0, 'all 8 tasks run']);
+  expect([code, lines.at(-1)]).toEqual([0, 'all 8 tasks are running']);
   expect(lines.length).toBeLessThanOrEqual(20);
   expect(detailsIn(err)).toEqual([]);
   expect(lines.filter((line) => line.startsWith('note: '))).toEqual([
@@ -110,7 +110,7 @@ it('prints all notes of an agent that marks none as information', async () => {
 it('a deploy that times out prints everything before its verdict', async () => {
   answer(['pulling']);
   const { code, err } = await deploy('--timeout', '25s');
-  const [before = '', verdict] = err.split('shoal: not all tasks run');
+  const [before = '', verdict] = err.split('shoal: not all tasks are running');
   expect([code, detailsIn(before), verdict]).toEqual([1, DETAILS, expect.any(String)]);
 });
 

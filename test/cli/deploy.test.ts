@@ -78,7 +78,7 @@ describe('the wait after a deploy', () => {
     expect(out).toContain(
       'SERVICE   RESULT   CHANGED\nshop_web  created  TaskTemplate, Mode\nsaved on 2 of 2 hosts\n',
     );
-    expect(out).toMatch(/all 2 tasks run\n$/);
+    expect(out).toMatch(/all 2 tasks are running\n$/);
     expect(sent()).toMatchObject({ stack: 'shop', services: [{ Name: 'shop_web' }] });
   });
 
@@ -106,7 +106,7 @@ describe('the wait after a deploy', () => {
     expect(out).toMatch(/shop_web\.2 +alpha +pending .* why pending\n/);
     expect(out).not.toMatch(/shop_web\.1 /);
     expect(err).toMatch(
-      /^shoal: not all tasks run after 0\.\d s: shop_web: 1 of 2 run \(shop_web\.2: why pending\)\n`shoal why shop_web\.2` shows the reason/,
+      /^shoal: not all tasks are running after 0\.\d s: shop_web: 1 of 2 running \(shop_web\.2: why pending\)\n`shoal why shop_web\.2` shows the reason/,
     );
   });
 
@@ -138,7 +138,7 @@ describe('the wait after a deploy', () => {
     };
     const { code, err } = await deploy('--timeout', '300ms');
     expect(code).toBe(1);
-    expect(err).toMatch(/^shoal: not done after 0\.\d s: shop_web: 2 of 2 run, updating\n/);
+    expect(err).toMatch(/^shoal: not done after 0\.\d s: shop_web: 2 of 2 running, updating\n/);
   });
 
   it('goes on when the agent is away for a moment', async () => {
@@ -161,7 +161,7 @@ describe('the wait after a deploy', () => {
     agent.answers = STACK;
     const { code, out } = await deploy('--detach');
     expect(code).toBe(0);
-    expect(out).not.toContain('tasks run');
+    expect(out).not.toContain('tasks are running');
     expect(agent.asked.map(({ path }) => path)).toEqual(['/ping', '/deploy', '/stacks/shop/config']);
   });
 
@@ -172,9 +172,9 @@ describe('the wait after a deploy', () => {
     expect(err).toBe(
       [
         'NAME        HOST   STATE       MESSAGE\n',
-        'shop_web    -      1 of 2 run  -\n',
+        'shop_web    -      1 of 2 running  -\n',
         `shop_web.2  alpha  starting    why starting\n${erase(3)}`,
-        `NAME      HOST  STATE\nshop_web  -     2 of 2 run\n${erase(2)}`,
+        `NAME      HOST  STATE\nshop_web  -     2 of 2 running\n${erase(2)}`,
       ].join(''),
     );
   });

@@ -56,7 +56,7 @@ it('tasks on all hosts read what a command has set, get its new content, and go 
   // Only root can give files away.
   await printed('read_web', process.getuid?.() === 0 ? 'mode 400 of 5 6' : 'mode 400 of');
   const changed = await set(second, 'secret', 'password', 'opensesame2');
-  expect(changed.out).toMatch(/read_web +updated +secret password\n(.*\n)*all 2 tasks run/);
+  expect(changed.out).toMatch(/read_web +updated +secret password\n(.*\n)*all 2 tasks are running/);
   await printed('read_web', 'good morning opensesame2.');
   expect((await on(first, 'history', 'read_web')).out).toContain('secret password');
   expect(await on(first, 'rollback', 'read_web')).toMatchObject({ code: 0 });

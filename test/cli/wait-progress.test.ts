@@ -39,7 +39,7 @@ it('reminds of a long wait every 30 seconds, with a task that is not done', () =
   const due = reminders();
   const rowsAt = (second: number) => [
     row({ name: 'db', host: null, kind: 'done' }),
-    row({ name: 'web', host: null, state: '0 of 1 run' }),
+    row({ name: 'web', host: null, state: '0 of 1 running' }),
     row({ detail: `${second} MiB` }),
   ];
   expect(Array.from({ length: 70 }, (_, second) => due(second * 1000, rowsAt(second))).flat()).toEqual([

@@ -25,7 +25,7 @@ export const hostOf = (name: string, over: Partial<HostInfo> = {}): Keyed<HostIn
   ...over,
 });
 
-/** `name` is SERVICE.SLOT. */
+/** `name` is SERVICE.REPLICA. */
 export function taskOf(name: string, host: string | null, over: Partial<TaskInfo> = {}): Keyed<TaskInfo> {
   const [service = '', slot = ''] = name.split('.');
   return {

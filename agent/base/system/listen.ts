@@ -30,7 +30,7 @@ async function takenBy(protocol: Protocol, port: number): Promise<string> {
   const who = await holderText(protocol, port);
   const name = `${protocol.toUpperCase()} port ${port}`;
   if (who.startsWith('dockerd ') && port === SWARM_PORT)
-    return `${name} is taken by Docker's Swarm mode: use another port, such as 0.0.0.0:7950, or stop it with \`docker swarm leave\``;
+    return `${name} is taken by Docker's Swarm mode: use another port, such as 0.0.0.0:7950, or leave the swarm with \`docker swarm leave\`, which stops its tasks on this host`;
   return `${name} is taken by ${who}: stop it, or use another port`;
 }
 

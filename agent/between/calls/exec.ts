@@ -135,7 +135,7 @@ export function callerSession(stream: CallStream, peer: Peer): ExecSession {
     async exitCode() {
       await stream.end();
       if (exit !== undefined) return exit;
-      throw new Error(`${peer.name} ended without an exit code`);
+      throw new Error(`${peer.name} closed the connection without an exit code`);
     },
     async write(input) {
       for (let at = 0; at < input.length; at += PIECE_BYTES)

@@ -43,7 +43,7 @@ const troubles = (standings: readonly Standing[]): string[] => [
     ),
   ...standings
     .filter(({ isDone, troubled }) => !isDone && troubled.length === 0)
-    .map(({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} run`}`),
+    .map(({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} running`}`),
 ];
 
 /** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */

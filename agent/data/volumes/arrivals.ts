@@ -53,7 +53,7 @@ export function withArrivals<E extends Engine>(engine: E, file: string, note: No
     perform(op) {
       const awaited = op.op === 'start' && op.container.volumes?.find(({ name }) => list.isHidden(name));
       if (!awaited) return engine.perform(op);
-      const reason = `waits until ${awaited.name} is copied`;
+      const reason = `waiting until ${awaited.name} is copied`;
       setImmediate(() =>
         listener({ event: 'startFailed', claim: op.container.claim, reason, isBlocked: true }),
       );

@@ -64,7 +64,7 @@ export interface Target {
   slot: string | null;
 }
 
-/** Finds SERVICE or SERVICE.SLOT. A service's own name may contain dots, so the whole text is tried first. */
+/** Finds SERVICE or SERVICE.REPLICA. A service's own name may contain dots, so the whole text is tried first. */
 export function findTarget(state: State, target: string): Target | Failure {
   const whole = findService(state, target);
   if (!isFailure(whole)) return { service: whole, slot: null };
@@ -81,7 +81,7 @@ export function findTarget(state: State, target: string): Target | Failure {
   return isThere ? { service, slot } : noSuchTask(service, slot, tasks);
 }
 
-/** Finds a running container by SERVICE, SERVICE.SLOT, a task's name or a container's id. */
+/** Finds a running container by SERVICE, SERVICE.REPLICA, a task's name or a container's id. */
 export function findRunning(state: State, target: string): TaskContainer | Failure {
   const found = findTarget(state, target);
   if (!isFailure(found)) return bestOf(state, found, target);

@@ -8,7 +8,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} of the hosts cannot be reached'
-          description: 'shoal hosts names them. Other hosts run their tasks if they have room. If a host is gone for good, run shoal host remove NAME.'
+          description: 'shoal host ls lists them. Other hosts run their tasks if they have the capacity. If a host is gone permanently, run shoal host rm NAME.'
       - alert: ShoalTasksMissing
         expr: max by (service) (shoal_service_tasks_running) < max by (service) (shoal_service_tasks_desired)
         for: 5m
@@ -33,4 +33,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'the certificate of {{ $labels.name }} expires in {{ $value | humanizeDuration }}'
-          description: 'shoal domains says why it was not renewed.'
+          description: 'shoal domain ls shows why it was not renewed.'

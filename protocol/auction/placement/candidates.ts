@@ -204,7 +204,7 @@ function pausesHere(state: State): Map<Slot, string> {
     const { slot, generation } = splitClaimId(claim);
     const service = state.services.get(slotService(slot));
     if (state.now >= failures.retryAt || !service || !isWantedIn(state, service, slot, generation)) continue;
-    found.set(slot, `waits before it tries again: ${reasonText(state, failures.lastReason)}`);
+    found.set(slot, `waiting before it tries again: ${reasonText(state, failures.lastReason)}`);
   }
   return found;
 }

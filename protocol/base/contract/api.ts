@@ -241,7 +241,7 @@ export interface Routes
     out: TaskInfo[];
   };
   /**
-   * Gives a task (SERVICE.SLOT) a new container. Answers once the host has begun; the old container serves until the new one is
+   * Gives a task (SERVICE.REPLICA) a new container. Answers once the host has begun; the old container serves until the new one is
    * healthy.
    */
   'POST /tasks/:task/restart': { out: { restarting: string } };
@@ -257,11 +257,11 @@ export interface Routes
     };
   };
   /**
-   * Resolves a comma-separated list of names. The agent looks for each as SERVICE, SERVICE.SLOT, STACK and
+   * Resolves a comma-separated list of names. The agent looks for each as SERVICE, SERVICE.REPLICA, STACK and
    * HOST, in this order; `stack:NAME` and `host:NAME` choose one kind.
    */
   'GET /targets/:names': { out: TargetInfo[] };
-  /** Explains where tasks run, or why no host takes them. `:target` is SERVICE, SERVICE.SLOT or STACK. */
+  /** Explains where tasks run, or why no host takes them. `:target` is SERVICE, SERVICE.REPLICA or STACK. */
   'GET /why/:target': { out: WhyInfo[] };
   /** Returns what the mesh's DNS answers when this host asks for a name. The default of `type` is `ANY`. */
   'GET /dns/:name': { query: { type?: string }; out: DnsAnswer };

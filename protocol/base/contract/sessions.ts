@@ -1,7 +1,7 @@
 /** Requests of the API that connect a client to a container. */
 
 export interface ExecRequest {
-  /** SERVICE, SERVICE.SLOT, a task's name or a container's id (at least 12 characters) */
+  /** SERVICE, SERVICE.REPLICA, a task's name or a container's id (at least 12 characters) */
   target: string;
   command: string[];
   /** NAME=value */

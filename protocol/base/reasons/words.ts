@@ -68,7 +68,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
     `starts again in ${(pauseMs / 1_000).toFixed(1)} s${isJob ? JOB_HINT + SCHEDULE_HINT : ''}`,
   'given-up': ({ restarts }) => `gave up after ${restarts} restart${restarts === 1 ? '' : 's'}`,
   'waits-for': ({ service, condition, isMissing }) =>
-    `waits for ${service}${isMissing ? ', which does not exist' : ` ${GOALS[condition]}`}`,
+    `waiting for ${service}${isMissing ? ', which does not exist' : ` ${GOALS[condition]}`}`,
   follows: ({ service }) => `restarts when the update of ${service} is complete`,
   'other-writer': ({ text }) => text,
   resumed: () => 'starts again, since its host has restarted',

@@ -39,7 +39,7 @@ const rank = (task: TaskInfo): number => (hasFailed(task) ? 2 : Number(Boolean(t
 export function rowsOf(standing: Standing): WaitRow[] {
   const { name, running, finished, desired, update, progress, troubled, isDone } = standing;
   const hasFinished = isDone && finished > 0 && finished >= desired;
-  const state = hasFinished ? 'finished' : `${running} of ${desired} run`;
+  const state = hasFinished ? 'finished' : `${running} of ${desired} running`;
   const message = [update, progress].filter((text) => text).join(', ') || null;
   const tasks = troubled.toSorted((a, b) => rank(b) - rank(a)).slice(0, SHOWN_TASKS);
   return [{ name, host: null, state, message, detail: null, kind: kindOf(standing) }, ...tasks.map(taskRow)];

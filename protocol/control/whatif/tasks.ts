@@ -101,7 +101,7 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
   const awaited = awaitedInSlot(trial, service, view.slot);
   return {
     outcome: 'waits',
-    why: awaited ? reasonText(trial, awaited) : 'waits for a host that may resume it',
+    why: awaited ? reasonText(trial, awaited) : 'waiting for a host that may resume it',
   };
 }
 

@@ -59,7 +59,7 @@ export function refuseUntilUpgraded(state: State, feature: string): Failure | nu
 
 function tooOldText(state: State, hosts: HostId[]): string {
   const verb = hosts.length > 1 ? 'run' : 'runs';
-  return `${listOf(state, hosts)} ${verb} a release before ${PREVIOUS_RELEASE}`;
+  return `${listOf(state, hosts)} ${verb} a version before ${PREVIOUS_RELEASE}`;
 }
 
 function upgradeAdvice(state: State, hosts: HostId[]): string {

@@ -35,7 +35,7 @@ export const lostVolumesOf = (state: State, service: Service, slot: Slot): strin
 /** Returns why the task waits, in one line with what to do. Null: none of its volumes is lost. */
 export function whyLost(state: State, service: Service, slot: Slot): string | null {
   const [lost] = lostVolumesOf(state, service, slot);
-  return lost === undefined ? null : `waits for its data: ${lostAdvice(lost, isGlobal(service.spec))}`;
+  return lost === undefined ? null : `waiting for its data: ${lostAdvice(lost, isGlobal(service.spec))}`;
 }
 
 /** Ends the wait for a lost volume. The row keeps the time, so that the same backup does not begin the wait again. */

@@ -101,7 +101,7 @@ export function whyBlocked(task: SoleWriter, writers: readonly Writer[]): string
     const volume = sharedVolume(task, writer);
     const cause = volume === undefined || isPartner(task, writer) ? null : causeOf(task, writer);
     if (cause !== null)
-      return `waits for container ${writer.container}, which also writes to ${volume}: ${cause}`;
+      return `waiting for container ${writer.container}, which also writes to ${volume}: ${cause}`;
   }
   return null;
 }

@@ -98,7 +98,7 @@ function whyOpen(
   const awaited = awaitedInSlot(state, service, slot);
   if (awaited) return reasonText(state, awaited);
   if (hasQueue(service) && !state.openSlots.has(slot))
-    return `waits for its turn: at most ${concurrencyOf(service.spec)} run at a time`;
+    return `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time`;
   const failed = lastFailure(state, service, slot);
   const reasons = failed === undefined ? [] : [lastFailureText(state, failed)];
   if (blocked) reasons.push('its host was lost a moment ago: other hosts wait briefly before they take it over');
@@ -132,7 +132,7 @@ function awaitedHost(
   // A host that has joined again may have lost its labels too.
   if (home === undefined || (!isOut(state, home) && refused.some(({ filter }) => filter !== 'data')))
     return undefined;
-  const waits = `waits for ${hostName(state, home)}, which has its data`;
+  const waits = `waiting for ${hostName(state, home)}, which has its data`;
   if (database)
     return `${waits} in ${database.path}: ${rejoinAdvice(state, database.volume, home) ?? `if that host is lost, ${forgetAdvice(state, database.volume, home)}`}`;
   const copied = volumeToTakeOver(state, slot);

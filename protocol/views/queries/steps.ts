@@ -28,7 +28,7 @@ export const ownSteps = (state: State): Step[] =>
     if (!wanted || claim?.body.run !== RUN.started) return [];
     const image = serviceOfWork(state, wanted, work).spec.TaskTemplate.ContainerSpec.Image;
     if (phase === 'pulling') return { slot, text: withoutDigest(image), image };
-    if (phase === 'clearing' && work.awaited) return { slot, text: `waits for ${work.awaited}` };
+    if (phase === 'clearing' && work.awaited) return { slot, text: `waiting for ${work.awaited}` };
     const isSlow = phase === 'up' && state.now - work.startedAt > SLOW_START_MS;
     return isSlow ? { slot, text: null, container: work.container } : [];
   });

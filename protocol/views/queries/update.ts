@@ -70,7 +70,7 @@ function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'pro
   const unmet = unmetOf(state, next);
   if (unmet?.hasFailed)
     return { update: 'paused', progress: `keeps its current version, since ${unmet.service} has failed` };
-  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waits for an operator host to start it';
+  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waiting for an operator host to start it';
   return { update: 'updating', progress: `the new version ${awaited}` };
 }
 

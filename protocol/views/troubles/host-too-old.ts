@@ -14,7 +14,7 @@ export const hostTooOld: Check<HostId> = (state, host) => {
   return {
     kind: 'host-too-old',
     severity: 'critical',
-    text: `${hostName(state, host)} runs a release before ${PREVIOUS_RELEASE}, which is too old for this mesh`,
+    text: `${hostName(state, host)} runs a version before ${PREVIOUS_RELEASE}, which is too old for this mesh`,
     cause: `it ${TOO_OLD_RISK}${advice}`,
     done: 'containers keep running; changes to services are refused, and automatic failover, updates and expiry are suspended',
     command: `shoal host upgrade ${word}`,

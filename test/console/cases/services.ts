@@ -69,7 +69,7 @@ function changes(bed: () => Bed): void {
     await page.getByLabel('Image', { exact: false }).and(page.locator('input')).fill('web:2');
     await page.getByText('shoal update store_web --image web:2').waitFor();
     await confirm(page, 'Update');
-    expect(await endOf(page)).toMatch(/: done1 task runs/);
+    expect(await endOf(page)).toMatch(/: done1 task is running/);
     await page.locator('main ins', { hasText: 'web:2' }).waitFor();
     expect(await seriousFindings(page)).toEqual([]);
     const said = await openDialog(page, 'Roll back to version 1', 'Downtime');
@@ -89,6 +89,6 @@ function changes(bed: () => Bed): void {
     expect((await inspect()).desired).toBe(2);
     await page.getByRole('button', { name: 'Read it again' }).click();
     await confirm(page, 'Scale');
-    expect(await endOf(page)).toMatch(/Scale store_web to 3: doneall 3 tasks run/);
+    expect(await endOf(page)).toMatch(/Scale store_web to 3: doneall 3 tasks are running/);
   });
 }

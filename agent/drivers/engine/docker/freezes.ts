@@ -100,7 +100,7 @@ export function volumeFreezes(parts: Parts): Freezes {
     fence: (name, isFrozen) => fence(freezer, name, isFrozen),
     refuse(volumes) {
       const found = volumes.find(({ name }) => frozen.has(name));
-      if (found) throw new StartBlocked(`waits until ${found.name} is copied`);
+      if (found) throw new StartBlocked(`waiting until ${found.name} is copied`);
     },
     during(volumes, start) {
       starts.set(start, volumes?.map(({ name }) => name) ?? []);

@@ -80,7 +80,7 @@ export function processFreezes(host: ProcessHost): Freezes {
     refuse(plan) {
       const folders = mountVariables(host.root, plan).map((text) => text.slice(text.indexOf('=') + 1));
       const found = folders.find((folder) => [...held.keys()].some((copied) => isIn(folder, copied)));
-      if (found !== undefined) throw new StartBlocked(`waits until the volume in ${found} is copied`);
+      if (found !== undefined) throw new StartBlocked(`waiting until the volume in ${found} is copied`);
     },
     close() {
       for (const release of held.values()) release();

@@ -31,7 +31,7 @@ const REMOVALS_KEPT = 100;
 
 function mountFault(state: State, path: string, all: readonly string[]): string | null {
   if (!path.startsWith('/') || /[{\p{Cc}]/u.test(path))
-    return 'write a path that begins with /, without a template';
+    return 'use a path that starts with /, without a template';
   if (OF_SYSTEM.test(path)) return 'this folder could grant root access: choose one such as /srv/shop/uploads';
   const other = nestedWith(state, path) ?? all.find((one) => one !== path && isBelow(path, one));
   return other

@@ -165,7 +165,7 @@ export function rollbackStack(
   if (plan.asks.length > 0 && !force)
     return failure(
       'NOT_ALLOWED',
-      `${plan.asks.join(', ')} would get a different image or different mounts for the same data: confirm that with force`,
+      `${plan.asks.join(', ')} would get a different image or different mounts for the same data: set \`force\` in the request to confirm that`,
     );
   const members = [...state.services.values()];
   const applied = applyChange(state, {

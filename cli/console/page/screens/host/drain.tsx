@@ -59,7 +59,7 @@ export const drain = (host: string, withData: boolean, limit: number): Promise<v
           else finish('ok', `${host} no longer runs any tasks`);
         },
         end(error) {
-          if (isDraining(host)) finish('bad', error?.message ?? 'The drain has ended without a result');
+          if (isDraining(host)) finish('bad', error?.message ?? 'The drain ended without a result');
           else refused(error);
         },
       },
