@@ -79,7 +79,9 @@ const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
   if (host !== undefined) return bySsh(readSshAddress(host, '-H'), env);
   if (socket !== undefined || !env.SHOAL_HOST) return bySocket(socket ?? socketOf(env));
   if (env.SHOAL_SOCKET)
-    throw new UsageError('SHOAL_HOST and SHOAL_SOCKET both select an agent: unset one, or use -H or --socket');
+    throw new UsageError(
+      'SHOAL_HOST and SHOAL_SOCKET both select an agent: unset one, or use -H or --socket',
+    );
   return bySsh(readSshAddress(env.SHOAL_HOST, 'SHOAL_HOST'), env);
 };
 

@@ -21,7 +21,9 @@ export async function ensureDependencies(say) {
   }
   const why = staleness();
   if (why === null) return;
-  say(`${why}: installing the packages in package-lock.json with npm ci (450 MB on disk, half a minute or more)`);
+  say(
+    `${why}: installing the packages in package-lock.json with npm ci (450 MB on disk, half a minute or more)`,
+  );
   const started = performance.now();
   const { code, output } = await npmCi();
   if (code !== 0) throw new SetupError(installFailure(output));

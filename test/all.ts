@@ -145,7 +145,7 @@ function conclude(total: Outcome, lines: readonly string[], sources: Sources, ms
   const skipped = unproved(total.files);
   if (skipped !== '' && process.env['SHOAL_TEST_SKIPS'] === 'fail')
     total.failures.push({ test: 'SHOAL_TEST_SKIPS=fail', reason: 'all tests of a file were skipped' });
-  const note = isSame(sources, sourcesOf(ROOT)) ? '' : ', but the sources have changed meanwhile';
+  const note = isSame(sources, sourcesOf(ROOT)) ? '' : ', but the sources have changed in the meantime';
   const last = `${durationOf(ms)} on ${nameOf(sources)}${note}\n${summary(total)}`;
   const times = costsOf(total.files) || slowest(total.files);
   const parts = [times, skipped, listOf(total.failures), lines.join('\n'), last];

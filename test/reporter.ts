@@ -39,7 +39,7 @@ function failuresIn(module: TestModule): Failure[] {
     if (suite.errors().length > 0) add(suite.fullName, suite.errors());
   }
   for (const test of module.children.allTests('failed')) add(test.fullName, test.result().errors);
-  if (module.state() === 'queued' || module.state() === 'pending') add('', [{ message: 'did not end' }]);
+  if (module.state() === 'queued' || module.state() === 'pending') add('', [{ message: 'did not finish' }]);
   return failures;
 }
 
@@ -116,7 +116,10 @@ export default class OutcomeReporter implements Reporter {
     this.#ended.push(module);
     this.#left.delete(module.moduleId);
     this.#record(module, unhandled);
-    const left = [...this.#left].map((id) => ({ test: relative(process.cwd(), id), reason: 'did not end' }));
+    const left = [...this.#left].map((id) => ({
+      test: relative(process.cwd(), id),
+      reason: 'did not finish',
+    }));
     write(this.#ended, unhandled, left);
   }
 

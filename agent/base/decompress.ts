@@ -31,7 +31,10 @@ export async function* decompressed(input: Pieces): Pieces {
   }
   const magic = head.toString('hex', 0, HEAD_BYTES);
   const [other] = Object.entries(UNSUPPORTED).find(([, begin]) => begin.test(magic)) ?? [];
-  if (other) throw new Error(`the data is compressed with ${other}: use a tar archive, plain or compressed with gzip or zstd`);
+  if (other)
+    throw new Error(
+      `the data is compressed with ${other}: use a tar archive, plain or compressed with gzip or zstd`,
+    );
   if (magic.startsWith('1f8b08')) yield* through(all(), createGunzip(), 'gzip');
   else if (ZSTD.test(magic)) yield* through(byFrames(all()), createZstdDecompress(ANY_WINDOW), 'zstd');
   else yield* all();

@@ -55,9 +55,13 @@ export function createDrivers(parts: {
     },
     reload: (done) => {
       store.held().then(done, (error) => {
-        log('error', 'the store cannot be read: the agent is stopping, and will repair it at its next start', {
-          reason: String(error),
-        });
+        log(
+          'error',
+          'the store cannot be read: the agent is stopping, and will repair it at its next start',
+          {
+            reason: String(error),
+          },
+        );
         process.exitCode = 1;
         process.kill(process.pid, 'SIGTERM');
       });

@@ -231,9 +231,7 @@ function check(raw: Raw): Settings {
 function checkMtu(text: string): number {
   const mtu = /^\d+$/.test(text) ? Number(text) : 0;
   if (mtu >= MTU.min && mtu <= MTU.max) return mtu;
-  throw new SettingsError(
-    `--mtu ${text}: use a number of bytes from ${MTU.min} to ${MTU.max}, such as 1400`,
-  );
+  throw new SettingsError(`--mtu ${text}: use a number of bytes from ${MTU.min} to ${MTU.max}, such as 1400`);
 }
 
 function seconds(flag: string, text: string): number {

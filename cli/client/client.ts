@@ -135,7 +135,9 @@ const connectionError = (
   if (error instanceof CommandError) return error;
   if (!signal.aborted) return connectionFault(error, name);
   const message = `the agent at ${name} did not answer ${route} within ${ms / 1000} s`;
-  const advice = isChange(route) ? '; it may still complete the request, so check the result before you repeat it' : '';
+  const advice = isChange(route)
+    ? '; it may still complete the request, so check the result before you repeat it'
+    : '';
   return new ConnectionFault({ code: 'TIMED_OUT', message: message + advice });
 };
 

@@ -63,7 +63,9 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
   show(context, answer, () => `stored the access rule ${name}`);
   for (const note of answer.data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
   if (flags.rmUser)
-    context.tell('note: existing WebSockets and streams of a service stay open until you run `shoal restart SERVICE`');
+    context.tell(
+      'note: existing WebSockets and streams of a service stay open until you run `shoal restart SERVICE`',
+    );
   return untilLocked(context, ({ rule }) => rule === name);
 }
 

@@ -24,7 +24,9 @@ async function greet(socket: Socket, key: string): Promise<void> {
 const join = async ({ socket: path, io }: Context, key: string | undefined): Promise<number | undefined> => {
   const asked = key === undefined ? CONNECT : io.env['SSH_ORIGINAL_COMMAND'];
   if (asked !== CONNECT && asked !== 'docker system dial-stdio')
-    throw badRequest('this account has no shell and does not run commands: use it with `shoal -H ssh://shoal@HOST`');
+    throw badRequest(
+      'this account has no shell and does not run commands: use it with `shoal -H ssh://shoal@HOST`',
+    );
   const socket = connect(path);
   try {
     await once(socket, 'connect');

@@ -41,10 +41,12 @@ const sinkOf = (tar: PassThrough): Sink => ({
 const copyOut = async (context: Context, { target, path }: InTask, to: string): Promise<void> => {
   const { io } = context;
   const source = await lookThere(context, target, pathThere(path));
-  if (!source) throw new CommandError({ code: 'NOT_FOUND', message: `${target} does not have ${pathThere(path)}` });
+  if (!source)
+    throw new CommandError({ code: 'NOT_FOUND', message: `${target} does not have ${pathThere(path)}` });
   const request = { target, path: pathThere(path), action: 'read' } as const;
   if (to === '-') {
-    if (io.stdout.isTTY) throw new UsageError('cannot write a tar to a terminal: redirect it to a file or a program');
+    if (io.stdout.isTTY)
+      throw new UsageError('cannot write a tar to a terminal: redirect it to a file or a program');
     return copyThere(context, request, { stdout: io.stdout });
   }
   const place = placeFor({ ...source, isContents: isContents(path) }, targetHere(io.cwd, to));

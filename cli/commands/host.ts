@@ -29,7 +29,9 @@ const setAvailability = async (
     body: { availability },
   });
   const said =
-    availability === 'active' ? 'accepts tasks again' : 'is paused: it keeps its tasks and accepts no new ones';
+    availability === 'active'
+      ? 'accepts tasks again'
+      : 'is paused: it keeps its tasks and accepts no new ones';
   show(context, answer, ({ name }) => `${name} ${said}`);
 };
 

@@ -10,7 +10,10 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<name>', 'a service, stack, host or task; use stack:NAME or host:NAME if the name is ambiguous')
+    .argument(
+      '<name>',
+      'a service, stack, host or task; use stack:NAME or host:NAME if the name is ambiguous',
+    )
     .action((name: string) =>
       act(async (context) => {
         const envelope = await context.call('GET /inspect/:name', { params: { name } });

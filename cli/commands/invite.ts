@@ -54,7 +54,11 @@ async function remove(context: Context, given: string[]): Promise<void> {
   if (invites.includes(''))
     throw new UsageError('an invite is empty: specify an id from `shoal invite ls`, or the full text');
   const envelope = await context.call('POST /invites/remove', { body: { invites } });
-  show(context, envelope, ({ removed }) => `removed ${removed.join(', ')}; hosts that have already joined stay in the mesh`);
+  show(
+    context,
+    envelope,
+    ({ removed }) => `removed ${removed.join(', ')}; hosts that have already joined stay in the mesh`,
+  );
   tellNotes(context, envelope.data.notes);
 }
 

@@ -33,7 +33,10 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
   const body = { invite: await readInvite(context, given), publicAddress, force };
   await awaitAgent(context);
   if (context.io.stderr.isTTY) context.tell('joining ...');
-  const late = setTimeout(() => context.tell('still joining: waiting up to 3 minutes for busy members'), LONG_MS);
+  const late = setTimeout(
+    () => context.tell('still joining: waiting up to 3 minutes for busy members'),
+    LONG_MS,
+  );
   const envelope = await context
     .call('POST /join', { body, deadlineMs: DEADLINE_MS })
     .finally(() => clearTimeout(late));

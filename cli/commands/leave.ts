@@ -22,7 +22,10 @@ interface Options {
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .option('--keep', 'keep the containers running; they cannot resolve names until they get another resolver')
+    .option(
+      '--keep',
+      'keep the containers running; they cannot resolve names until they get another resolver',
+    )
     .option('--force', 'leave even as the last host, which dissolves the mesh')
     .action(({ keep, force }: Options) =>
       act(async (context) => {

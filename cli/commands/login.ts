@@ -36,7 +36,8 @@ const login = async (context: Context, registry: string, options: Options): Prom
   const body = { registry, username, password };
   const envelope = await context.call('POST /logins', { body });
   const { unchecked } = envelope.data;
-  if (unchecked !== null) context.tell(`note: the login was stored without being verified, since ${unchecked}`);
+  if (unchecked !== null)
+    context.tell(`note: the login was stored without being verified, since ${unchecked}`);
   tellIfExposed(context, envelope.data);
   const warning = expiryWarning(registry, username, password);
   if (warning) context.tell(`warning: ${warning}`);

@@ -36,7 +36,9 @@ const parsePattern = (text: string): RegExp => {
   try {
     return new RegExp(text, text === text.toLowerCase() ? 'i' : '');
   } catch {
-    throw new InvalidArgumentError('Expected a regular expression; put \\ before a special character such as ( or [.');
+    throw new InvalidArgumentError(
+      'Expected a regular expression; put \\ before a special character such as ( or [.',
+    );
   }
 };
 

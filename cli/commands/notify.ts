@@ -40,7 +40,9 @@ export const duration =
 /** People write the address in place of the name, and errors end up in logs. So this error does not repeat its input. */
 function checked(names: string[]): string[] | undefined {
   if (!names.every((name) => FILE_NAME.test(name)))
-    throw new UsageError("use a target's name from `shoal notify ls`: it has only letters, digits, '_', '.' and '-'");
+    throw new UsageError(
+      "use a target's name from `shoal notify ls`: it has only letters, digits, '_', '.' and '-'",
+    );
   return names.length > 0 ? names : undefined;
 }
 

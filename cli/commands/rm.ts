@@ -72,7 +72,10 @@ export const define: CommandModule['define'] = (command, act) => {
         if (stack !== undefined && services.length > 0)
           throw new UsageError('specify either services or --stack, not both');
         if (stack !== undefined) return removeStack(context, stack);
-        if (services.length === 0) throw new UsageError('specify the services to remove, or remove a stack with `shoal stack rm STACK`');
+        if (services.length === 0)
+          throw new UsageError(
+            'specify the services to remove, or remove a stack with `shoal stack rm STACK`',
+          );
         return removeServices(context, services);
       }),
     );

@@ -32,7 +32,9 @@ type Options = ReleaseOptions & { to?: number; yes?: boolean };
 
 async function rollbackStack(context: Context, stack: string, options: Options): Promise<number> {
   if (options.to !== undefined)
-    throw new UsageError(`${stack} is a stack, and --to takes a version of one service: specify that service`);
+    throw new UsageError(
+      `${stack} is a stack, and --to takes a version of one service: specify that service`,
+    );
   const params = { stack };
   const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params });
   for (const { service, to } of plan.returns) if (to !== null) await refuseGoneImage(context, service, to);

@@ -49,7 +49,8 @@ async function restore(context: Context, stack: string, options: Options): Promi
   if (!context.json) {
     context.say(textOf(context, data, dryRun));
     for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
-    if (missing > 0) context.tell(`${missing} of ${data.items.length} not restored yet: do what the table says`);
+    if (missing > 0)
+      context.tell(`${missing} of ${data.items.length} not restored yet: do what the table says`);
     tellFreshness(context, answer.freshness);
   }
   if (missing === 0 && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
@@ -67,9 +68,7 @@ async function config(context: Context, stack: string): Promise<void> {
   if (context.json) return sayJson(context, envelope);
   context.say(text.replace(/\n$/, ''));
   if (deployer)
-    context.tell(
-      `note: the user ${deployer} wrote this file: review it before you deploy it as an admin`,
-    );
+    context.tell(`note: the user ${deployer} wrote this file: review it before you deploy it as an admin`);
   if (changed.length > 0) context.tell(`note: changed since this file was deployed: ${changed.join(', ')}`);
   tellFreshness(context, envelope.freshness);
 }

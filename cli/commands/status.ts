@@ -25,7 +25,8 @@ function verdictOf({ troubles, hosts, tasks, services, stopped = [] }: StatusInf
     return style.bad(
       `${troubles.length === 1 ? '1 thing is' : `${troubles.length} things are`} wrong: ${facts}`,
     );
-  if (services > 0 && stopped.length === services) return `nothing is wrong, and nothing is running: ${facts}`;
+  if (services > 0 && stopped.length === services)
+    return `nothing is wrong, and nothing is running: ${facts}`;
   return tasks.running < tasks.desired
     ? `nothing is wrong yet, and tasks are starting: ${facts}`
     : style.good(`all is well: ${facts}`);

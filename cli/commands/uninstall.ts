@@ -49,7 +49,10 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .option('--keep', 'keep the containers running; they cannot resolve names until they get another resolver')
+    .option(
+      '--keep',
+      'keep the containers running; they cannot resolve names until they get another resolver',
+    )
     .option('--yes', 'do not ask')
     .action((options: Options) => act((context) => uninstall(context, options)));
 };

@@ -107,11 +107,14 @@ const update = async (context: Context, names: readonly string[], options: Optio
     throw new UsageError('--pull needs --image: only a new image is looked up');
   const given = Object.values(body).filter((value) => value !== undefined);
   if (given.length === 0)
-    throw new UsageError('there is nothing to change: specify --image, --env, --env-rm, --replicas or --force');
+    throw new UsageError(
+      'there is nothing to change: specify --image, --env, --env-rm, --replicas or --force',
+    );
   const several = force && given.length === 1 ? await severalOf(context, names) : undefined;
   if (several) return replaceAll(context, several, options);
   const [service = ''] = names;
-  if (names.length > 1) throw new UsageError('several services can only be updated with --force, without any other change');
+  if (names.length > 1)
+    throw new UsageError('several services can only be updated with --force, without any other change');
   const answer = context.call('POST /services/:service/update', {
     params: { service },
     body,

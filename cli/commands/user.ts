@@ -84,7 +84,8 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
   const body = { name, keys: keysIn(context, file), role, stacks, domains, mounts, access, expiresMs };
   const envelope = await context.call('POST /users', { body });
   const { isNew, hosts, unconfirmed, notes } = envelope.data;
-  const way = hosts.length > 0 ? `, who can log in to ${hosts.join(', ')}: \`shoal -H ssh://shoal@HOST ps\`` : '';
+  const way =
+    hosts.length > 0 ? `, who can log in to ${hosts.join(', ')}: \`shoal -H ssh://shoal@HOST ps\`` : '';
   show(
     context,
     envelope,
@@ -92,7 +93,9 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
   );
   tellNotes(context, [
     ...notes,
-    ...(isNew ? unconfirmed.map((host) => `${host} will let ${name} log in once it receives the change`) : []),
+    ...(isNew
+      ? unconfirmed.map((host) => `${host} will let ${name} log in once it receives the change`)
+      : []),
   ]);
   if (hosts.length > 0) return isNew ? EXIT.done : confirmed(context, envelope.data);
   context.tell(`shoal: no host lets ${name} log in yet`);
@@ -104,7 +107,8 @@ async function remove(context: Context, name: string): Promise<number> {
   show(
     context,
     envelope,
-    () => `removed the user ${name}; their services keep running, and they may still know the secrets of those services`,
+    () =>
+      `removed the user ${name}; their services keep running, and they may still know the secrets of those services`,
   );
   return confirmed(context, envelope.data);
 }

@@ -157,7 +157,11 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
 
 const use = async (context: Context, volume: string, host: string): Promise<void> => {
   const answer = await context.call('POST /volumes/:volume/use', { params: { volume }, body: { host } });
-  show(context, answer, ({ name }) => `tasks that use ${name} now run on ${answer.data.host ?? host}, with the data on that host`);
+  show(
+    context,
+    answer,
+    ({ name }) => `tasks that use ${name} now run on ${answer.data.host ?? host}, with the data on that host`,
+  );
   if (!context.json) tellResults(context, [answer.data]);
 };
 

@@ -68,7 +68,9 @@ export function changeContexts<T>(env: Env, change: (all: Contexts) => T): T {
     writeFileSync(`${file}.${process.pid}`, `${JSON.stringify(all, null, 2)}\n`, { mode: 0o600 });
     renameSync(`${file}.${process.pid}`, file);
   } catch (error) {
-    throw badRequest(`${file} cannot be written (${Object(error).code}): make its folder writable for this user`);
+    throw badRequest(
+      `${file} cannot be written (${Object(error).code}): make its folder writable for this user`,
+    );
   }
   return result;
 }

@@ -9,12 +9,16 @@ import type { Context } from '../context.ts';
 function parseRate(text: string): number {
   const rate = /[kmg]/i.test(text) ? parseBytes(text.replace(/\/s$/, '')) : undefined;
   if (rate === undefined || rate < MIN_BYTES_PER_SECOND)
-    throw new InvalidArgumentError('Expected bytes per second with a unit, such as 500k or 20M; at least 64k.');
+    throw new InvalidArgumentError(
+      'Expected bytes per second with a unit, such as 500k or 20M; at least 64k.',
+    );
   return rate;
 }
 
 export const bandwidthOption = (): Option =>
-  new Option('--bwlimit <rate>', 'limit the copy to this many bytes per second, such as 20M').argParser(parseRate);
+  new Option('--bwlimit <rate>', 'limit the copy to this many bytes per second, such as 20M').argParser(
+    parseRate,
+  );
 
 /** Follows the lines of an operation, to say at Ctrl-C what stays on the target. */
 export function watchMoves(context: Context): { onLine(line: object): void; onCancel(): void } {

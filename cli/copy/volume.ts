@@ -41,9 +41,7 @@ export const restoreVolume = async (
 ): Promise<number> => {
   const { stdin } = context.io;
   if (!stdin || stdin.isTTY)
-    throw new UsageError(
-      `there is no file to read: use \`shoal volume restore ${volume} < ${volume}.tar\``,
-    );
+    throw new UsageError(`there is no file to read: use \`shoal volume restore ${volume} < ${volume}.tar\``);
   const connection = await context.volumeData({ volume, action: 'write', ...at(options.host) });
   const stdout = collect();
   await joinCopy(context, connection, volume, { stdin, stdout }).catch((error) => {

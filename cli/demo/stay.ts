@@ -18,7 +18,9 @@ export const stay = async (
   const [host] = run.hosts;
   if (!host) throw new Error('there is no host to play with');
   const url = await until('a task answers over HTTP', SERVE_MS, signal, () => firstUrl(host, SERVICE));
-  const counter = await until('the counter answers over HTTP', SERVE_MS, signal, () => firstUrl(host, COUNTER));
+  const counter = await until('the counter answers over HTTP', SERVE_MS, signal, () =>
+    firstUrl(host, COUNTER),
+  );
   const env = { ...process.env, SHOAL_SOCKET: host.socket };
   for (const command of ['hosts', 'ps']) {
     out.write(`\n$ shoal ${command}\n`);

@@ -35,9 +35,10 @@ export async function wayBack(
         10,
       ),
     );
-    const parts = [took && `${took} got the new version`, waiting && `it is still pending in ${waiting}`].filter(
-      Boolean,
-    );
+    const parts = [
+      took && `${took} got the new version`,
+      waiting && `it is still pending in ${waiting}`,
+    ].filter(Boolean);
     return parts.length > 0
       ? { name, line: `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back` }
       : null;

@@ -46,7 +46,10 @@ const readProxies = (file: string, tell: Context['tell']): unknown => {
     settings = JSON.parse(text);
   } catch (error) {
     // The parser's message quotes the file, which contains passwords.
-    throw unreadable(file, `it is not valid JSON${/ \(line \d+ column \d+\)$/.exec(String(error))?.[0] ?? ''}`);
+    throw unreadable(
+      file,
+      `it is not valid JSON${/ \(line \d+ column \d+\)$/.exec(String(error))?.[0] ?? ''}`,
+    );
   }
   if (!isObject(settings)) throw unreadable(file, 'expected an object');
   return setting(settings, 'proxies');

@@ -74,7 +74,8 @@ function run(command, args) {
 
 async function pack() {
   const hasNode = existsSync(join(ROOT, NODE));
-  if (!hasNode && process.platform === 'linux') throw new Error('node_modules does not include Node: run npm ci');
+  if (!hasNode && process.platform === 'linux')
+    throw new Error('node_modules does not include Node: run npm ci');
   if (!process.features.typescript) throw new Error(`Node 24 is needed, this is ${process.versions.node}`);
   const { bundle, NATIVE } = await import('../bundle/bundle.ts');
   const { licencesOf } = await import('../bundle/licences.ts');

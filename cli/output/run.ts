@@ -93,7 +93,9 @@ async function cancel(context: Context, seen: Seen): Promise<void> {
     if (!(error instanceof CommandError)) throw error;
     const name = seen.service;
     if (name)
-      context.tell(`shoal: ${name} could not be removed (${error.message}): run \`shoal service rm ${name}\``);
+      context.tell(
+        `shoal: ${name} could not be removed (${error.message}): run \`shoal service rm ${name}\``,
+      );
   }
 }
 

@@ -88,7 +88,9 @@ const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<num
     }
   } catch (error) {
     if (error instanceof CommandError) throw error;
-    throw unreachable(`the connection to the agent was interrupted: ${error instanceof Error ? error.message : String(error)}`);
+    throw unreachable(
+      `the connection to the agent was interrupted: ${error instanceof Error ? error.message : String(error)}`,
+    );
   }
   throw unreachable('the agent closed the connection before the command exited; it may still be running');
 };

@@ -87,7 +87,8 @@ export async function openPackages(
   const known: Package[] = [];
   for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
   const versions = new Set(known.map(versionText));
-  if (versions.size > 1) throw badRequest(`--package has the versions ${[...versions].join(' and ')}: use only one version`);
+  if (versions.size > 1)
+    throw badRequest(`--package has the versions ${[...versions].join(' and ')}: use only one version`);
   return {
     version: (known[0] ?? OWN).version,
     async get(processor, name) {

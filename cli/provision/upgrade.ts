@@ -155,7 +155,8 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
 
 export function upgradeHosts(context: Context, names: string[], options: UpgradeOptions): Promise<number> {
   const { all = false, package: sources = [], user, timeout = COME_BACK_MS } = options;
-  if (all === names.length > 0) throw new UsageError('specify either the hosts to upgrade or --all, but not both');
+  if (all === names.length > 0)
+    throw new UsageError('specify either the hosts to upgrade or --all, but not both');
   return withJob(context, options, async (job) => {
     const mesh = await readMesh(context);
     let steps: Step[] = [];

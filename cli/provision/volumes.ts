@@ -71,8 +71,8 @@ async function isWanted(context: Context, { shell }: Reached, isSure: boolean): 
     ([, name = '', isRemoved, mark]) => {
       const whose =
         isRemoved === 'true'
-          ? " (not managed by shoal; Docker deletes it, since it has --rm)"
-          : " (not managed by shoal; will be started again)";
+          ? ' (not managed by shoal; Docker deletes it, since it has --rm)'
+          : ' (not managed by shoal; will be started again)';
       return `  ${oneLine(name)}${mark ? '' : whose}`;
     },
   );
@@ -83,7 +83,8 @@ async function isWanted(context: Context, { shell }: Reached, isSure: boolean): 
   );
   for (const line of lines.sort()) context.tell(line);
   if (isSure) return true;
-  if (!context.io.stdin?.isTTY) throw new UsageError('these containers would be stopped: add --yes to confirm');
+  if (!context.io.stdin?.isTTY)
+    throw new UsageError('these containers would be stopped: add --yes to confirm');
   shell.doing(null);
   return confirm(context, 'these containers', 'Move the volumes?');
 }

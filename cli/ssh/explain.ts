@@ -17,7 +17,9 @@ export const explainEnd = (
   if (cause instanceof Error) {
     const isMissing = 'code' in cause && cause.code === 'ENOENT';
     return unreachable(
-      isMissing ? "ssh is not installed on this machine: install the OpenSSH client" : `ssh: ${cause.message}`,
+      isMissing
+        ? 'ssh is not installed on this machine: install the OpenSSH client'
+        : `ssh: ${cause.message}`,
     );
   }
   const lines = words.split('\n').flatMap((line) => line.trim() || []);

@@ -47,7 +47,8 @@ export async function drain(
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
   const isOut = !converged || (await orLast(untilOutOfDns(context, name), null));
-  if (isOut === null) context.tell(`warning: the agent is unreachable, so a DNS zone may still point to ${name}`);
+  if (isOut === null)
+    context.tell(`warning: the agent is unreachable, so a DNS zone may still point to ${name}`);
   if (context.json) sayJson(context, { ...drained, converged, tasks });
   else if (converged) context.say(context.style.good(`${name} has no tasks left`));
   else {

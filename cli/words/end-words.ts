@@ -24,7 +24,9 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
   const lost = late.filter(({ isLost }) => isLost);
   // Services that were merely on their way say nothing about the cause.
   const causes = lost.length > 0 ? lost : late;
-  const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks are running';
+  const what = causes.every(({ running, desired }) => running >= desired)
+    ? 'not done'
+    : 'not all tasks are running';
   return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes, stack) };
 }
 
@@ -62,7 +64,8 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
     return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
   if (paused.some(({ progress }) => progress !== null))
     return `repeat this command to resume the update, or roll back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
-  if (paused.length > 0) return 'the update has stopped, and the old version is still running: deploy another one';
+  if (paused.length > 0)
+    return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack }) => wentBack))
     return 'the previous version is running: repeat this command to try the new one again';
   return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;

@@ -79,8 +79,8 @@ const isUnwanted = ({ driver, plan }: Attempt): boolean => driver.stopping.has(p
 const UNWANTED = 'it was stopped before it had started';
 
 const unfit = ({ name, image }: ContainerPlan): string | null => {
-  if (!/^[a-zA-Z0-9][\w.-]+$/.test(name)) return `"${name}" is no container name`;
-  return isReference(image) ? null : `"${image}" is no image reference`;
+  if (!/^[a-zA-Z0-9][\w.-]+$/.test(name)) return `"${name}" is not a valid container name`;
+  return isReference(image) ? null : `"${image}" is not a valid image reference`;
 };
 export const isReference = (image: string): boolean =>
   /^[a-zA-Z0-9][\w.:/@-]*$/.test(image) && !image.includes('..');
@@ -109,7 +109,7 @@ function begin(attempt: Attempt): void {
       driver.underWay.add(plan);
       if (holder?.seen.state !== 'running') return createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);
-      fail(attempt, `container ${plan.name} still runs for another claim (${holder.seen.claim})`);
+      fail(attempt, `container ${plan.name} is still running for another placement (${holder.seen.claim})`);
     },
     lost: (reason) => fail(attempt, reason),
   });

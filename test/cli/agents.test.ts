@@ -38,7 +38,7 @@ it('an agent refuses a --socket that is another file, and keeps that file', asyn
   });
   const [code] = await once(child, 'close');
   expect(code).toBe(1);
-  expect(said).toMatch(/^shoal agent: --socket .*s\.sock: this file is not a socket; give another path\n$/);
+  expect(said).toMatch(/^shoal agent: --socket .*s\.sock: this file is not a socket; use another path\n$/);
   expect(readFileSync(host.socket, 'utf8')).toBe('precious');
 });
 
@@ -85,7 +85,7 @@ it('leave ends the tasks of the host for good, and the last host needs --force',
   const refused = await on(host, 'leave');
   expect(refused).toMatchObject({ code: 1, out: '' });
   expect(refused.err).toMatch(
-    /^shoal: alone is the last host: the mesh and service test_web would end with it; /,
+    /^shoal: alone is the last host: the mesh and service test_web would be lost with it; /,
   );
   expect(processesWith(word)).not.toEqual([]);
   expect(await on(host, 'leave', '--force')).toMatchObject({ code: 0, err: '' });

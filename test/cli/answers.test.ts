@@ -24,7 +24,7 @@ afterEach(() => agent.close());
 const ask = (...args: string[]) => shoal(args, { socket: agent.socket });
 
 const FRESH =
-  'answered by alpha; news of 1 other host, at most 0.8 s old; no answer from gamma (failed, heard 12 s ago)';
+  'answered by alpha; data from 1 other host, at most 0.8 s old; no answer from gamma (failed, heard 12 s ago)';
 
 describe('lists', () => {
   it('print a table, and below it how fresh it is and which hosts did not answer', async () => {
@@ -103,12 +103,12 @@ describe('changes', () => {
     agent.kept = { others: 0, of: 0 };
     agent.answers['DELETE /stacks/:stack'] = () => ({ removed: ['shop_web', 'shop_db'] });
     const { out } = await ask('rm', '--stack', 'shop');
-    expect(out).toContain('removed shop_web, shop_db\nsaved on this host alone: no other host is alive');
+    expect(out).toContain('removed shop_web, shop_db\nsaved on this host only: no other host is alive');
   });
 
   it('of several services name those that were removed before a failure', async () => {
     agent.answers['DELETE /services/:service'] = ({ path }) =>
-      path.endsWith('/a') ? { removed: ['a'] } : refuse('READ_ONLY', 'the disk is full');
+      path.endsWith('/a') ? { removed: ['a'] } : refuse('READ_ONLY', 'the disk is');
     const { code, out, err } = await ask('rm', 'a', 'b');
     expect({ code, out, err }).toEqual({ code: 1, out: '', err: 'removed a\nshoal: the disk is full\n' });
   });
@@ -165,11 +165,13 @@ describe('errors', () => {
   });
 
   it('are printed as JSON too with --json', async () => {
-    agent.answers['DELETE /services/:service'] = () => refuse('NOT_A_MEMBER', 'this host is in no mesh');
+    agent.answers['DELETE /services/:service'] = () => refuse('NOT_A_MEMBER', 'this host is not in a mesh');
     const { code, out, err } = await ask('rm', 'x', '--json');
     expect(code).toBe(1);
-    expect(JSON.parse(out)).toEqual({ error: { code: 'NOT_A_MEMBER', message: 'this host is in no mesh' } });
-    expect(err).toBe('shoal: this host is in no mesh\n');
+    expect(JSON.parse(out)).toEqual({
+      error: { code: 'NOT_A_MEMBER', message: 'this host is not in a mesh' },
+    });
+    expect(err).toBe('shoal: this host is not in a mesh\n');
   });
 });
 
@@ -303,7 +305,7 @@ describe('several names', () => {
     agent.answers['GET /targets/:names'] = () => [{ name: 'web.1', kind: 'task', services: [web] }];
     expect(await ask('update', '--force', 'web.1')).toMatchObject({
       code: 2,
-      err: expect.stringContaining('name the service shop_web'),
+      err: expect.stringContaining('specify the service shop_web'),
     });
   });
 });
@@ -344,7 +346,7 @@ describe('an operation of the agent', () => {
 
   it('drain waits on when the agent restarts, and takes no silence for an empty host', async () => {
     answerWith({ drained });
-    const looks = [refuse('UNREACHABLE', 'the agent is ending'), [task()], []];
+    const looks = [refuse('UNREACHABLE', 'the agent is shutting down'), [task()], []];
     agent.answers['GET /tasks'] = () => looks.shift()!;
     agent.answers['GET /hosts'] = () => [host({ state: 'failed' })];
     expect(await ask('host', 'drain', 'alpha')).toMatchObject({
@@ -352,7 +354,7 @@ describe('an operation of the agent', () => {
       out: expect.stringContaining('alpha runs nothing more'),
     });
     expect(looks).toEqual([]);
-    agent.answers['GET /tasks'] = () => refuse('UNREACHABLE', 'the agent is ending');
+    agent.answers['GET /tasks'] = () => refuse('UNREACHABLE', 'the agent is shutting down');
     expect(await ask('host', 'drain', '--timeout', '1ms', 'alpha')).toMatchObject({
       code: 1,
       err: expect.stringContaining('alpha stays drained, but the agent no longer answers'),
@@ -364,7 +366,7 @@ describe('an operation of the agent', () => {
       refuse('NOT_FOUND', `POST ${path}: there is no such endpoint`);
     expect(await ask('volume', 'move', 'data', '--to', 'beta')).toMatchObject({
       code: 1,
-      err: expect.stringMatching(/too old .*`shoal host upgrade`, or ask another host/),
+      err: expect.stringMatching(/too old .*`shoal host upgrade`, or use another host/),
     });
   });
 });

@@ -72,7 +72,7 @@ describe('a backup', () => {
     expect(readFileSync(file, 'utf8')).not.toContain('signing');
     const { code, err } = await on(first, 'backup', '--keys', `${file}.keys`);
     expect(code).toBe(0);
-    expect(err).toContain('the file holds the private keys of first');
+    expect(err).toContain('the file contains the private keys of first');
     expect(err).not.toContain('root key');
     expect(statSync(`${file}.keys`).mode & 0o777).toBe(0o600);
     const { backup } = JSON.parse(readFileSync(`${file}.keys`, 'utf8'));
@@ -157,7 +157,7 @@ describe('a restore', () => {
     const refused = await on(other, 'restore', file);
     expect(refused).toMatchObject({ code: 1, out: '' });
     expect(refused.err).toMatch(
-      /^shoal: the backup is of mesh \w+, but this host belongs to \w+, which has services/,
+      /^shoal: the backup is from mesh \w+, but this host belongs to \w+, which has services/,
     );
     expect(await results(other, '--force', file)).toContain('test_web: create');
   });
@@ -212,9 +212,9 @@ describe('a restore', () => {
     await startAgent({ ...other, name: 'second' });
     expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
     const early = await on(fresh, 'restore', file);
-    expect(early).toMatchObject({ code: 1, err: expect.stringContaining('1 of 4 not back yet') });
+    expect(early).toMatchObject({ code: 1, err: expect.stringContaining('1 of 4 not restored yet') });
     expect(early.out).toMatch(/host +first +restored +label disk/);
-    expect(early.out).toMatch(/host +second +left out +the mesh has no host of this name/);
+    expect(early.out).toMatch(/host +second +left out +the mesh has no host with this name/);
     expect(await on(other, 'join', await inviteOf(fresh))).toMatchObject({ code: 0 });
     const again = await on(fresh, 'restore', file);
     expect(again).toMatchObject({

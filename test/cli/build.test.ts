@@ -107,11 +107,9 @@ it('says what to do where no Docker is', async () => {
   const { code, err } = await deploy();
   expect(code).toBe(1);
   expect(err).toMatch(
-    /^shoal: shop-web:latest, shop\/api:2 must be built, but no Docker answers on this machine \(the program `docker` does not start\): .*\n$/,
+    /^shoal: shop-web:latest, shop\/api:2 must be built, but no Docker answers on this machine \(the program `docker` cannot be started\): .*\n$/,
   );
-  expect((await deploy('--no-build')).err).toBe(
-    'shoal: shop-web:latest was never built: leave out --no-build\n',
-  );
+  expect((await deploy('--no-build')).err).toBe('shoal: shop-web:latest was never built: omit --no-build\n');
 });
 
 it('builds for the processor of the hosts, unless one of them has that of this machine', async () => {

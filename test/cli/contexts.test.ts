@@ -46,7 +46,7 @@ describe.skipIf(withoutSshd)('a remembered mesh', () => {
     for (const words of [['leave', '--force'], ['init']])
       expect(await laptop(...words)).toMatchObject({
         code: 2,
-        err: expect.stringContaining('name it with -H'),
+        err: expect.stringContaining('specify the host with -H'),
       });
     expect(sshd.connections()).toBe(before);
     expect((await shoal(['hosts'], { env: { ...env(), SHOAL_HOST: dead } })).code).toBe(1);

@@ -22,7 +22,7 @@ it('the lock belongs to the folder and not to its path, which containers may use
   const data = await claimed('one');
   const moved = join(folder, 'moved');
   renameSync(data, moved);
-  await expect(claimDataDir(moved)).rejects.toThrow(`another agent (process ${process.pid}) runs on`);
+  await expect(claimDataDir(moved)).rejects.toThrow(`another agent (process ${process.pid}) is running on`);
   mkdirSync(data);
   await claimDataDir(data);
 });

@@ -119,7 +119,7 @@ describe.skipIf(process.platform !== 'linux')('npm start', () => {
     const url = /curl (http:\S+)/.exec(demo.out())?.[1] ?? '';
     expect(await (await fetch(url)).text()).toMatch(/^web\.[123] on (ant|bee|cat)\n$/);
     process.kill(Number(/kill -9 (\d+)/.exec(demo.out())?.[1]), 'SIGKILL');
-    await demo.says("cat's agent has ended: SIGKILL; ");
+    await demo.says("cat's agent has exited: SIGKILL; ");
     demo.signal('SIGINT');
     demo.signal('SIGINT');
     expect(await demo.ended).toBe(0);
@@ -150,7 +150,7 @@ describe('a wrong flag', () => {
   it.each([
     [['--twice'], "Unknown option '--twice'"],
     [['now'], "Unexpected argument 'now'"],
-    [['--engine', 'ssh://there'], '--engine ssh://there: give unix:///path'],
+    [['--engine', 'ssh://there'], '--engine ssh://there: use unix:///path'],
   ])('%j gives one line and exit code 2', async (flags, line) => {
     const demo = startDemo(...flags);
     expect(await demo.ended).toBe(2);

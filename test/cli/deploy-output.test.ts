@@ -22,7 +22,11 @@ const FILE = `services:
 
 const WARNING = 'shop_cache: each update deletes what tasks have written in /data';
 const INFO = 'shop_mail: next run at 02:30';
-const FILE_INFO = ['travels with the service', 'names of their own', 'stay with the host'];
+const FILE_INFO = [
+  'is copied to the hosts with the service',
+  'names the containers itself',
+  'stay on the host',
+];
 const PROGRESS = 'shop_search.1 on alpha: pulling';
 const GOOD: TaskState[] = ['pulling', 'pulling', 'starting', 'running'];
 

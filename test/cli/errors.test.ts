@@ -64,7 +64,7 @@ beforeAll(async () => {
   await startGreedy();
   expect(await on(one, 'init')).toMatchObject({
     code: 0,
-    err: 'to add a host: `shoal invite` prints the line to run there\n',
+    err: 'to add a host: `shoal invite` prints the command to run there\n',
   });
   expect(await run(['deploy', '-f', 'shop.yml', 'shop'])).toMatchObject({ code: 0 });
 });
@@ -83,17 +83,17 @@ const CASES: Record<string, Case[]> = {
     ['up', 2, 'shoal: no such command: up; here it is `shoal deploy`'],
     ['host drian one', 2, 'shoal: host has no command drian; did you mean drain?'],
     ['ps --al', 2, 'shoal: ps has no flag --al; did you mean --all?'],
-    ['logs', 2, 'shoal: name a service, a task, a stack or a host to read'],
+    ['logs', 2, 'shoal: specify a service, a task, a stack or a host to read logs from'],
     ['agent --datadir /tmp', 2, 'shoal agent: there is no flag --datadir; did you mean --data-dir?'],
     [
       'agent --engine podman',
       2,
-      'shoal agent: --engine podman: write unix:///path/to/docker.sock, tcp://HOST:PORT, process:DIR or none',
+      'shoal agent: --engine podman: use unix:///path/to/docker.sock, tcp://HOST:PORT, process:DIR or none',
     ],
     [
       'agent --listen 0.0.0.0:7947',
       2,
-      'shoal agent: --listen 0.0.0.0:7947: agents use UDP 7947 for something else; write another port, such as 0.0.0.0:7950',
+      'shoal agent: --listen 0.0.0.0:7947: agents use UDP 7947 for something else; choose another port, such as 0.0.0.0:7950',
     ],
   ],
   'an unknown name': [
@@ -101,8 +101,8 @@ const CASES: Record<string, Case[]> = {
     ['logs -f shop_wbe', 1, 'shoal: no such service: shop_wbe; did you mean shop_web?'],
     ['host drain onne', 1, 'shoal: no such host: onne; did you mean one?'],
     ['events --host onne', 1, 'shoal: no such host: onne; did you mean one?'],
-    ['rm shop', 1, 'shoal: shop is a stack: `shoal rm --stack shop` removes all of it'],
-    ['update shop --image a', 1, 'shoal: shop is a stack: name a service of it, such as shop_web'],
+    ['rm shop', 1, 'shoal: shop is a stack: `shoal stack rm shop` removes all of it'],
+    ['update shop --image a', 1, 'shoal: shop is a stack: specify one of its services, such as shop_web'],
     ['rm --stack shpo', 1, 'shoal: no such stack: shpo; did you mean shop?'],
     ['services --stack shpo', 1, 'shoal: no such stack: shpo; did you mean shop?'],
     ['exec shop_web.2 true', 1, 'shoal: shop_web has no task 2: it has shop_web.1'],
@@ -157,7 +157,7 @@ describe('the reason why a task has no port names', () => {
 
   it('the service that has it', async () => {
     await run(['deploy', '-d', '-f', 'again.yml', 'shop2']);
-    await says('shop2_other', `no host takes it: one: port ${published}/tcp is taken by shop_web.1`);
+    await says('shop2_other', `no host can run it: one: port ${published}/tcp is taken by shop_web.1`);
   });
 
   it('the program that has it', async () => {
@@ -177,7 +177,7 @@ describe('an agent refuses to start', () => {
     expect(await run(flags(bare, '--data-dir', '/proc/shoal'))).toEqual({
       code: 2,
       out: '',
-      err: 'shoal agent: --data-dir /proc/shoal cannot be used: no file can be made there; run as root or give another folder\n',
+      err: 'shoal agent: --data-dir /proc/shoal cannot be used: no file can be created there; run as root or use another folder\n',
     });
   });
 
@@ -186,7 +186,7 @@ describe('an agent refuses to start', () => {
     expect(await run(flags(bare, '--data-dir', data))).toEqual({
       code: 1,
       out: '',
-      err: `shoal agent: another agent (process ${agent.pid}) runs on --data-dir ${data}: stop it first, or give this one a folder of its own\n`,
+      err: `shoal agent: another agent (process ${agent.pid}) is running on --data-dir ${data}: stop it first, or give this one a folder of its own\n`,
     });
   });
 
@@ -195,7 +195,7 @@ describe('an agent refuses to start', () => {
     expect(await run(flags(bare, '--listen', listen))).toEqual({
       code: 1,
       out: '',
-      err: `shoal agent: --listen ${listen}: TCP port ${one.port} is taken by another shoal agent (process ${agent.pid}): stop it, or give another port\n`,
+      err: `shoal agent: --listen ${listen}: TCP port ${one.port} is taken by another shoal agent (process ${agent.pid}): stop it, or use another port\n`,
     });
   });
 });
@@ -204,7 +204,7 @@ it('a command without an agent says how to start one', async () => {
   expect(await run(['ps'], '/nowhere/shoal.sock')).toEqual({
     code: 1,
     out: '',
-    err: 'shoal: no agent answers at /nowhere/shoal.sock: there is no such socket; start the agent with `shoal agent`, or give its socket with --socket PATH or SHOAL_SOCKET\n',
+    err: 'shoal: no agent answers at /nowhere/shoal.sock: there is no such socket; start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET\n',
   });
 });
 
@@ -219,7 +219,7 @@ it('an agent without a container engine works, and each answer warns of it', asy
 it('a host whose clock is far off refuses commands', async () => {
   await startAgent(ahead, ['--socket', ahead.socket], { NODE_OPTIONS: AHEAD });
   expect(await on(ahead, 'join', await inviteOf(one))).toMatchObject({ code: 0 });
-  const line = "shoal: the clock of ahead differs from its neighbours' by 300 s: set it right first\n";
+  const line = "shoal: the clock of ahead differs from its neighbours' by 300 s: correct it first\n";
   await until(line, async () => (await on(ahead, 'host', 'activate', 'one')).err === line);
   expect(await run(['host', 'activate', 'one'], ahead.socket)).toEqual({ code: 1, out: '', err: line });
 });

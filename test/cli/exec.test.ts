@@ -152,11 +152,13 @@ describe('exec -it', () => {
   });
 
   it.each([
-    ['the connection is lost', (socket: Duplex) => void socket.destroy(), 'before the command ended'],
+    ['the connection is lost', (socket: Duplex) => void socket.destroy(), 'before the command exited'],
     [
       'the agent loses the command',
       (socket: Duplex) =>
-        void socket.write(execFrame(EXEC_FRAME.error, Buffer.from('h2 is gone; it may still run'))),
+        void socket.write(
+          execFrame(EXEC_FRAME.error, Buffer.from('h2 is gone; it may not have expired yet')),
+        ),
       'h2 is gone',
     ],
     ['the agent sends nonsense', (socket: Duplex) => void socket.write('HTTP/1.1 500 what'), 'broke off'],

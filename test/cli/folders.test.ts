@@ -23,7 +23,7 @@ it('a service writes to ./data', async () => {
   expect(await on(host, 'rm', 'shop_db')).toMatchObject({ code: 0 });
   expect(await on(host, 'volume', 'prune', '--yes')).toMatchObject({ out: 'nothing was deleted\n' });
   expect((await on(host, 'volume', 'rm', data)).out).toContain(
-    `gave up ${data} on solo: the files stay there`,
+    `stopped tracking ${data} on solo: the files stay there`,
   );
   expect(existsSync(data)).toBe(true);
   expect((await on(host, 'volume', 'ls')).out).not.toContain(data);

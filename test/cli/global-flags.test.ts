@@ -23,7 +23,7 @@ it('join - reads the invite from standard input, and refuses an empty one', asyn
     shoal(['join', '-'], { socket: agent.socket, stdin: Readable.from([input]) });
   await join('shoal1:abc\n');
   expect(agent.asked.at(-1)?.body).toEqual({ invite: 'shoal1:abc' });
-  expect(await join('')).toMatchObject({ code: 2, err: expect.stringContaining('has no invite') });
+  expect(await join('')).toMatchObject({ code: 2, err: expect.stringContaining('there is no invite') });
 });
 
 it.each([

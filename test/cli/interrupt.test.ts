@@ -49,7 +49,7 @@ it('a restore of a volume says so too', async () => {
 it('a wait says only that the change goes on', async () => {
   const answers = { 'POST /deploy': () => DEPLOYED, 'GET /tasks': () => SILENCE };
   expect(await interrupt('deploy -f - shop', 'GET /services', answers)).toEqual({
-    err: expect.stringMatching(/^stopped waiting; the change goes on: .*\n$/),
+    err: expect.stringMatching(/^stopped waiting; the change continues: .*\n$/),
     end: 130,
   });
 });

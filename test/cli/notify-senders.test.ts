@@ -15,7 +15,7 @@ const LOSS: AlertItem = {
   subject: { type: 'host', name: 'h2' },
   text: 'h2 has failed',
   cause: 'it sends no heartbeats',
-  done: 'its task runs on another host',
+  done: 'its task is running on another host',
   command: 'shoal events --host h2',
 };
 const WORDS = `Critical: h2 has failed
@@ -116,7 +116,7 @@ describe('a fault is told without the address', () => {
   it.each([
     [404, {}, { error: 'its server answered 404 Not Found: check the address and its token' }],
     [429, { 'retry-after': '7' }, { error: 'its server answered 429 Too Many Requests', retryAfterMs: 7000 }],
-    [302, { location: '/other' }, { error: expect.stringContaining('follows no redirect') }],
+    [302, { location: '/other' }, { error: expect.stringContaining('does not follow redirects') }],
   ])('for the status %i', async (status, headers, told) => {
     receiver.answer = (response) => response.writeHead(status, 'hush', headers).end('no /hush');
     expect(await tried()).toEqual({ ok: false, ...told });
@@ -131,14 +131,14 @@ describe('a fault is told without the address', () => {
     receiver.answer = () => stop.abort();
     expect(await tried(receiver.url, stop.signal)).toMatchObject({ ok: false });
     receiver.close();
-    expect(await tried()).toEqual({ ok: false, error: 'its server refuses the connection' });
+    expect(await tried()).toEqual({ ok: false, error: 'its server refused the connection' });
   });
 });
 
 it('a receiver that refuses a text gets its title alone', async () => {
   receiver.answer = (response) => response.writeHead(receiver.got.length > 1 ? 200 : 413).end();
   const { body } = await sent('ntfy', messageOf(LOSS, LOSS));
-  expect(body).toMatch(/^Critical: h2 has failed\nDone: the target has refused the whole message/);
+  expect(body).toMatch(/^Critical: h2 has failed\nDone: the target rejected the full message/);
 });
 
 describe('mail', async () => {
@@ -169,7 +169,7 @@ describe('mail', async () => {
   it('sends no password to a server without TLS', async () => {
     server.logins.length = 0;
     expect(await mail(`smtp://${server.withLogin}`)).toMatchObject({
-      error: expect.stringContaining('no STARTTLS'),
+      error: expect.stringContaining('does not offer working STARTTLS'),
     });
     expect(server.logins).toEqual([]);
   });
@@ -211,15 +211,15 @@ describe('mail', async () => {
   it('tells of a wrong password and of refused recipients, and repeats neither', async () => {
     expect(await mail(`smtp://${encodeURIComponent(MAIL_LOGIN.user)}:hush@${server.place}?tls=off`)).toEqual({
       ok: false,
-      error: 'its server has refused the user name or password (SMTP 535)',
+      error: 'its server rejected the user name or password (SMTP 535)',
     });
     expect(await mail(`smtp://${server.place}`, ['nobody@example.test'])).toEqual({
       ok: false,
-      error: 'its server has refused the sender or all recipients (SMTP 550)',
+      error: 'its server rejected the sender or all recipients (SMTP 550)',
     });
     expect(await mail(`smtp://${server.place}`, ['nobody@example.test', 'a@example.test'])).toEqual({
       ok: true,
-      warning: 'its server has refused 1 of 2 recipients',
+      warning: 'its server rejected 1 of 2 recipients',
     });
   });
 });

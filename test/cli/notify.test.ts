@@ -50,8 +50,8 @@ afterAll(async () => {
 });
 
 it.each([
-  [[`example.test/${TOKEN}`], 'no URL that begins with'],
-  [[`ftp://example.test/${TOKEN}`], 'no URL that begins with'],
+  [[`example.test/${TOKEN}`], 'not a URL that begins with'],
+  [[`ftp://example.test/${TOKEN}`], 'not a URL that begins with'],
   [[`smtp://ann:${TOKEN}/x@example.test`], '%2F'],
   [[`https://a:%${TOKEN}@example.test`], 'encodes nothing'],
   [[`smtp://ann:${TOKEN}@example.test`], 'give --to'],
@@ -62,7 +62,7 @@ it.each([
   [[HOOK, '--every', '0'], 'expected a duration'],
   [[receiver.url, '--kind', 'ntfy'], 'no topic'],
   [['team', HOOK], 'name the target with --name'],
-  [['team', '--name', HOOK], 'name a target as'],
+  [['team', '--name', HOOK], "use a target's name from"],
 ])('bad input %# gets one line without the address, and stores nothing', async (args, words) => {
   const { code, err } = await notify('add', ...args);
   expect([code > 0, err.trim().split('\n').length]).toEqual([true, 1]);
@@ -116,7 +116,7 @@ it('mail goes by STARTTLS and by TLS, and not to a server that is not trusted', 
 it('a failed job shows in alerts, and a paused target hears of it after the resume', async () => {
   await notify('add', `${HOOK}/beside`, '--name', 'beside');
   await notify('add', `${HOOK}/alive`, '--every', '1s');
-  expect((await notify('pause', 'watcher')).err).toContain('would raise its alarm');
+  expect((await notify('pause', 'watcher')).err).toContain('would trigger its alarm');
   expect((await notify('pause', 'webhook', '--for', '3h')).out).toContain('paused webhook for 3 h');
   expect((await notify('ls')).out).toMatch(/webhook +webhook +paused for 3 h/);
   await deploy(first!, 'once', 'replicated-job, restart_policy: {condition: none}', 'exit 3');

@@ -43,16 +43,16 @@ const facts = (over: Partial<Facts>): Facts => ({
 
 describe('a wrong command line reaches no host', () => {
   it.each([
-    [['add', 'me:secret@h1'], 2, 'leave the password out'],
+    [['add', 'me:secret@h1'], 2, 'omit the password'],
     [['add', 'me@h1', 'me@h2'], 2, 'add one host at a time'],
     [['add', 'me@h1', '--name', 'a_b'], 2, 'letters, digits and -'],
-    [['add', 'me@h1', '--advertise', 'h1'], 2, 'give an IPv4 address'],
+    [['add', 'me@h1', '--advertise', 'h1'], 2, 'use an IPv4 address'],
     [['add', 'me@h1', '--label', 'a=b c'], 2, 'has a space'],
     [['add', 'me@h1', '--', '--lissen', 'x'], 2, 'did you mean --listen'],
     [['add', 'me@h1', '--sudo-password-stdin'], 2, 'standard input has no password'],
     [['add', 'me@h1', '--package', 'none.tgz'], 1, '--package none.tgz: there is no such file'],
-    [['add', 'me@h1', '--package', import.meta.filename], 1, 'it is damaged, or no package'],
-    [['upgrade'], 2, 'name the hosts to upgrade, or give --all'],
+    [['add', 'me@h1', '--package', import.meta.filename], 1, 'it is damaged, or not a package'],
+    [['upgrade'], 2, 'specify either the hosts to upgrade or --all'],
   ])('%j', async (args, code, words) => {
     const ran = await shoal(['host', ...args], { env: { PATH: '/nowhere' } });
     expect(ran).toEqual({ code, out: '', err: expect.stringMatching(/^shoal: .*\n$/) });

@@ -123,7 +123,7 @@ describe.each(hosts)('%s', (_what, tree, file, lines) => {
     expect(await setup('--remove')).toMatchObject({ code: 0, err: '' });
     expect(seen()).toEqual(before);
     expect((await setup('--remove')).out).toBe(
-      'nothing to change: this host does not ask the agent for names\n',
+      'nothing to change: this host does not use the agent to resolve names\n',
     );
   });
 });
@@ -234,11 +234,11 @@ it('setup warns of settings that keep names from resolving', async () => {
       ELSEWHERE,
       'programs read /run/systemd/resolve/resolv.conf',
     ],
-    [PLAIN, ELSEWHERE, 'cannot name a port, but the agent answers at 127.0.0.1:8653'],
+    [PLAIN, ELSEWHERE, 'cannot specify a port, but the agent listens on 127.0.0.1:8653'],
     [
       PLAIN,
       { ...PLACES, listen: [], failed: [{ address: '1.2.3.4', port: 53, reason: 'taken by x' }] },
-      'answers no DNS (1.2.3.4:53: taken by x)',
+      'does not serve DNS (1.2.3.4:53: taken by x)',
     ],
   ];
   for (const [tree, places, said] of obstacles) {

@@ -76,7 +76,7 @@ describe('a restore', () => {
     for (const [body, said] of [
       [file.replace('plain0', 'other0'), 'the request body is damaged: its checksum is wrong'],
       [file.replace('{', '{"dryrun": true,'), 'dryrun'],
-      ['null', 'the request body is not a backup of shoal'],
+      ['null', 'the request body is not a shoal backup'],
     ] as const)
       expect(await post('/restore', body)).toMatchObject({
         status: 400,

@@ -103,8 +103,8 @@ afterAll(endAll);
 
 it('a wrong --host is refused before anything changes', async () => {
   for (const [pair, said] of [
-    ['second', 'write OLD=NEW'],
-    ['third=other', 'the backup names no host third, only first, second'],
+    ['second', 'use OLD=NEW'],
+    ['third=other', 'the backup has no host third, only first, second'],
     ['second=nobody', 'the mesh has no host nobody'],
   ] as const)
     expect(await on(fresh, 'restore', '--host', pair, file)).toMatchObject({

@@ -119,7 +119,7 @@ describe("a reader of shoal's API", () => {
         upgrade: EXEC_PROTOCOL,
       };
       const answer = await own(filled(route, 'web'), { headers: { ...READ, ...upgrade } });
-      expect(answer).toMatch(/^403 .*NOT_ALLOWED.*needs the right admin/);
+      expect(answer).toMatch(/^403 .*NOT_ALLOWED.*needs the admin/);
     },
   );
 

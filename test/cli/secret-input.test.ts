@@ -19,7 +19,7 @@ it('an empty pipe does not replace a secret', async () => {
   const { code, err } = await say('', 'secret', 'set', 'db', '-');
   expect({ code, err, asked: agent.asked }).toEqual({
     code: 1,
-    err: 'shoal: the content of secret db is empty: nothing was changed; look whether the command before the pipe has failed\n',
+    err: 'shoal: the content of secret db is empty: nothing was changed; check whether the command before the pipe has failed\n',
     asked: [],
   });
 });
@@ -27,7 +27,7 @@ it('an empty pipe does not replace a secret', async () => {
 it('a secret in place of a file is not repeated', async () => {
   const { code, err } = await say('', 'secret', 'set', 'db', 'hunter2');
   expect(code).toBe(1);
-  expect(err).toMatch(/^shoal: cannot read the file for db: there is no such file; leave its name out .*\n$/);
+  expect(err).toMatch(/^shoal: cannot read the file for db: there is no such file; omit the file name .*\n$/);
 });
 
 it('a secret that is typed is stored, and not shown', async () => {

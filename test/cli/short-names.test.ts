@@ -53,7 +53,7 @@ it.each(['secret', 'config'])(
       expect(await sizes(kind)).toEqual({ [`${kind}_pw`]: text.length });
     }
     expect((await deploy(cwd)).err).toContain(
-      `${kind} ${kind}_pw was set by hand, and this deploy replaces it`,
+      `${kind} ${kind}_pw was set manually, and this deploy replaces it`,
     );
     expect(await sizes(kind)).toEqual({ [`${kind}_pw`]: 3 });
     expect((await deploy(cwd)).err).not.toContain('by hand');
@@ -65,7 +65,7 @@ it('asks which of several stacks is meant, unless the folder or a secret of that
   for (const cwd of [shop, blog]) await deploy(cwd);
   expect(await set('secret', ['key'], 'four')).toMatchObject({
     code: 1,
-    err: expect.stringContaining('write blog_key or shop_key, or add --standalone'),
+    err: expect.stringContaining('use blog_key or shop_key, or add --standalone'),
   });
   await set('secret', ['key'], 'four', shop);
   await set('secret', ['key'], 'seven..', project('wiki', 'secret', 'key', { external: true }));

@@ -26,7 +26,7 @@ describe('an address for -H', () => {
     ['ssh://h1$(id)', 'is not a valid host name or address'],
     ['ssh://-l@h1', "'-l' is not a valid user name"],
     ['ssh://a;b@h1', "'a;b' is not a valid user name"],
-    ['ssh://root:secret@h1', 'leave the password out'],
+    ['ssh://root:secret@h1', 'omit the password'],
     ['ssh://root@h1:ssh', "'ssh' is not a port"],
     ['ssh://root@h1:70000', "'70000' is not a port"],
     ['ssh://root@h1/run/shoal.sock', 'nothing may follow the host'],
@@ -40,7 +40,10 @@ describe('an address for -H', () => {
 
   it('is refused beside another agent in the same command line, or in the variables', async () => {
     const both = await shoal(['-H', 'ssh://h1', '--socket', '/x', 'hosts']);
-    expect(both).toMatchObject({ code: 2, err: expect.stringContaining('-H and --socket name two agents') });
+    expect(both).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('-H and --socket both select an agent'),
+    });
     const variables = await shoal(['hosts'], { socket: '/x', env: { SHOAL_HOST: 'ssh://h1' } });
     expect(variables).toMatchObject({ code: 2, err: expect.stringContaining('unset one') });
   });
@@ -62,7 +65,7 @@ describe('an address for -H', () => {
     const { code, err } = await shoal(['-H', 'ssh://h1', 'hosts'], { env: { PATH: '/nowhere' } });
     expect({ code, err }).toEqual({
       code: 1,
-      err: "shoal: this machine has no ssh: install OpenSSH's client\n",
+      err: 'shoal: ssh is not installed on this machine: install the OpenSSH client\n',
     });
   });
 });
@@ -156,9 +159,9 @@ describe.skipIf(withoutSshd)('an agent that ssh does not reach is explained in o
   afterEach(() => sshd?.close());
 
   it.each([
-    ['shoal is missing there', { PATH: SHELL }, {}, /^shoal: ssh finds no shoal on 127\.0\.0\.1: /],
+    ['shoal is missing there', { PATH: SHELL }, {}, /^shoal: ssh cannot find shoal on 127\.0\.0\.1: /],
     [
-      'no agent runs there',
+      'no agent is running there',
       { PATH: WITH_SHOAL, SHOAL_SOCKET: '/nowhere/s.sock' },
       {},
       /^shoal: 127\.0\.0\.1: no agent answers at \/nowhere\/s\.sock: there is no such socket/,
@@ -167,7 +170,7 @@ describe.skipIf(withoutSshd)('an agent that ssh does not reach is explained in o
       'the host refuses our key',
       { PATH: SHELL },
       { isWelcome: false },
-      /^shoal: \S+@127\.0\.0\.1 accepts none of our keys: /,
+      /^shoal: \S+@127\.0\.0\.1 rejected your SSH keys: /,
     ],
     [
       'we do not know the key of the host',
@@ -193,7 +196,7 @@ describe.skipIf(withoutSshd)('an agent that ssh does not reach is explained in o
     const { code, err } = await shoal(['-H', sshd.address, 'scale', 'web=2'], { env: sshd.env });
     expect(code).toBe(1);
     expect(err).toMatch(
-      /^shoal: the connection to \S+ broke off.*: check what was done before you repeat a change\n$/,
+      /^shoal: the connection to \S+ was interrupted.*: check what was done before you repeat a change\n$/,
     );
   });
 });

@@ -66,7 +66,7 @@ describe('a stack', () => {
     ['service logs shop_worker', /release 1/],
     ['service scale shop_worker=2', /2 tasks are running/],
     ['stack deploy -c FILE shop', /replicas 2 -> 1/],
-    ['stop shop', /all tasks have ended/],
+    ['stop shop', /all tasks have stopped/],
     ['start shop', /3 tasks are running/],
     ['inspect shop', /^type: stack/],
     ['logs shop --grep MIGRATED|migrated', /migrated/],
@@ -92,7 +92,7 @@ describe('a stack', () => {
     const { code, err } = await deploy('shop', shop('2', 'echo no table; exit 3'));
     expect([code, err]).toEqual([1, expect.stringMatching(/^shoal: .*exited with code 3: no table/m)]);
     expect(err).toContain(
-      'shop_worker took the release, and it still waits in shop_app: `shoal rollback shop` takes it back',
+      'shop_worker got the new version, and it is still pending in shop_app: `shoal rollback shop` rolls it back',
     );
   });
 });

@@ -15,8 +15,8 @@ it('tells a restart, a kill, a reboot and a power cut apart', { timeout: 300_000
   const causes = async () =>
     [...(await events()).matchAll(/h1 has started: (.*?);/g)].map(([, cause]) => cause);
   const starts = [
-    ['SIGTERM', false, 'the last one was stopped'],
-    ['SIGKILL', false, 'the last one was killed or has crashed, as when memory runs out'],
+    ['SIGTERM', false, 'the previous agent was stopped'],
+    ['SIGKILL', false, 'the previous agent was killed or crashed, for example because memory ran out'],
     ['SIGTERM', true, 'the host has booted after an orderly shutdown'],
     ['SIGKILL', true, 'the host has booted after a power cut or a crash'],
   ] as const;

@@ -94,7 +94,7 @@ describe.each(['first', 'second'])('exec in a task on %s', (place) => {
   it('says in one line that the process engine has no terminals', async () => {
     const { code, err } = await exec(null, '-t', task, 'sh');
     expect({ code, lines: err.trimEnd().split('\n').length }).toEqual({ code: 1, lines: 1 });
-    expect(err).toContain('the process engine has no terminals: leave out -t');
+    expect(err).toContain('the process engine has no terminals: omit -t');
   });
 
   it('ends the command when its caller is killed', async () => {
@@ -156,7 +156,7 @@ describe('a followed log', () => {
     await endAgent(other, 'SIGKILL');
     await readTo(() => said().length > 0);
     expect(said()[0]?.line).toMatch(
-      /^second cannot be read \(.*\): the logs of its tasks continue when it answers$/,
+      /^second cannot be read \(.*\): the logs of its tasks will continue when it answers$/,
     );
     const before = numbers().length;
     other = await startAgent(second);
@@ -258,7 +258,7 @@ describe('events', () => {
     expect(await on(second, 'rm', 'test_brief')).toMatchObject({ code: 0 });
     await following;
     expect(seen).toContain('service test_brief was deployed, by an operator on second');
-    expect(seen).toContain('test_brief.second serves on second');
+    expect(seen).toContain('test_brief.second is ready on second');
     expect(seen.at(-1)).toBe('service test_brief was removed, by an operator on second');
 
     await endAgent(other, 'SIGKILL');

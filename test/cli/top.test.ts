@@ -46,7 +46,7 @@ it('top prints the busiest hosts and tasks first, and ends', async () => {
     'web.2  beta   150 %  1.0 MiB  64 MiB',
     'web.1  alpha  5 %    12 MiB   -',
     '',
-    'no figures from gamma: it has failed',
+    'no metrics from gamma: it has failed',
   ]);
   expect({ code, err }).toEqual({ code: 0, err: '' });
 });
@@ -79,7 +79,7 @@ it('top --since prints means and peaks without the gaps, and says what is missin
     'SERVICE  CPU   PEAK  MEMORY   PEAK     NET IN     NET OUT  RESTARTS  MEASURED',
     'web      20 %  30 %  2.0 MiB  3.0 MiB  1.0 KiB/s  -        3         2/3',
     '',
-    'no figures from gamma: it has failed; the services lack its tasks, and its own line is what alpha saw',
+    'no metrics from gamma: it has failed; the services are missing its tasks, and its own line is what alpha saw',
     'alpha: its disk is full',
   ]);
   const json = await shoal(['top', '--since', '1h', '--json'], { socket: agent.socket });

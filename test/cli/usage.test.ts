@@ -43,8 +43,8 @@ describe('a wrong command line gives one line and exit code 2', () => {
     ],
     [['--jsno', 'ps'], 'shoal has no flag --jsno; did you mean --json?'],
     [['host', 'drain', '-x', 'a'], 'host drain has no flag -x; `shoal host drain --help` lists them'],
-    [['scale', 'web'], "'web': write SERVICE=NUMBER, such as web=3"],
-    [['scale', 'web=-1'], "'web=-1': write SERVICE=NUMBER, such as web=3"],
+    [['scale', 'web'], "'web': use SERVICE=NUMBER, such as web=3"],
+    [['scale', 'web=-1'], "'web=-1': use SERVICE=NUMBER, such as web=3"],
     [['scale'], '<targets> is missing: write shoal scale [options] <targets...>'],
     [
       ['stack', 'restore', 'shop', '--from', 'backups'],
@@ -58,8 +58,8 @@ describe('a wrong command line gives one line and exit code 2', () => {
       ['volume', 'restore', 'data', '--as', 'other'],
       '--as is for scheduled backups: add --at latest, or --from ADDRESS',
     ],
-    [['rm'], 'name the services to remove, or --stack STACK'],
-    [['rm', 'a', '--stack', 'b'], 'give either services or --stack, not both'],
+    [['rm'], 'specify the services to remove, or remove a stack with `shoal stack rm STACK`'],
+    [['rm', 'a', '--stack', 'b'], 'specify either services or --stack, not both'],
     [
       ['logs', 'a', '--since', 'yesterday'],
       '--since yesterday: expected a duration such as 10m, or a date such as 2026-01-31 or 2026-01-31T12:00:00Z',
@@ -67,18 +67,21 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['logs', 'a', '--tail', 'x'], '--tail x: expected a whole number'],
     [['invite', '--role', 'worekr'], '--role worekr: expected operator, worker; did you mean worker?'],
     [['completion', 'basch'], '<shell> basch: expected bash, zsh, fish; did you mean bash?'],
-    [['host', 'label', 'a'], 'there is no label to change: write KEY=VALUE or --rm KEY'],
-    [['host', 'label', 'a', 'b'], "'b' is no label: write KEY=VALUE, or --rm KEY to remove a label"],
+    [['host', 'label', 'a'], 'there is no label to change: specify KEY=VALUE or --rm KEY'],
+    [['host', 'label', 'a', 'b'], "'b' is not a label: use KEY=VALUE, or --rm KEY to remove a label"],
     [['rollback', 'a', 'b'], 'too many arguments (a, b): write shoal rollback [options] <service|stack>'],
-    [['logs'], 'name a service, a task, a stack or a host to read'],
-    [['update', 'a', 'b', '--image', 'c'], 'several services need --force, without any other change'],
+    [['logs'], 'specify a service, a task, a stack or a host to read logs from'],
+    [
+      ['update', 'a', 'b', '--image', 'c'],
+      'several services can only be updated with --force, without any other change',
+    ],
     [
       ['deploy'],
-      'this folder has no compose.yaml, compose.yml, docker-compose.yaml, docker-compose.yml: name a file with -f FILE',
+      'this folder has no compose.yaml, compose.yml, docker-compose.yaml, docker-compose.yml: specify a file with -f FILE',
     ],
     [['deploy', 'shop.yml'], 'shop.yml is a file, not the name of a stack: write -f shop.yml'],
-    [['exec', 'web', '-it', 'sh'], '-it must stand before the task: write shoal exec -it web ...'],
-    [['deploy', '-f', 'x.yaml', 'tasks'], "the stack's name 'tasks' is reserved in DNS; choose another"],
+    [['exec', 'web', '-it', 'sh'], '-it must come before the task: use shoal exec -it web ...'],
+    [['deploy', '-f', 'x.yaml', 'tasks'], "the stack name 'tasks' is reserved in DNS; choose another"],
     [['--socket'], '--socket needs a value: --socket <path>'],
   ];
   it.each(cases)('%j', async (args, text) => {
@@ -133,7 +136,7 @@ describe('help', () => {
     async (words) => {
       const { out } = await shoal(['help', ...words.split(' ')]);
       expect(out).toContain(`Usage: shoal ${words}`);
-      expect(out).not.toMatch(/the same as|\|(list|remove|show)\b|shoal host remove/);
+      expect(out).not.toMatch(/the same as|\|(list|remove|show)\b|shoal host rm/);
       expect(out).not.toMatch(new RegExp(`shoal (${OTHER_SPELLINGS.join('|')})\\b`));
     },
   );
@@ -169,7 +172,7 @@ describe('a command without an agent', () => {
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toBe(
       'shoal: no agent answers at /nowhere/agent.sock: there is no such socket; ' +
-        'start the agent with `shoal agent`, or give its socket with --socket PATH or SHOAL_SOCKET\n',
+        'start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET\n',
     );
   });
 
@@ -183,7 +186,7 @@ describe('a command without an agent', () => {
     writeFileSync(join(folder, 'file'), '');
     const { code, err } = await shoal(['ps'], { socket: join(folder, 'file') });
     expect(code).toBe(1);
-    expect(err).toMatch(/no agent listens there|this is not a socket/);
+    expect(err).toMatch(/no agent is listening there|this is not a socket/);
   });
 
   it('says that another program answers', async () => {
@@ -253,7 +256,9 @@ describe('a slow agent', () => {
   it('may still make a change whose time ran out, and the error says so', async () => {
     agent.answers['POST /invite'] = () => SILENCE;
     const change = createClient(agent.socket).call('POST /invite', { body: {}, deadlineMs: 100 });
-    await expect(change).rejects.toThrow('it may still do it, so check the result before you repeat it');
+    await expect(change).rejects.toThrow(
+      'it may still complete the request, so check the result before you repeat it',
+    );
   });
 });
 

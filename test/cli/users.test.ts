@@ -222,7 +222,7 @@ it('a deployer neither enters a privileged service nor reads its file, nor cance
     expect(await as('ci', ...line.split(' ')), line).toMatchObject(refused('pr-2_vpn, since it has'));
   done(await on(first, 'rm', 'pr-2_vpn'));
   expect(await as('ci', 'stack', 'config', 'pr-2')).toMatchObject(refused('has the removed pr-2_vpn'));
-  expect((await on(first, 'stack', 'config', 'shop')).err).toContain('the user ci has written this file');
+  expect((await on(first, 'stack', 'config', 'shop')).err).toContain('the user ci wrote this file');
   const running = await open('lead', `POST ${API_PREFIX}/run`, { service: 'bank_web' });
   const { id } = JSON.parse(String(await once(running, 'data')).split('\n')[0]!).operation;
   expect((await open('ci', `POST ${API_PREFIX}/operations/${id}/cancel`)).resume().statusCode).toBe(403);
@@ -270,5 +270,7 @@ it('events outlive their host, and a removal names the host that has not confirm
   expect(done(await on(second, 'events', '--user', 'ci'))).toMatch(
     /a command was run in shop_web.1, by the user ci through first/,
   );
-  expect(await on(second, 'user', 'rm', 'ci')).toMatchObject(refused('first may admit ci as before'));
+  expect(await on(second, 'user', 'rm', 'ci')).toMatchObject(
+    refused('first may still give ci the previous access'),
+  );
 });

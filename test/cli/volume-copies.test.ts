@@ -74,7 +74,7 @@ it('the last copy of a lost volume is kept, and the advice says how old it is', 
 
 it('a deploy is refused for an external volume that no host has', async () => {
   expect(await deploy('blog', 'nowhere', { external: true })).toMatch(
-    /^exit 1.*external volume nowhere exists on no host/s,
+    /^exit 1.*external volume nowhere does not exist on any host/s,
   );
 });
 

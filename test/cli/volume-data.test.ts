@@ -114,7 +114,7 @@ it('a volume moves with its task, and back again, but never over other data', as
     );
   }
   const refused = await on(first, 'volume', 'move', 'shop_db', '--to', 'first');
-  expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shop_db is on first already') });
+  expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shop_db is already on first') });
 });
 
 it('a drained host names the tasks that stay for their data, or gives it away', async () => {

@@ -94,7 +94,7 @@ test('an operation that ends without a result is not done; a refusal leaves no d
 test('tabs share one stream, and without a tab there is none', async () => {
   const agent = await startAgent('a');
   const { url, told } = await serve([agent]);
-  await expect.poll(told).toContain('no other host to change to');
+  await expect.poll(told).toContain('no other host to switch to');
   await expect.poll(() => agent.streams.size).toBe(0);
   const tabs = [await readyTab(url), await readyTab(url)];
   expect(agent.streams.size).toBe(1);
@@ -114,7 +114,7 @@ test('an old agent, another mesh and a port in use each get their line', async (
   const { url, told } = await serve([old, good, foreign]);
   await expect.poll(told).toMatch(/uses b.*too old.*member of another mesh.*no other host/s);
   await expect(serve([good], '--port', new URL(url).port)).rejects.toThrow(
-    'is in use: give another with --port',
+    'is in use: choose another with --port',
   );
   const tab = await readyTab(url);
   await good.close();

@@ -33,7 +33,9 @@ test.skipIf(!canBeAlone)('a firewall that refuses the rule is logged, and DNS st
     writeFileSync(join(programs, 'iptables'), REFUSING);
     chmodSync(join(programs, 'iptables'), 0o755);
     expect(await openNames(`${programs}:${process.env.PATH}`)).toMatchObject({
-      said: [expect.stringMatching(/containers may find no names: iptables .*: iptables: No chain/)],
+      said: [
+        expect.stringMatching(/containers may not be able to resolve names: iptables .*: iptables: No chain/),
+      ],
     });
   } finally {
     rmSync(programs, { recursive: true });

@@ -26,6 +26,6 @@ test.each([
 test.each(['0.0.0.0:53', '[::]:53', 'localhost:53'])(
   '--dns %s is refused, since containers could not use it',
   (at) => {
-    expect(() => places(at)).toThrow(`--dns ${at}: give one numeric address, such as`);
+    expect(() => places(at)).toThrow(`--dns ${at}: use one numeric address, such as`);
   },
 );

@@ -113,7 +113,7 @@ async function shootAll(bed: Bed, page: Page): Promise<void> {
     }
     await shoot(page, name);
   }
-  await open('#/', 'text=Everything is served');
+  await open('#/', 'text=Everything is running');
   await bed.kill(2);
   await page.getByText('h2 failed, everything served again').waitFor();
   await shoot(page, 'map');

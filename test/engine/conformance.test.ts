@@ -294,7 +294,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
 
   test('reports why a container cannot start, and leaves nothing of it', async () => {
     expect(await failure(plan('bad.1', '', { command: ['no-such-program'] }))).toMatch(/no-such-program/);
-    expect(await failure(plan('../bad', 'true'))).toMatch(/no container name/);
+    expect(await failure(plan('../bad', 'true'))).toMatch(/not a valid container name/);
     if (kind === 'process') {
       expect(await failure(plan('bad.2', '', { command: undefined }))).toMatch(/runs commands, not images/);
     } else {

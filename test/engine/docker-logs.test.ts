@@ -65,7 +65,7 @@ test('an answer that is cut off between two lines is an error, and not the end',
   });
   expect(await readLog(url)).toEqual({
     lines: ['one'],
-    error: 'the engine broke off its answer in the middle',
+    error: "the engine's response was interrupted",
   });
 });
 
@@ -76,7 +76,7 @@ test('a log driver that keeps nothing is named, with what to do', async () => {
   });
   const { lines, error } = await readLog(url);
   expect(lines).toEqual([]);
-  expect(error).toMatch(/^Docker's log driver "syslog" keeps nothing .*"log-driver" to "local".* --force$/);
+  expect(error).toMatch(/^Docker's log driver "syslog" keeps no logs .*"log-driver" to "local".* --force$/);
 });
 
 const docker = KINDS.find(({ kind }) => kind === 'docker');
@@ -97,7 +97,7 @@ describe.skipIf(docker?.without)('a real engine', () => {
   };
 
   test('with the log driver `none` says that it keeps no logs', async () => {
-    expect((await logWith('none')).error).toMatch(/^Docker's log driver "none" keeps nothing/);
+    expect((await logWith('none')).error).toMatch(/^Docker's log driver "none" keeps no logs/);
   });
 
   test('with the log driver `local` returns the log', async () => {

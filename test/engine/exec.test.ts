@@ -154,7 +154,7 @@ describe.each(KINDS.filter(({ without }) => !without))(
     });
 
     test.runIf(kind === 'process')('has no terminal, and says so', async () => {
-      await expect(run('true', { tty: true })).rejects.toThrow(/no terminals: leave out -t/);
+      await expect(run('true', { tty: true })).rejects.toThrow(/no terminals: omit -t/);
     });
   },
 );

@@ -54,7 +54,7 @@ it.skipIf(without)(
     await bed.daemon.docker.getImage(BUILT).remove();
     expect(await engine.hasImage(BUILT)).toBe(false);
     await expect(giveImage(engine, BUILT)).rejects.toThrow(`this host has no image ${BUILT}`);
-    expect(await put(pieces.slice(0, -1))).toMatch(/cut or damaged/);
+    expect(await put(pieces.slice(0, -1))).toMatch(/truncated or damaged/);
     const wrong = pieces.map((piece) => Buffer.from(piece));
     wrong[0]![0]! ^= 1;
     expect(await put(wrong)).not.toBe('');

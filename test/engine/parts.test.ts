@@ -106,7 +106,7 @@ test('an error of the engine in a log, and a log that breaks off, are errors and
     'the engine reports: Error grabbing logs: invalid character',
   );
   const cut = Buffer.concat([frame(1, 'two\n'), frame(1, 'three\n').subarray(0, 10)]);
-  await expect(read(cut)).rejects.toThrow('the engine broke off its answer in the middle');
+  await expect(read(cut)).rejects.toThrow("the engine's response was interrupted");
   expect(seen).toEqual(['one', 'two']);
 });
 
@@ -272,7 +272,7 @@ test('an engine that answers only on old connections is ending, and one that is 
   // The slow calls are over, so a connection is free.
   await connection.call('answer', 5_000, { path: '/_ping' });
   old = new Set(sockets);
-  await expect(expectOpen(connection, TIMING)).rejects.toThrow(/takes no new connections/);
+  await expect(expectOpen(connection, TIMING)).rejects.toThrow(/accepts no new connections/);
   connection.close();
   server.closeAllConnections();
   server.close();
@@ -332,7 +332,9 @@ test("calls name a version of the API: the engine's own, or the newest tested on
   const { port } = server.address() as AddressInfo;
   const ask = async (): Promise<string | undefined> => {
     const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
-    await connection.call('tell about itself', 5_000, { path: '/info' }).finally(() => connection.close());
+    await connection
+      .call('return its system info', 5_000, { path: '/info' })
+      .finally(() => connection.close());
     return asked.at(-1)?.split('?')[0];
   };
   expect(await ask()).toBe('/v1.47/info');

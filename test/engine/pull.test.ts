@@ -127,9 +127,9 @@ test('a refused pull names the files in which a login was looked for', async () 
   configure({ auths: { 'b.test': auth('me:pass') } });
   const why = 'unauthorized: authentication required';
   expect(await denied('a.test/web')).toBe(
-    `no login for a.test in ${file}, and none by \`shoal login a.test\`: ${why}`,
+    `no login for a.test in ${file}, and none from \`shoal login a.test\`: ${why}`,
   );
-  expect(await denied('b.test/web')).toBe(`with the login for b.test of ${file}: ${why}`);
+  expect(await denied('b.test/web')).toBe(`with the login for b.test from ${file}: ${why}`);
   configure({ credsStore: 'missing' });
   expect(await denied('a.test/web')).toContain('docker-credential-missing');
 });
@@ -176,7 +176,7 @@ test('a pull continues as long as bytes arrive, its own or those of others', asy
   expect([silent.hasEnded(), slow.hasEnded()]).toEqual([false, false]);
   slow.answer.end();
   expect(await slow.outcome).toBe('pulled');
-  expect(await silent.outcome).toContain('the registry sent nothing of silent for');
+  expect(await silent.outcome).toContain('the registry sent no data for silent in');
 });
 
 test('repeated lines are no progress', async () => {
@@ -186,7 +186,7 @@ test('repeated lines are no progress', async () => {
     say({ id: 'b', status: 'Waiting' });
     return hasEnded();
   });
-  expect(await outcome).toMatch(/^the registry sent nothing of stuck for [\d.]+ s, and does not answer/);
+  expect(await outcome).toMatch(/^the registry sent no data for stuck in [\d.]+ s, and does not answer/);
 });
 
 test('a silent pull waits for its turn while its registry answers, but not for ever', async () => {
@@ -197,17 +197,17 @@ test('a silent pull waits for its turn while its registry answers, but not for e
   waiting.answer.end();
   expect(await waiting.outcome).toBe('pulled');
   const stuck = await begun('stuck', puller(connection, { ...QUICK, pullStuckMs: LONG_MS }));
-  expect(await stuck.outcome).toBe(`the registry sent nothing of stuck for ${LONG_MS / 1000} s`);
+  expect(await stuck.outcome).toBe(`the registry sent no data for stuck in ${LONG_MS / 1000} s`);
 });
 
 test('an answer that is cut off is not a success', async () => {
   const broken = await begun('broken', puller(connection, TIMING));
   broken.load('a', 1);
   setTimeout(() => broken.answer.destroy(), 50);
-  expect(await broken.outcome).toMatch(/broke off in the middle of the pull/);
+  expect(await broken.outcome).toMatch(/response was interrupted in the middle of the pull/);
   const half = await begun('half', puller(connection, TIMING));
   half.answer.end('{"status":"Download');
-  expect(await half.outcome).toMatch(/broke off in the middle of the pull/);
+  expect(await half.outcome).toMatch(/response was interrupted in the middle of the pull/);
 });
 
 test("an engine's reason is read in its old and its new place", async () => {

@@ -14,7 +14,7 @@ it('a start waits for one that is under way, even if that one waits for nobody',
   const task = { volumes: ['data'], slot: 'pg.1', service: 'pg', name: 'pg', stack: null, image: 'db:1' };
   const second = { ...planOf('pg'), soleWriter: { ...task, partners: [], living: {} } };
   await guard(planOf('db'), () =>
-    expect(guard(second, async () => 'started')).rejects.toThrow('waits for container db.1.a'),
+    expect(guard(second, async () => 'started')).rejects.toThrow('waiting for container db.1.a'),
   );
   expect(await guard(second, async () => 'started')).toBe('started');
 });

@@ -61,7 +61,7 @@ it('is reached with the certificates of DOCKER_CERT_PATH, and no password stands
 
 it('is not reached without them, and a missing file is named', async () => {
   const plain = connectDocker(targetWith({}));
-  await expect(plain.call('tell about itself', 10_000, (docker) => docker.info())).rejects.toThrow();
+  await expect(plain.call('return its system info', 10_000, (docker) => docker.info())).rejects.toThrow();
   plain.close();
   expect(() => targetWith({ DOCKER_CERT_PATH: join(folder, 'none') })).toThrow(/none\/ca\.pem \(ENOENT\)/);
 });

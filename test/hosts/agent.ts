@@ -65,7 +65,7 @@ function flagsOf(host: Host): string[] {
 export async function stopAgent(state: BedState, index: number, signal: NodeJS.Signals): Promise<void> {
   const pid = agentPidOf(state, index);
   kill(pid, signal);
-  const what = `h${index}'s agent ends on ${signal} (a frozen one has to be thawed first)`;
+  const what = `h${index}'s agent exits on ${signal} (a frozen one has to be thawed first)`;
   await until(what, HEAL_MS, () => hasEnded(pid));
 }
 
@@ -82,5 +82,5 @@ export function findAgent(state: BedState, index: number): number | undefined {
 }
 
 function lastLine(file: string): string {
-  return readFileSync(file, 'utf8').trim().split('\n').at(-1) || `it said nothing in ${file}`;
+  return readFileSync(file, 'utf8').trim().split('\n').at(-1) || `it printed no error in ${file}`;
 }

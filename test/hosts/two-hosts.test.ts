@@ -87,8 +87,8 @@ describe.skipIf(!ready.ok)('two hosts', () => {
     await traffic.stop();
     expect(traffic.unanswered).toEqual([]);
     expect(await tell(bed.host(1), 'events')).toMatch(
-      /duo_web\.\d moves from h1 to h2: h2 has less than its share/,
+      /duo_web\.\d moves from h1 to h2: h2 has less than its share of tasks/,
     );
-    expect(await tell(bed.host(2), 'why', 'duo_web')).toContain('moved from h1 to even out the hosts');
+    expect(await tell(bed.host(2), 'why', 'duo_web')).toContain('moved from h1 to rebalance the hosts');
   });
 });

@@ -196,7 +196,7 @@ test.each([
 
 test('a checkup passes on whole commands, however long', async () => {
   const { call, served } = await pairOfCalls();
-  const fault = `let it pass: ${'nft insert rule inet filter input udp dport 7948 accept && '.repeat(20)}`;
+  const fault = `to allow it: ${'nft insert rule inet filter input udp dport 7948 accept && '.repeat(20)}`;
   const firewall = {
     known: () => [],
     look: async () => [fault],
@@ -233,7 +233,7 @@ describe('a peer refuses a call', () => {
     });
     const failing = context(() => Promise.reject(new Error('container box does not run')));
     const stopped = await refusal((served) => void serveCall(failing, 'caller', served));
-    expect(stopped).toMatchObject({ code: 'NOT_RUNNING', message: 'container box does not run' });
+    expect(stopped).toMatchObject({ code: 'NOT_RUNNING', message: 'container box is not running' });
   });
 
   test.each(['takeVolumes', 'mirror', 'volumeData'])(
@@ -269,7 +269,7 @@ describe('a peer refuses a call', () => {
     await call.write(encode({ call: 'teleport' }));
     const answer = await call.read();
     expect(answer && decode(answer)).toMatchObject({
-      refused: { message: 'this agent does not know the call teleport: update it' },
+      refused: { message: 'this agent does not support the call teleport: upgrade it' },
     });
   });
 });

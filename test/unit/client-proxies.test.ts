@@ -68,9 +68,9 @@ it('reads the file as Windows saves it, and with keys in any case', () => {
 
 it('refuses broken proxies, and ignores a file that has none', () => {
   expect(() => apply(`{"proxies": {"default": {"httpProxy": "${PROXY}",}}}`)).toThrow(
-    /^cannot read the proxies in \S+: it is no JSON \(line 1 column \d+\); fix the file/,
+    /^cannot read the proxies in \S+: it is not valid JSON \(line 1 column \d+\); fix the file/,
   );
   expect(() => apply(settings({ httpProxy: PROXY }))).toThrow('expected "proxies": {"default"');
-  expect(() => apply(settings({ default: { noProxy: ['a'] } }))).toThrow('expected text as noProxy');
+  expect(() => apply(settings({ default: { noProxy: ['a'] } }))).toThrow('expected a string as noProxy');
   for (const text of ['', '{}', '{"auths": {']) expect(apply(text)).toEqual({ env: undefined, told: '' });
 });

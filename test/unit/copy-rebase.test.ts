@@ -35,7 +35,7 @@ describe.each(['gnu', 'pax'])('a tar of the format %s', (format) => {
     const reading = async (): Promise<void> => {
       for await (const chunk of rebase(Readable.from([head]), 'copy')) renamed.push(chunk);
     };
-    await expect(reading()).rejects.toThrow('the tar breaks off');
+    await expect(reading()).rejects.toThrow('the tar archive is truncated');
     const list = spawn('tar', ['-tv']);
     list.stdin.end(Buffer.concat(renamed));
     expect(String(await list.stdout.toArray())).toMatch(/ 9663676416 .* copy\n/);

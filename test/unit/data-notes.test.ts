@@ -33,7 +33,7 @@ it('a first deploy names the backups of another mesh, and the command that resto
 
 it("restic's exit code for a wrong password is told in words", () => {
   const repository = { to: '/b', password: 'wrong', credentials: null };
-  expect(reasonIn('Fatal', 12, repository)).toBe('the password does not open the repository at /b');
+  expect(reasonIn('Fatal', 12, repository)).toBe('wrong password for the repository at /b');
 });
 
 it('Docker from snap is named with the path that it cannot mount, and with the way out', () => {
@@ -58,7 +58,7 @@ it('the removal of a host names the command that lets its task begin empty, and 
 
   const removal = command(mesh, other, { command: 'removeHost', host: home.name });
   runFor(mesh, 4_000);
-  const advice = `\`shoal volume forget data --host ${home.name}\` lets its task begin empty`;
+  const advice = `\`shoal volume forget data --host ${home.name}\` lets its task start empty`;
   expect(JSON.stringify(removal.result)).toContain(advice);
   const [service] = stateOf(other).services.values();
   expect(tasksOf(stateOf(other), service!)[0]?.message).toContain(advice);

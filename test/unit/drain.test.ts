@@ -20,7 +20,7 @@ it('a drain is done only when the containers of the host have ended', async () =
   });
   expect(told).toEqual([
     { progress: ['alpha: 1 to move, shop_web.1', '  shop_web.1  alpha  running'] },
-    { progress: ['alpha: 1 container still stops'] },
+    { progress: ['alpha: 1 container is still stopping'] },
   ]);
 });
 

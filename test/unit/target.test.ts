@@ -16,7 +16,7 @@ it('a task whose service name exists in several stacks is refused with a list of
   atRest(mesh, 10_000);
   expect(findTarget(stateOf(host), 'shop_web.1')).toMatchObject({ service: { name: 'shop_web' }, slot: '1' });
   expect(findTarget(stateOf(host), 'web.1')).toMatchObject({
-    message: "'web' is in several stacks: write one of shop_web, blog_web",
+    message: "'web' is in several stacks: use one of shop_web, blog_web",
   });
 });
 
@@ -55,7 +55,7 @@ describe('among several things with the same name', () => {
     expect(meant('db,shpo')).toBe('no such service: shpo; did you mean shop?');
     expect(meant('stack:db')).toBe('no such stack: db');
     expect(findService(stateOf(host), 'shop')).toMatchObject({
-      message: 'shop is a stack: name a service of it, such as shop_web',
+      message: 'shop is a stack: specify one of its services, such as shop_web',
     });
     expect(meant('db.7')).toBe('web_db has no task 7: it has web_db.1');
   });

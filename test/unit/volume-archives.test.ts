@@ -88,7 +88,7 @@ it('recognises compression in data that comes byte by byte', async () => {
   expect(fs.statSync(inVolume()).mode & 0o777).toBe(0o750);
 });
 
-const CUT = 'cut or damaged';
+const CUT = 'truncated or damaged';
 it.each<[string, Buffer, string]>([
   ['a tar that is cut inside a file', plain.subarray(0, 20_480), CUT],
   ['a tar that is cut between two files', plain.subarray(0, 1_024 + 40_448), CUT],
@@ -103,7 +103,7 @@ it.each<[string, Buffer, string]>([
   ['cut zstd', zstdCompressSync(plain).subarray(0, -2), CUT],
   ['no data', Buffer.alloc(0), 'there is no data'],
   ['an empty tar', Buffer.alloc(10_240), 'has no files'],
-  ['an SQL dump', gzipSync('INSERT INTO orders;\n'.repeat(100)), 'is no tar'],
+  ['an SQL dump', gzipSync('INSERT INTO orders;\n'.repeat(100)), 'is not a tar'],
   ['xz', Buffer.concat([Buffer.from('fd377a585a00', 'hex'), rows]), 'compressed with xz'],
   ['a path that leads up', tar('-P', '../file'), 'a path with `..`'],
   [

@@ -95,7 +95,8 @@ export function makeInvite(
       'this host is too many invites away from the first one: make the invite on an older host',
     );
   }
-  if (options.addresses.length === 0) throw new Error('an invite needs the address of a member to connect to');
+  if (options.addresses.length === 0)
+    throw new Error('an invite needs the address of a member to connect to');
   const keys = generateKeys('ed25519');
   const certificate = signCertificate(
     {

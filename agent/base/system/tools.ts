@@ -49,7 +49,9 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
     if (code === 0) resolve(printed.out);
     else if (child.killed) {
       timeouts += 1;
-      reject(new TimedOut(`${command} did not finish within ${timeout / 1000} s: this host may be very busy`));
+      reject(
+        new TimedOut(`${command} did not finish within ${timeout / 1000} s: this host may be very busy`),
+      );
     } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `exited with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.

@@ -100,7 +100,9 @@ async function expectRoom(folders: string[]): Promise<void> {
     ...folders.map((folder) => statfsSync(folder)).map(({ bavail, bsize }) => bavail * bsize),
   );
   if (needed > free)
-    throw new Error(`the copy needs ${bytes(needed)}, but only ${bytes(free)} are free: free up disk space there`);
+    throw new Error(
+      `the copy needs ${bytes(needed)}, but only ${bytes(free)} are free: free up disk space there`,
+    );
 }
 
 /** Holds all standbys first, so that those of one pause stay of one moment. */

@@ -129,7 +129,8 @@ export async function carryOut(
       if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
       const specs = withSharers(stored, change.at, changes);
       const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
-      if (missing !== undefined) return { ...change, error: `its data was not restored: ${failed.get(missing)}` };
+      if (missing !== undefined)
+        return { ...change, error: `its data was not restored: ${failed.get(missing)}` };
       if (dryRun) return { ...change, error: null };
       const answer = await deployStored(routes, stored, specs);
       kept = answer.kept ?? kept;

@@ -14,6 +14,7 @@ export const networkChange = (
   const now = held.networks?.find(({ name }) => name === network.name);
   if (!now) return { ...change, action: 'create' };
   if (isDeepStrictEqual(now, network)) return { ...change, action: 'same' };
-  const detail = 'the mesh has it with different settings: remove it with `docker network rm`, and restore again';
+  const detail =
+    'the mesh has it with different settings: remove it with `docker network rm`, and restore again';
   return { ...change, action: 'impossible', detail };
 };

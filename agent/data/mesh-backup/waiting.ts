@@ -41,5 +41,7 @@ async function whyNoImage(routes: OwnRoutes, { TaskTemplate }: ServiceSpec): Pro
   const { Image: image, Labels } = TaskTemplate.ContainerSpec;
   if (Labels?.[BUILT_ID_LABEL] === undefined) return undefined;
   const { data } = await routes.call('GET /images/:image', { params: { image } });
-  return data.isHere ? undefined : 'no backup contains its built image: run `shoal deploy --build` in its project';
+  return data.isHere
+    ? undefined
+    : 'no backup contains its built image: run `shoal deploy --build` in its project';
 }

@@ -49,7 +49,8 @@ export interface Hooks {
   whyNot?: (() => string | null) | undefined;
 }
 
-export const UNABLE = 'cannot make a block-level copy: that needs Linux on amd64 or arm64, and the koffi package';
+export const UNABLE =
+  'cannot make a block-level copy: that needs Linux on amd64 or arm64, and the koffi package';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 

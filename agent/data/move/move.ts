@@ -151,7 +151,9 @@ async function openWay(moving: Moving): Promise<Way> {
   if (moving.volumes.length === 0) return byTar(moving);
   return byBlocks(moving).catch((error) => {
     if (!(error instanceof NoMirror)) throw error;
-    moving.tell({ note: `the tasks are down for the whole copy, and free disk space is not checked: ${error.message}` });
+    moving.tell({
+      note: `the tasks are down for the whole copy, and free disk space is not checked: ${error.message}`,
+    });
     return byTar(moving);
   });
 }

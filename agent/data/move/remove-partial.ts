@@ -32,7 +32,8 @@ export async function removeNamedPartial(member: Listing, request: RouteRequest,
   const notes = volume.copies
     .filter(({ hostId }) => hostId === move.hostId)
     .map(
-      ({ host }) => `only the unfinished move was deleted: repeat the command to delete the complete copy on ${host}`,
+      ({ host }) =>
+        `only the unfinished move was deleted: repeat the command to delete the complete copy on ${host}`,
     );
   return { removed: volume.name, hosts: [move.host], notes };
 }

@@ -102,5 +102,7 @@ function compare(
     ({ service, data }) => `${command.stack}_${service}` === name && data.length > 0,
   );
   if (old && old.imageId !== id)
-    report({ note: `${name} starts on the data of ${old.name} with a different image than that container has` });
+    report({
+      note: `${name} starts on the data of ${old.name} with a different image than that container has`,
+    });
 }

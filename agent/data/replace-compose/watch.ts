@@ -43,7 +43,9 @@ const troubles = (standings: readonly Standing[]): string[] => [
     ),
   ...standings
     .filter(({ isDone, troubled }) => !isDone && troubled.length === 0)
-    .map(({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} running`}`),
+    .map(
+      ({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} running`}`,
+    ),
 ];
 
 /** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */
@@ -113,7 +115,9 @@ async function watch(
     if (lost.length > 0) throw new Error(troubles(lost)[0]);
     const seconds = Math.round((limits.timeoutMs ?? performance.now() - start) / 1000);
     if (isOver)
-      throw new Error(`not all tasks were running within ${seconds} s (${last ?? 'containers keep exiting'})`);
+      throw new Error(
+        `not all tasks were running within ${seconds} s (${last ?? 'containers keep exiting'})`,
+      );
     await delay(LOOK_MS, stop);
   }
 }

@@ -180,6 +180,9 @@ export async function findVolumeBackup(
   const { repository, id, manifest } = chosen;
   const saved = manifest.volumes.find(({ name }) => name === volume);
   if (!saved)
-    throw new ApiError('NOT_FOUND', `the backup ${id.slice(0, 8)} does not contain ${volume}: choose an earlier time`);
+    throw new ApiError(
+      'NOT_FOUND',
+      `the backup ${id.slice(0, 8)} does not contain ${volume}: choose an earlier time`,
+    );
   return { repository, manifest, saved, unread: failures.map(firstLineOf) };
 }

@@ -157,7 +157,9 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   const { member, wanted } = writing;
   const { volume, mayReplace } = into;
   if (!isFolder(volume))
-    throw new Error('it is a single file, which cannot be restored into a named volume: specify a path, or mount its folder');
+    throw new Error(
+      'it is a single file, which cannot be restored into a named volume: specify a path, or mount its folder',
+    );
   const real = existsSync(volume) ? realpathSync(volume) : volume;
   const source = freshFolder(real);
   await stopRestic(member, ownerOf(volume));
@@ -189,7 +191,8 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
 }
 
 function refuseData(folder: string): void {
-  if (!isEmptyFolder(folder, opendirSync)) throw new Error('it already has data there, which is left unchanged');
+  if (!isEmptyFolder(folder, opendirSync))
+    throw new Error('it already has data there, which is left unchanged');
 }
 
 /** A folder without data may still have a README or a `.gitkeep`. */

@@ -69,7 +69,9 @@ async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; not
   return {
     copies,
     notes: names
-      ? [`the images on ${names} are not known, so the answer may be wrong about images that are not in a registry`]
+      ? [
+          `the images on ${names} are not known, so the answer may be wrong about images that are not in a registry`,
+        ]
       : [],
   };
 }

@@ -22,7 +22,10 @@ export async function openDns(
     const why = await ensureLinkLocal();
     if (why) log('warn', why);
     await openNames().catch((error: Error) =>
-      log('warn', `cannot open the firewall for DNS, so containers may not be able to resolve names: ${error.message}`),
+      log(
+        'warn',
+        `cannot open the firewall for DNS, so containers may not be able to resolve names: ${error.message}`,
+      ),
     );
   }
   const dns = await startDns({
@@ -34,10 +37,7 @@ export async function openDns(
     log: (line) => log('warn', line),
   });
   if (settings.dns.length > 0 && !resolverOfContainers(dns))
-    log(
-      'warn',
-      'DNS is not listening on port 53, so containers that start now cannot resolve mesh names',
-    );
+    log('warn', 'DNS is not listening on port 53, so containers that start now cannot resolve mesh names');
   return dns;
 }
 

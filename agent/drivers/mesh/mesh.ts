@@ -260,7 +260,9 @@ async function start(parts: Parts): Promise<void> {
 }
 
 function shun(parts: Parts, host: HostId): void {
-  parts.log(`host ${host} broadcasts far more messages than any mesh needs: it is blocked for ${SHUNNED_MS / 1000} s`);
+  parts.log(
+    `host ${host} broadcasts far more messages than any mesh needs: it is blocked for ${SHUNNED_MS / 1000} s`,
+  );
   parts.shunned.set(host, performance.now() + SHUNNED_MS);
   dropHost(parts.table, host);
 }

@@ -87,7 +87,9 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
   const docker = localDocker(settings.engine);
   const { advertise } = settings;
   if (!docker)
-    throw new NeverHere(`it needs a Docker engine on this machine, but --engine ${settings.engine} is not one`);
+    throw new NeverHere(
+      `it needs a Docker engine on this machine, but --engine ${settings.engine} is not one`,
+    );
   if (!isIPv4(advertise) || advertise.startsWith('127.'))
     throw new NeverHere(
       `it needs an IPv4 address at which other hosts reach this one, but ${advertise} is not one`,

@@ -40,7 +40,9 @@ export function driverFinder(options: WireGuardOptions): (fresh?: boolean) => Pr
       before === MISSING ? tried.at < 0 || hadGo !== tried.hadGo : performance.now() - tried.at > AGAIN_MS;
     if (before && !fresh && !isDue) return before;
     tried = { at: performance.now(), hadGo };
-    return tryOut(options).catch((error) => ({ lack: `a WireGuard installation that does not work: ${textOf(error)}` }));
+    return tryOut(options).catch((error) => ({
+      lack: `a WireGuard installation that does not work: ${textOf(error)}`,
+    }));
   };
   // One trial runs at a time, since all have one device.
   return (fresh = false) => {

@@ -50,9 +50,7 @@ export async function sendMail(
       .sendMail(mailOf(message, from, to))
       .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
     const { rejected = [] } = await within(sent, signal);
-    return rejected.length > 0
-      ? `its server rejected ${rejected.length} of ${to.length} recipients`
-      : null;
+    return rejected.length > 0 ? `its server rejected ${rejected.length} of ${to.length} recipients` : null;
   } finally {
     connection.destroy();
   }

@@ -53,8 +53,7 @@ function httpFault(url: URL, kind: TargetKind, { to, from }: Given): string | nu
   if (isMail(url)) return `a target of kind ${kind} needs an address that begins with https:// or http://`;
   if (to || from !== undefined)
     return '--to and --from are only for mail, whose address begins with smtp:// or smtps://';
-  if (kind === 'ntfy' && url.pathname === '/')
-    return 'the address has no topic: write https://SERVER/TOPIC';
+  if (kind === 'ntfy' && url.pathname === '/') return 'the address has no topic: write https://SERVER/TOPIC';
   return null;
 }
 
@@ -76,6 +75,8 @@ export function notesOn({ url: address }: Target): string[] {
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');
   if (isLocal)
-    return ['any operator host may send the alerts, and on each of them this address points to the host itself'];
+    return [
+      'any operator host may send the alerts, and on each of them this address points to the host itself',
+    ];
   return isPlain ? ['the messages, and any token or password in the address, travel unencrypted'] : [];
 }

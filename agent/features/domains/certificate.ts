@@ -48,8 +48,7 @@ export function readCertificate(name: string, pair: Pair, authority: string | nu
   const all = certificatesIn(pair.chain, 'the chain');
   const key = keyIn(pair.key);
   const leaf = all.find((one) => one.checkPrivateKey(key));
-  if (!leaf)
-    throw new Error('the key does not match the certificate: use the key that it was ordered with');
+  if (!leaf) throw new Error('the key does not match the certificate: use the key that it was ordered with');
   if (!isKnownKey(key)) throw new Error('Caddy does not support this kind of key: use RSA, P-256 or P-384');
   const names = (leaf.subjectAltName ?? '').toLowerCase().replaceAll('dns:', '');
   if (!(isWildcard(name) ? names.split(', ').includes(name) : leaf.checkHost(name, { subject: 'never' })))

@@ -45,7 +45,9 @@ export function judgeAnswers(
   if (isIP(address) === 6 && NO_ROUTE.some((code) => code === answers.http))
     return { faults: [], notes: ['this host cannot check the IPv6 addresses of the name'] };
   if (isCloudflare) return fault(cloudflareFault(domain, last));
-  const outcome = last ? `answers with status ${last.status} instead of forwarding to this mesh` : 'does not answer';
+  const outcome = last
+    ? `answers with status ${last.status} instead of forwarding to this mesh`
+    : 'does not answer';
   const forward = 'make it forward ports 80 and 443 to the hosts, /.well-known/ included';
   if (isIn(trusted, address) || http?.text === mesh)
     return fault(`the proxy in front at ${address} ${outcome}: ${forward}`);

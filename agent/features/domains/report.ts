@@ -87,7 +87,9 @@ async function lookUp(domain: KnownDomain, around: Surroundings, published: stri
 function turnNotes(state: State): string[] {
   const names = renewingHosts(state).map((host) => hostName(state, host));
   return names.length > 0
-    ? [`the proxies are being updated to ${settingsOf(state).image} one at a time; still to come: ${names.join(', ')}`]
+    ? [
+        `the proxies are being updated to ${settingsOf(state).image} one at a time; still to come: ${names.join(', ')}`,
+      ]
     : [];
 }
 

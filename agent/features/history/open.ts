@@ -59,7 +59,9 @@ export function openHistory({ dataDir, measure, events, log }: Sources): History
     // Only one tick is written at a time: each call to a hung disk blocks one of Node's few IO threads.
     if (tick === lastTick || isBusy) return;
     [lastTick, isBusy] = [tick, true];
-    const now = await record(tick - 1).catch((error) => `usage history cannot be saved in ${path}: ${oneLineOf(error)}`);
+    const now = await record(tick - 1).catch(
+      (error) => `usage history cannot be saved in ${path}: ${oneLineOf(error)}`,
+    );
     if (now !== null && fault === null) log('warn', now);
     [fault, isBusy] = [now, false];
   }

@@ -18,7 +18,4 @@ export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
 /** Labels of a config, secret or network, within the limits in which hosts read them. */
 export const labelsField = z
   .record(z.string(), z.string())
-  .refine(
-    (labels) => readStored(labelsCheck, labels, ''),
-    'use at most 200 labels of up to 4096 characters',
-  );
+  .refine((labels) => readStored(labelsCheck, labels, ''), 'use at most 200 labels of up to 4096 characters');

@@ -123,7 +123,9 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
     fault: lines('live').join('; ') || null,
     notes: [
       ...lines('starting'),
-      ...(down ? [`the connection to ${down} was not checked, since the other hosts cannot reach it either`] : []),
+      ...(down
+        ? [`the connection to ${down} was not checked, since the other hosts cannot reach it either`]
+        : []),
     ],
   };
 }

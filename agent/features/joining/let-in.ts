@@ -80,7 +80,10 @@ export function openAdmitter(
       try {
         writePrivateFile(pathOf(dataDir), `${JSON.stringify(kept)}\n`);
       } catch (error) {
-        log('warn', `hosts that are offline now may refuse this host until they learn that it has joined: ${textOf(error)}`);
+        log(
+          'warn',
+          `hosts that are offline now may refuse this host until they learn that it has joined: ${textOf(error)}`,
+        );
       }
     },
   };

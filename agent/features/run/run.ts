@@ -104,7 +104,9 @@ async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Prom
   removers.get(name)?.abort(new ApiError('CANCELLED', 'another operation is now waiting for the command'));
   removers.set(name, over);
   run.report({ service: name });
-  void awaitDesertion(run, stop).then(() => over.abort(new ApiError('CANCELLED', 'its client has disconnected')));
+  void awaitDesertion(run, stop).then(() =>
+    over.abort(new ApiError('CANCELLED', 'its client has disconnected')),
+  );
   try {
     return { data: { exitCode: await job(stop) } };
   } finally {
@@ -159,6 +161,8 @@ async function remove({ routes, name, report }: Run): Promise<void> {
     await routes.call('DELETE /services/:service', { params: { service: name } });
   } catch (error) {
     if (error instanceof ApiError && error.failure.code === 'NOT_FOUND') return;
-    report({ note: `${name} could not be removed (${firstLineOf(error)}): run \`shoal service rm ${name}\`` });
+    report({
+      note: `${name} could not be removed (${firstLineOf(error)}): run \`shoal service rm ${name}\``,
+    });
   }
 }

@@ -22,7 +22,9 @@ async function endOf(routes: OwnRoutes, tasks: readonly TaskInfo[]): Promise<num
     if (state !== 'lost') continue;
     const { data: hosts } = await routes.call('GET /hosts');
     if (GONE.has(hosts.find(({ id }) => id === hostId)?.state ?? 'left'))
-      throw failed(`${host} was lost while the command was running there: it may have done only a part of its work`);
+      throw failed(
+        `${host} was lost while the command was running there: it may have done only a part of its work`,
+      );
   }
   return undefined;
 }

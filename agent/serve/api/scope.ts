@@ -38,7 +38,9 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
     const user = limited(caller.user);
     // That service may have been root.
     if (user && gone)
-      orFail(refusal(user, `read the file of ${stack}, which has the removed service ${gone}`, 'deploy it again'));
+      orFail(
+        refusal(user, `read the file of ${stack}, which has the removed service ${gone}`, 'deploy it again'),
+      );
     return { services, verb: 'read the file of' };
   },
   service: (state, { params, body }) => ({

@@ -105,7 +105,9 @@ function serveUsers(home: string, parts: Pick<Context, 'host' | 'log' | 'engine'
       usersSocket(home),
       { ...parts, gate, isMounted: false, caller: { name: null, right: 'read' } },
       0o666,
-    ).catch((error) => void parts.log('warn', `this host does not accept user logins: ${firstLineOf(error)}`));
+    ).catch(
+      (error) => void parts.log('warn', `this host does not accept user logins: ${firstLineOf(error)}`),
+    );
   };
   const stopLooking = everySeconds(2, look);
   look();
@@ -159,7 +161,9 @@ async function clearSocket(socket: string): Promise<void> {
     probe.unref().on('connect', () => probe.destroy());
   });
   if (answered)
-    throw new Error(`--socket ${socket}: another agent is listening there (stop it, or use another --socket)`);
+    throw new Error(
+      `--socket ${socket}: another agent is listening there (stop it, or use another --socket)`,
+    );
   unlinkSync(socket);
 }
 
@@ -272,7 +276,8 @@ async function upgrade(
     if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params, caller } = admit(context, message, pathname);
-    if (!isKind(route, 'upgrade')) throw new ApiError('BAD_REQUEST', `${pathname} does not accept a connection upgrade`);
+    if (!isKind(route, 'upgrade'))
+      throw new ApiError('BAD_REQUEST', `${pathname} does not accept a connection upgrade`);
     if (message.headers.upgrade !== EXEC_PROTOCOL)
       throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);

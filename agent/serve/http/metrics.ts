@@ -107,7 +107,10 @@ const failedRequests = ofDomain(
   'failed_requests',
   'requests for a domain that hung, or ended with a status of 500 or more',
 );
-const requestSeconds = ofDomain('request_seconds', 'total time to first byte of the requests for a domain, in seconds');
+const requestSeconds = ofDomain(
+  'request_seconds',
+  'total time to first byte of the requests for a domain, in seconds',
+);
 const questions = gauge(
   'dns_questions',
   'DNS queries since this agent started, by outcome: reply, forward or drop',

@@ -23,7 +23,9 @@ export interface DeviceRequest {
 const ALL_PERMISSIONS = 'rwm';
 
 const readPermissions = (value: Value, scope: Scope): string | undefined =>
-  readParsed(value, scope, 'a combination of r, w and m', (text) => (/^[rwm]{1,3}$/.test(text) ? text : undefined));
+  readParsed(value, scope, 'a combination of r, w and m', (text) =>
+    /^[rwm]{1,3}$/.test(text) ? text : undefined,
+  );
 
 const LONG_DEVICE_KEYS: Keys<Partial<Device>> = {
   permissions: field('CgroupPermissions', readPermissions),

@@ -19,8 +19,7 @@ import {
 } from '../read/values.ts';
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, refused } from './key.ts';
 
-const NOTHING_TO_READ =
-  'an anonymous volume has nothing to read: name it, or remove read_only and subpath';
+const NOTHING_TO_READ = 'an anonymous volume has nothing to read: name it, or remove read_only and subpath';
 const RELABELS = ['z', 'Z'] as const;
 
 /** Words that say the default, matter only on other systems, or are no options of Docker's mounts. */
@@ -75,7 +74,9 @@ export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> =
 };
 
 export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: Relabel }> = {
-  create_host_path: noEffect('if the service writes to the folder, the first host to run it creates the folder'),
+  create_host_path: noEffect(
+    'if the service writes to the folder, the first host to run it creates the folder',
+  ),
   propagation: field('Propagation', (value, scope) => readChoice(value, scope, PROPAGATIONS)),
   recursive: refused('remove it: mounts inside the folder are always included'),
   selinux: field('relabel', (value, scope) => readChoice(value, scope, RELABELS)),
@@ -146,7 +147,8 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   const fault = sourceFault(type, source);
   if (fault !== undefined) return reject(value, scope, fault);
   if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that starts with /');
-  if (type === 'tmpfs' && readOnly) return reject(value, scope, 'remove read_only: a tmpfs mount starts empty');
+  if (type === 'tmpfs' && readOnly)
+    return reject(value, scope, 'remove read_only: a tmpfs mount starts empty');
   if (isShared && type !== 'bind')
     return reject(
       value,

@@ -162,9 +162,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   profiles: field('profiles', (value, scope) => readList(value, scope, 'names', readText)),
   provider: refused('run it as a service with its own image'),
   pull_policy: readPullPolicy,
-  pull_refresh_after: refused(
-    'use pull_policy: always, and deploy again to check for a new image',
-  ),
+  pull_refresh_after: refused('use pull_policy: always, and deploy again to check for a new image'),
   read_only: option('ContainerSpec.ReadOnly', readFlag),
   restart: field('restart', readRestart),
   runtime: created('HostConfig.Runtime', readText),

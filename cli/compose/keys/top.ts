@@ -23,7 +23,12 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
     const inner = withDefinition(scope, name);
     if (entry.value.kind !== 'map' && !isNull(entry.value)) {
       if (Object.hasOwn(SERVICE_KEYS, name))
-        problem(scope.report, entry.keyAt, inner.key, `'${name}' belongs inside a service: indent it further`);
+        problem(
+          scope.report,
+          entry.keyAt,
+          inner.key,
+          `'${name}' belongs inside a service: indent it further`,
+        );
       else expected(entry.value, inner, 'a map with the keys of the service');
       continue;
     }

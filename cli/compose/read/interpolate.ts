@@ -68,7 +68,9 @@ const parseBraced = (inside: string): Braced => {
   const operator = name === undefined ? undefined : matchAt(OPERATOR, inside, name.length);
   const rest = inside.slice((name ?? '').length + (operator ?? '').length);
   if (name === undefined || (operator === undefined && rest !== '')) {
-    throw new InterpolationError(`'\${${shown(inside, 0)}}' is not a valid variable; for a literal $ write $$`);
+    throw new InterpolationError(
+      `'\${${shown(inside, 0)}}' is not a valid variable; for a literal $ write $$`,
+    );
   }
   return { name, operator: operator ?? '', word: rest };
 };

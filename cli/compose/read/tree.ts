@@ -140,7 +140,9 @@ const buildPlain = (build: Build, node: Node | null): Value => {
       build.report,
       at,
       '',
-      source ? 'this alias contains itself' : 'this alias does not refer to an anchor; quote it if it is text',
+      source
+        ? 'this alias contains itself'
+        : 'this alias does not refer to an anchor; quote it if it is text',
     );
     return nothing(at);
   }

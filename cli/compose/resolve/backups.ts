@@ -106,7 +106,10 @@ function resolveOne(
       !project.volumes?.has(name) &&
       !services.some(([, one]) => mountsOf(one).some(({ source }) => source === name))
     )
-      refuse('exclude', `'${name}' is neither a volume in this file nor the absolute path of a writable bind mount`);
+      refuse(
+        'exclude',
+        `'${name}' is neither a volume in this file nor the absolute path of a writable bind mount`,
+      );
   const uses: FileUseDraft[] = [];
   const shared = sharedOf(stack, project, draft, uses, refuse);
   const writers = members

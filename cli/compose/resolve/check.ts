@@ -21,7 +21,12 @@ const checkCount = ({ deploy, scale }: ServiceDraft, key: string, report: Report
 const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, report: Report): void => {
   for (const [network, { at }] of draft.networks ?? []) {
     if (network === 'default' || project.networks?.has(network)) continue;
-    problem(report, at, `${key}.networks`, `no network '${network}': define it under the top-level networks key`);
+    problem(
+      report,
+      at,
+      `${key}.networks`,
+      `no network '${network}': define it under the top-level networks key`,
+    );
   }
   for (const { at, type, source } of draft.volumes ?? []) {
     if (type !== 'volume' || source === '' || project.volumes?.has(source)) continue;
@@ -52,7 +57,12 @@ export const checkService = (
   for (const twice of contradictions(draft))
     problem(report, at, `${key}.${twice}`, 'conflicts with the value under deploy; keep only one');
   if (pullPolicy === 'build' && !build)
-    problem(report, at, `${key}.pull_policy`, 'the policy build needs a build section; add one, or use always, missing or never');
+    problem(
+      report,
+      at,
+      `${key}.pull_policy`,
+      'the policy build needs a build section; add one, or use always, missing or never',
+    );
   checkCount(draft, key, report);
   checkUses(draft, key, project, report);
   noteHiddenTmpfs(draft, key, report);

@@ -24,7 +24,8 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   const refuse = (key: string, message: string): void => problem(report, at, `x-shoal.drill.${key}`, message);
   const faults = {
     schedule: schedule && calendar.fault(schedule, 'UTC'),
-    timezone: timezone && (schedule ? calendar.fault('@daily', timezone) : 'only valid with a schedule: remove it'),
+    timezone:
+      timezone && (schedule ? calendar.fault('@daily', timezone) : 'only valid with a schedule: remove it'),
     check: typeof check === 'string' && `name the service that runs it, as in check: {db: COMMAND}`,
   };
   for (const [key, fault] of Object.entries(faults)) if (fault) refuse(key, fault);

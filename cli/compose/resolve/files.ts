@@ -29,7 +29,12 @@ export const readFiles = (project: ProjectDraft, stack: string, caller: Caller):
       const name = fileName(stack, use, project);
       if (!declared) {
         const key = `services.${service}.${kind}s`;
-        problem(caller.report, use.at, key, `no ${kind} '${source}': define it under the top-level ${kind}s key`);
+        problem(
+          caller.report,
+          use.at,
+          key,
+          `no ${kind} '${source}': define it under the top-level ${kind}s key`,
+        );
       } else if (!declared.external && !found.has(`${kind} ${name}`)) {
         const content = contentOf(declared, `${kind}s.${source}`, kind, caller);
         if (content) found.set(`${kind} ${name}`, { kind, name, ...content });
@@ -73,7 +78,8 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const readSmall = (path: string, kind: FileUseDraft['kind']): Buffer | string => {
   try {
     const found = statSync(path);
-    if (found.isDirectory()) return `this is a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
+    if (found.isDirectory())
+      return `this is a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
     if (found.size > MAX_BYTES[kind])
       return `${found.size} bytes, but the limit is ${MAX_BYTES[kind]}; ${SMALLER[kind]}`;
     return readFileSync(path);

@@ -51,13 +51,7 @@ export const resolveFolders = (
   for (const { service, mount, written } of uses) {
     const path = absolutePath(mount.folder, written, home);
     if (path !== undefined) mount.source = path;
-    else
-      problem(
-        report,
-        mount.at,
-        `services.${service}.volumes`,
-        `write ${written} as an absolute path`,
-      );
+    else problem(report, mount.at, `services.${service}.volumes`, `write ${written} as an absolute path`);
   }
   noteFolders(uses, report);
   const sources = uses

@@ -11,7 +11,8 @@ export function refusalOf(
   isSocket: boolean,
   isPublished: boolean,
 ): string | null {
-  if (!isPublished && !LOOPBACK.test(host)) return 'the console only accepts requests for 127.0.0.1 or localhost';
+  if (!isPublished && !LOOPBACK.test(host))
+    return 'the console only accepts requests for 127.0.0.1 or localhost';
   const isOwn =
     origin === `${isPublished ? 'https' : 'http'}://${host}` || (origin === undefined && !isSocket);
   return isOwn ? null : 'the console only accepts requests from its own page';

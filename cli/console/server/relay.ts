@@ -34,7 +34,10 @@ export async function relay(
     });
   if (request.type !== 'power') return askAgent(request, channel, uplink.serving());
   if (!plugs || !Object.hasOwn(plugs.list(), request.host))
-    throw new CommandError({ code: 'NOT_FOUND', message: 'Only the demo hosts of `npm start` can be powered off and on.' });
+    throw new CommandError({
+      code: 'NOT_FOUND',
+      message: 'Only the demo hosts of `npm start` can be powered off and on.',
+    });
   return plugs.set(request.host, request.isOn).finally(() => uplink.announce());
 }
 

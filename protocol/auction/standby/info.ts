@@ -61,7 +61,8 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const unready = isLate
     ? keepers.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
     : undefined;
-  const ofKeeper = unready && `${hostName(state, unready)} does not accept copies: the log of its agent says why`;
+  const ofKeeper =
+    unready && `${hostName(state, unready)} does not accept copies: the log of its agent says why`;
   return { ...about, isLate, why: why ?? ofKeeper ?? null };
 }
 
@@ -92,8 +93,7 @@ function copyInfo(
 
 function whyBehind(state: State, set: VolumeSet, owner: HostId, plan: StandbyPlan | null): string | null {
   const name = hostName(state, owner);
-  if (!liveHosts(state).includes(owner))
-    return `${name} is ${hostState(state, owner)}, so it cannot sync`;
+  if (!liveHosts(state).includes(owner)) return `${name} is ${hostState(state, owner)}, so it cannot sync`;
   if (!plan || !set.settings) return null;
   const away = plan.keepers.find((host) => !liveHosts(state).includes(host));
   if (away !== undefined)

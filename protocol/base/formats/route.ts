@@ -31,7 +31,8 @@ export const cleanName = (written: string): string => written.trim().toLowerCase
 export function nameFault(name: string): string | null {
   if (DOMAIN_NAME.test(name)) return null;
   if (/[^\0-~]/.test(name)) return 'write the name as it appears in DNS, with xn-- for non-ASCII characters';
-  if (/^[\d.]+$/.test(name)) return 'write a domain name, not an IP address: use `ports` to publish a service on IP addresses';
+  if (/^[\d.]+$/.test(name))
+    return 'write a domain name, not an IP address: use `ports` to publish a service on IP addresses';
   return 'write a name such as shop.example.com';
 }
 

@@ -62,7 +62,7 @@ export function readKeys(text: string): string[] | { why: string } {
   if (/PRIVATE KEY|^PuTTY-User-Key-File/m.test(text))
     return { why: 'this is a private key: keep it secret, and use the file that ends with .pub' };
   if (/^-+ ?BEGIN /m.test(text))
-    return { why: "the key is not in OpenSSH format: convert it with `ssh-keygen -i -f FILE`" };
+    return { why: 'the key is not in OpenSSH format: convert it with `ssh-keygen -i -f FILE`' };
   const keys = new Set<string>();
   for (const [at, line] of text.split('\n').entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;

@@ -126,7 +126,11 @@ function createStartCheck(
 }
 
 const UNANSWERED = { isDone: false, isWatched: false, jobs: [], progress: 'the agent does not answer' };
-const REMOVED = { isLost: true, isReplaced: true, progress: 'another command has removed it in the meantime' };
+const REMOVED = {
+  isLost: true,
+  isReplaced: true,
+  progress: 'another command has removed it in the meantime',
+};
 
 /**
  * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a

@@ -33,7 +33,8 @@ function labelFault(state: State, spec: ServiceSpec): string | null {
   const misspelt = labelKeysOf(spec).find(
     (key) => key !== ACCESS_LABEL && /^s[hoa]{2,3}l/i.test(key) && nearest(key, [ACCESS_LABEL]),
   );
-  if (misspelt) return `the label ${misspelt} is misspelled and would leave it unprotected: use ${ACCESS_LABEL}`;
+  if (misspelt)
+    return `the label ${misspelt} is misspelled and would leave it unprotected: use ${ACCESS_LABEL}`;
   const keys = routesOf(spec).map(routeKey);
   const stray = givenOptions(spec).find(({ route }) => route !== undefined && !keys.includes(route));
   const fault =

@@ -70,8 +70,7 @@ function settingsFault({ calendar }: State, settings: BackupSettings): string | 
 function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null {
   const { volume, to, exclude = [], before, after } = settings;
   const sources = mountedBy(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
-  if (!FILE_NAME.test(nameOfPlan(spec, settings)))
-    return 'the name must have at most 100 characters';
+  if (!FILE_NAME.test(nameOfPlan(spec, settings))) return 'the name must have at most 100 characters';
   if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
     return 'the service is not in a stack: specify a volume';
   if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';

@@ -22,7 +22,10 @@ export function expiry(
   const record = read(state, stackVolumes, stack ?? '');
   if (replacesCompose && record?.expiry)
     return [
-      failure('BAD_REQUEST', `${stack} is set to expire, which would delete the project's data: choose another name`),
+      failure(
+        'BAD_REQUEST',
+        `${stack} is set to expire, which would delete the project's data: choose another name`,
+      ),
     ];
   if (!expiresMs) return [];
   if (!stack || origin === 'restore')

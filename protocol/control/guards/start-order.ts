@@ -18,10 +18,7 @@ export function startOrder(state: State, change: Change): Fault[] {
   const names = specs.map(({ Name }) => Name);
   const circle = findCircle(names, (name) => awaitedBy(all.get(name)));
   if (!circle) return faults;
-  return [
-    ...faults,
-    failure('BAD_SPEC', `services depend on each other in a cycle: ${circle.join(' -> ')}`),
-  ];
+  return [...faults, failure('BAD_SPEC', `services depend on each other in a cycle: ${circle.join(' -> ')}`)];
 }
 
 function faultsOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>): string[] {

@@ -60,7 +60,8 @@ export const servicesOfPlan = ({ services }: State, { kind, stack, members }: Ba
 /** Returns the newest content of a secret. Throws one line if it is missing or no text. */
 function secretText(state: State, name: string): string {
   const held = read(state, secret, name);
-  if (!held) throw new Error(`the secret ${name} is missing: create it with \`shoal secret set ${name} FILE\``);
+  if (!held)
+    throw new Error(`the secret ${name} is missing: create it with \`shoal secret set ${name} FILE\``);
   try {
     return decodeURIComponent(
       Array.from(held.bytes, (byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''),

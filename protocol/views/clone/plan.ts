@@ -50,7 +50,8 @@ function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'
   const access = hostAccessOf(service.spec);
   if (access) return `${service.name} ${access}, so no clone of it can be isolated: ${advice}`;
   const joined = joinsOf(service.spec).find((one) => !services.some(({ name }) => name === one.service));
-  if (joined) return `${service.name} shares a namespace or volumes with ${joined.service}, which is not cloned: ${advice}`;
+  if (joined)
+    return `${service.name} shares a namespace or volumes with ${joined.service}, which is not cloned: ${advice}`;
   const name = nameInClone(as, service);
   return name.length > MAX_NAME
     ? `the name ${name} would have over ${MAX_NAME} characters: ${advice}`

@@ -60,7 +60,8 @@ type Taking = Pick<Happening, 'kind' | 'from' | 'cause'>;
  * moved.
  */
 function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry): Taking {
-  if (own.body.reason?.kind === 'adopted') return { kind: 'task.claimed', cause: 'it is already running there' };
+  if (own.body.reason?.kind === 'adopted')
+    return { kind: 'task.claimed', cause: 'it is already running there' };
   const others = entriesOf(state.table, 'claim', own.row.id).filter(
     (entry) => entry !== own && entry.body.ran,
   );
@@ -130,11 +131,14 @@ function whyLost(state: State, held: ClaimEntry): string {
   const host = held.row.origin;
   const name = hostName(state, host);
   if (held.body.run === RUN.released) return `${name} released it: ${claimText(state, held.body)}`;
-  if (offerIn(held)?.to === state.self) return `${hostName(state, state.self)} has less than its share of tasks`;
+  if (offerIn(held)?.to === state.self)
+    return `${hostName(state, state.self)} has less than its share of tasks`;
   if (claimStatus(state, held).counts) {
     if (isDrained(state, host)) return `${name} is drained`;
     const service = state.services.get(slotService(held.row.id));
-    return service && hasVolumes(service) ? `its data is no longer on ${name}` : `${name} is no longer eligible for it`;
+    return service && hasVolumes(service)
+      ? `its data is no longer on ${name}`
+      : `${name} is no longer eligible for it`;
   }
   const lost = LOST[hostState(state, host)];
   if (lost) return `${name} ${lost}`;

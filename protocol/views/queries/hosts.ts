@@ -149,7 +149,9 @@ function troublesOf(state: State, host: HostId): string[] {
       ? [`the container engine of ${hostName(state, host)} does not answer`]
       : []),
     ...(disk?.isFull
-      ? [`the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full: the host accepts no new tasks`]
+      ? [
+          `the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full: the host accepts no new tasks`,
+        ]
       : []),
     ...(hostBody(state, host)?.fullDataDisks ?? []).flatMap(({ names, usedMille, isFull }) =>
       isFull && hostState(state, host) !== 'failed'

@@ -101,7 +101,8 @@ function whyOpen(
     return `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time`;
   const failed = lastFailure(state, service, slot);
   const reasons = failed === undefined ? [] : [lastFailureText(state, failed)];
-  if (blocked) reasons.push('its host was lost a moment ago: other hosts wait briefly before they take it over');
+  if (blocked)
+    reasons.push('its host was lost a moment ago: other hosts wait briefly before they take it over');
   const nomination = forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
   if (refusal) reasons.push(refusal);

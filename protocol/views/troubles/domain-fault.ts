@@ -19,7 +19,9 @@ export const domainFault: Check<Domain> = (state, domain) => {
     kind: 'domain-fault',
     severity: dark.length > 0 ? 'critical' : 'warning',
     text:
-      dark.length > 0 ? `requests for ${domain.name} are not reaching any task` : `two services claim ${domain.name}`,
+      dark.length > 0
+        ? `requests for ${domain.name} are not reaching any task`
+        : `two services claim ${domain.name}`,
     cause: [...faults].join('; '),
     done: null,
     command: shoal('domain', 'ls'),

@@ -45,7 +45,9 @@ function takenOver(state: State, host: HostId): string | null {
   if (slots.length === 0) return null;
   const waiting = slots.filter((slot) => !publishedClaim(state, slot)).map((slot) => taskName(state, slot));
   if (slots.length === 1)
-    return waiting.length === 0 ? 'its task is running on another host' : 'its task is not running anywhere else yet';
+    return waiting.length === 0
+      ? 'its task is running on another host'
+      : 'its task is not running anywhere else yet';
   if (waiting.length === 0) return `other hosts are running all of its ${slots.length} tasks`;
   return `other hosts are running ${slots.length - waiting.length} of its ${slots.length} tasks, but not yet ${fewOf(waiting.sort(), 5)}`;
 }

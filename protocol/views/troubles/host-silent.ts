@@ -7,7 +7,10 @@ import { type Check, shoal } from './finding.ts';
 const UNATTENDED = 'its tasks stay as long as they answer, and other hosts take over the rest';
 
 const WORDS: Partial<Record<HostState, [cause: string, done: string | null]>> = {
-  suspect: ['some of the hosts that monitor it are not receiving its heartbeats', 'DNS omits it as long as other tasks are serving'],
+  suspect: [
+    'some of the hosts that monitor it are not receiving its heartbeats',
+    'DNS omits it as long as other tasks are serving',
+  ],
   unknown: ['it has not been reachable since this agent started', null],
   stalled: ['its agent is hung, or cannot write to its disk', UNATTENDED],
   'agent-down': ['the machine answers, but its agent does not', UNATTENDED],

@@ -10,7 +10,7 @@ export default {
     const on = pick(bed.hosts().filter((other) => other.index !== index));
     const claims = { ...ANY_HOME, [`label:${name}`]: null, [`availability:${name}`]: null };
     if ((await shoal(`host drain --with-data ${name}`, { on, claims })).code === 0)
-      await shoal(`host remove --force ${name}`, { on });
+      await shoal(`host rm --force ${name}`, { on });
   },
   async end({ shoal, bed, host, pick, history }) {
     const on = pick(bed.hosts().filter((other) => other.index !== host.index));

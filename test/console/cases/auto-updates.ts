@@ -20,7 +20,7 @@ export function cases(bed: () => Bed): void {
       await page.getByRole('row', { name }).waitFor();
     }
     expect(await seriousFindings(bed().page)).toEqual([]);
-    expect(await bed().shoal('image', 'updates')).toMatch(/blocked: .*\nthe last check of app:1 has failed/);
+    expect(await bed().shoal('image', 'updates')).toMatch(/blocked: .*\nthe last check of app:1 failed/);
     await bed().shoal('rm', '--stack', 'follower');
   });
 }

@@ -17,7 +17,7 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('button', { name: 'Back up now: saved_rows' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Make a backup' }).click();
     // The agents of this test have the process engine.
-    await page.getByText(/The last try has failed: .*restic needs Docker/).waitFor();
+    await page.getByText(/The last attempt failed: .*restic needs Docker/).waitFor();
     expect(await seriousFindings(page)).toEqual([]);
     await bed().shoal('rm', '--stack', 'saved');
   });

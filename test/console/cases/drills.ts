@@ -18,7 +18,7 @@ export function cases(bed: () => Bed): void {
     // The agents of this test have the process engine.
     await page
       .getByRole('dialog')
-      .getByText(/needs a host with the overlay network/)
+      .getByText(/needs a host that has the overlay network/)
       .waitFor();
     await page.keyboard.press('Escape');
     await page.getByRole('cell', { name: /failed/ }).waitFor();

@@ -18,7 +18,7 @@ export function cases(bed: () => Bed): void {
     const tile = (box: string, state: string) =>
       page.getByRole('article', { name: box, exact: true }).getByTitle(`atlas_web.1: ${state}`);
     await tile('Without a host', 'pending').waitFor();
-    expect(await page.locator('.headline').textContent()).not.toContain('Everything is served');
+    expect(await page.locator('.headline').textContent()).not.toContain('Everything is running');
     await bed().shoal('host', 'label', 'h3', 'atlas=yes', `note=${MARKUP}`);
     await tile('h3', 'running').waitFor();
     expect(await seriousFindings(page)).toEqual([]);

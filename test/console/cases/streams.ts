@@ -59,7 +59,7 @@ function shell(bed: () => Bed): void {
     expect(await page.locator('.xterm :focus').count()).toBe(0);
     await page.locator('.xterm').click();
     await enter(page, 'exit 3');
-    await page.getByText('ended with exit code 3').waitFor();
+    await page.getByText('exited with code 3').waitFor();
     await page.evaluate("location.hash = '#/shell/talk_web.9'");
     await page.getByText('talk_web has no task 9').waitFor();
   });

@@ -30,14 +30,14 @@ export function cases(bed: () => Bed): void {
     await bed().deploy('past', STACK);
     for (const host of bed().hosts.slice(1)) await writePast(host, 'service:past_app', 250);
     const page = await bed().open('#/services/past_app/usage');
-    await page.getByText('No figures in the last hour').waitFor();
+    await page.getByText('No metrics in the last hour').waitFor();
     await page.getByRole('button', { name: '35 d' }).click();
     await page
       .getByRole('img', { name: /CPU: mean 50 %, peak 50 %.* 1 of / })
       .locator('canvas')
       .waitFor();
     await page.getByRole('img', { name: /Restarts: 4 in all/ }).waitFor();
-    await page.getByText('Not measured in this time').waitFor();
+    await page.getByText('Not measured in this period').waitFor();
     expect(await seriousFindings(page)).toEqual([]);
   });
 

@@ -72,9 +72,9 @@ export function cases(bed: () => Bed): void {
     await bed().shoal('domains', 'zone', 'add', 'store.test', ...flags);
     const page = await bed().open('#/domains');
     await page.getByRole('row', { name: /store\.test.*192\.0\.2\.9/ }).waitFor();
-    await page.getByText('shoal domains zone take store.test').waitFor();
+    await page.getByText('shoal domain zone take store.test').waitFor();
     await bed().shoal('expose', '--detach', 'store_site', 'http://new.store.test');
-    await page.getByText('DNS leaves out h2: it has no public address').waitFor();
+    await page.getByText('DNS omits h2: it has no public address').waitFor();
     await bed().shoal('unexpose', 'new.store.test');
     await bed().shoal('domains', 'zone', 'rm', 'store.test');
   });
@@ -87,7 +87,7 @@ export function cases(bed: () => Bed): void {
     expect(await seriousFindings(page)).toEqual([]);
     // The process engine cannot run a proxy.
     await bed().open('#/');
-    await page.getByText('the proxy of h2 has a fault').waitFor();
+    await page.getByText('the proxy of h2 has a problem').waitFor();
     await bed().open(`#/names?name=${encodeURIComponent(MARKUP)}`);
     await page.getByText(MARKUP).waitFor();
     await bed().shoal('rm', '--stack', 'store');

@@ -21,7 +21,7 @@ export function cases(bed: () => Bed): void {
     const page = await bed().open('#/services/warned_db');
     const said = await openDialog(page, 'Change image', 'Downtime');
     expect(said).toMatch(
-      /Yes: warned_db does not answer.*The data in warned_data stays.*returns to its present/,
+      /Yes: warned_db does not answer.*The data in warned_data is kept.*rolls back to its current/,
     );
     await page.keyboard.press('Escape');
     await openDialog(page, 'Scale', 'Replicas');

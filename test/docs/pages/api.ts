@@ -30,7 +30,7 @@ const ERRORS: Record<ErrorCode, string> = {
   NOT_A_MEMBER: 'This host is in no mesh.',
   CLOCK_OFF: "The clock of this host differs too much from the other hosts' clocks.",
   BUSY: 'The object is in use, or the agent is at one of its limits.',
-  TIMED_OUT: 'The work did not end within its timeout.',
+  TIMED_OUT: 'The work did not finish within its timeout.',
   READ_ONLY: 'The agent cannot write its state, as on a full disk.',
 };
 

@@ -18,18 +18,18 @@ const TROUBLES: Record<TroubleKind, string> = {
     'The access rule of a service or of the console is missing or can be got round, or a proxy has not confirmed it.',
   'public-dns':
     'A zone has named a failed host for two minutes, a name has no records since no host has a public address, or its provider keeps failing.',
-  'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
+  'host-silent': 'A host is suspected or not reached yet, or its agent is down or stalled.',
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
   dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',
   'host-too-old':
-    'The host runs a release before 0.4. Changes to services are refused until it is upgraded or removed.',
+    'The host runs a version before 0.4. Changes to services are refused until it is upgraded or removed.',
   'revocation-ignored':
     'A host was removed, and this one is too old to obey revocations. Only agents before 0.5 report this kind.',
   'engine-down': 'The container engine of a host does not answer.',
   'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
-  'proxy-fault': 'The proxy of a host does not run as planned.',
+  'proxy-fault': 'The proxy of a host is not running as planned.',
   'overlay-fault':
-    'A host has no overlay network, or the answering host does not reach the containers of another host over it. It tries each path once a minute.',
+    'A host has no overlay network, or the answering host cannot reach the containers of another host over it. It tries each path once a minute.',
   'cut-off': 'Encryption is on, and a host cannot encrypt. Its containers reach no other host.',
   unencrypted:
     'Encryption is on and a pair of hosts has not changed over within 20 s, or it is off and the network of a service asks for it.',
@@ -60,7 +60,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'target-fails': 'A target of alerts has taken no message in six tries.',
   certificate:
     'The order of a certificate fails or is overdue, or an own certificate is missing or expires within 14 days.',
-  'domain-fault': 'No task takes the requests for a domain, or two services ask for it.',
+  'domain-fault': 'No task takes the requests for a domain, or two services claim it.',
 };
 
 export const stateStream = (): Blocks => [

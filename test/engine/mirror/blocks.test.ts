@@ -179,5 +179,5 @@ it.each<[string, Change]>([
 ])('refuses %s (rule M8)', (_, change) => {
   const tree = new Tree(newKey());
   tree.apply(put('/out', { kind: 'symlink', target: dir }));
-  expect(() => tree.apply(change)).toThrow('does not fit the copy');
+  expect(() => tree.apply(change)).toThrow('does not match the copy');
 });

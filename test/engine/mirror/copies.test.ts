@@ -79,7 +79,7 @@ it('keeps standbys of one moment for their readers, and installs the newest (rul
 
   await removeMirror(h2, 'uploads', 'standby');
   await expect(installMirror(h2, 'uploads', 'standby')).rejects.toThrow(
-    'this host has no whole copy of uploads',
+    'this host has no complete copy of uploads',
   );
   expect([await listMirrors(h2), await h2.engine.volumes(['uploads'], false)]).toEqual([[], []]);
   expect(fs.readdirSync(join(await h2.engine.volumeFolder('shoal-mirrors'), 'standby'))).toEqual([]);

@@ -98,7 +98,7 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
 
   it('cannot follow without netlink and without the program, and the fault names the package', async () => {
     expect(await follow([entryOf(5000, [OLD])], '--no-addons')).toEqual([
-      expect.stringMatching(/^steady UDP clients .*: install conntrack$/),
+      expect.stringMatching(/^long-lived UDP flows to .*: install conntrack$/),
     ]);
   });
 });

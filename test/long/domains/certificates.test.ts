@@ -71,7 +71,7 @@ describe.skipIf(!ready.ok)('the certificate of a domain', () => {
   it('says why a challenge failed, and is ordered again when the operator asks', async () => {
     const { code, out } = await expose('late.test');
     expect(code).toBe(1);
-    expect(out).toContain('shoal domains retry late.test');
+    expect(out).toContain('shoal domain retry late.test');
     await untilDomain(world.bed.host(1), 'late.test', ({ order }) => order === 'refused');
     expect((await visit(world.bed.host(1).address, 'http://late.test/')).status).toBe(503);
     addRecord('late.test');

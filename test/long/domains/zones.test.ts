@@ -51,7 +51,7 @@ describe.skipIf(!installed.ok)('a zone', () => {
     });
     expect(said).toMatchObject({
       code: 0,
-      stderr: expect.stringContaining('shoal domains zone take old.z.test'),
+      stderr: expect.stringContaining('shoal domain zone take old.z.test'),
     });
     await untilNamed(bind, NAME, bed.hosts());
     expect(await cli(bed.host(2), 'domains', 'zone', 'take', 'old.z.test')).toMatchObject({
@@ -144,7 +144,7 @@ describe.skipIf(!installed.ok)('a zone', () => {
       await bed.exec(index, ['shoal', 'deploy', '-f', '-', 'shop'], { input, timeoutMs: HEAL_MS }),
     ).toMatchObject({
       code: 0,
-      stderr: expect.stringContaining(`shoal domains zone take ${NAME}`),
+      stderr: expect.stringContaining(`shoal domain zone take ${NAME}`),
     });
     await until('the proxy answers', HEAL_MS, () => visit(address, `http://${NAME}/`).catch(() => null));
     expect([(await zone()).names, await bind.transfer()]).toMatchObject([[{ state: 'foreign' }], records]);

@@ -117,8 +117,8 @@ describe('an operator', () => {
       });
     settled('11');
     rests();
-    expect(info()).toMatchObject({ state: 'refused', message: 'shop_app was taken off this image' });
-    expect(deploy([app()], '2')[0]?.notes?.join()).toMatch(/was taken back before: .*--pull missing/);
+    expect(info()).toMatchObject({ state: 'refused', message: 'shop_app was switched away from this image' });
+    expect(deploy([app()], '2')[0]?.notes?.join()).toMatch(/was rolled back before: .*--pull missing/);
     settled('22');
   });
 

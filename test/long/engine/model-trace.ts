@@ -74,11 +74,11 @@ const portsOf = (ports: PortPlan[]): string =>
 const CLASSES: [string, RegExp][] = [
   ['engine is down', /^the container engine is down: /],
   ['name taken', /^name \S+ is taken by a container that is not shoal's$/],
-  ['other claim', /still runs for another claim/],
+  ['other claim', /is still running for another placement/],
   ['port taken', /^port \S+ is taken by/],
   ['no such image', /no such image/i],
-  ['no image reference', /is no image reference$/],
-  ['no container name', /is no container name/],
+  ['not a valid image reference', /is not a valid image reference$/],
+  ['not a valid container name', /is not a valid container name/],
   ['ids cannot be pulled', /ids cannot be pulled/],
   ['registry', /^(the registry |Get ".*(connection refused|no such host|server misbehaving|i\/o timeout))/],
   // The containerd image store has its own words for a registry that it cannot reach.

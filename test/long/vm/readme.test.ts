@@ -201,7 +201,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   it('serve it by HTTPS', async () => {
     // Only the test needs this command, since it can reach neither Let's Encrypt nor Caddy's registry.
     await prepareCaddyImage(bed);
-    await done(`shoal domains set --image ${CADDY_IMAGE} ${authority.flags.join(' ')}`);
+    await done(`shoal domain set --image ${CADDY_IMAGE} ${authority.flags.join(' ')}`);
     await done(EXPOSE);
     await untilHttps();
   });
@@ -254,7 +254,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await poll(() => inside(2, 'journalctl --dmesg --grep "Killed process" --quiet || true')).toContain(
       '(dd)',
     );
-    await done('shoal rm --stack hog');
+    await done('shoal stack rm hog');
     await poll(() => running(bed, 'hog_workers')).toEqual([]);
     await inside(2, 'echo 0 >/sys/kernel/mm/lru_gen/min_ttl_ms');
     expect(await agent()).toBe(before);

@@ -167,7 +167,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     );
     await untilCopied(2, Date.now() + 20_000);
     await inside(1, 'nft delete table ip hang');
-    await done('shoal rm --stack nas');
+    await done('shoal stack rm nas');
     await poll(() => running(bed, 'nas_web')).toEqual([]);
   });
 

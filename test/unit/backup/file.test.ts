@@ -50,9 +50,9 @@ it('the layout of a backup does not count', () => {
 });
 
 it.each<[string, (text: string) => string, string]>([
-  ['cut short', (text) => text.slice(0, 300), 'FILE is damaged: it is cut short or was edited'],
-  ['empty', () => '', 'FILE is not a backup of shoal'],
-  ['something else', () => '{"services":{}}', 'FILE is not a backup of shoal'],
+  ['cut short', (text) => text.slice(0, 300), 'FILE is damaged: it is truncated or was edited'],
+  ['empty', () => '', 'FILE is not a shoal backup'],
+  ['something else', () => '{"services":{}}', 'FILE is not a shoal backup'],
   ['edited', (text) => text.replace('nginx', 'evil'), 'FILE is damaged: its checksum is wrong'],
   [
     'of a newer shoal',

@@ -53,12 +53,12 @@ it('a volume that an operator has let start empty is not left out', () => {
 
 it('a restored service names its volumes without a name', () => {
   expect(changesOf(meshWith(db()), readyMesh(1))).toEqual([
-    'db create: it begins with an empty /data, since that volume had no name',
+    'db create: it starts with an empty /data, because that was an anonymous volume',
   ]);
 });
 
 it('a service that returns to a former volume names the one that it leaves', () => {
   expect(changesOf(meshWith(db('old')), meshWith(db('new')))).toContain(
-    'db update: it no longer mounts new, where its latest data stays',
+    'db update: it no longer mounts new, where its latest data remains',
   );
 });

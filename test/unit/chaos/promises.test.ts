@@ -138,7 +138,7 @@ describe('green', () => {
     ['h1 is odd; `shoal inspect h1`', [4]],
     ['`shoal volume ls` and `shoal domains` say why; `shoal ps x`', [4]],
     ['it is late: raise `every`', []],
-    ['`shoal volume accept x` ends this alert', []],
+    ['`shoal volume accept x` clears this alert', []],
     ['it ends at 14:00', []],
   ])('with the lasting trouble "%s"', (text, promises) => {
     const troubles = [{ key: 'k', subject: 'h1', text, since: s(100) }];
@@ -174,7 +174,7 @@ it('a command that hangs has no true exit code', () => {
 });
 
 it('advice that has run ends its trouble', () => {
-  const troubles = [{ key: 'k', subject: 'h1', text: '`shoal x` ends this alert', since: s(100) }];
+  const troubles = [{ key: 'k', subject: 'h1', text: '`shoal x` clears this alert', since: s(100) }];
   expect(broken({ commands: [command(200, {})], look: look({ troubles }) })).toEqual([6]);
   expect(broken({ commands: [command(50, {})], look: look({ troubles }) })).toEqual([]);
 });

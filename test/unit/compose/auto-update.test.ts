@@ -14,7 +14,7 @@ it.each([
 });
 
 it.each([
-  ['{every: 0s}', /update.every: expected a time from 1s/],
+  ['{every: 0s}', /update.every: expected a duration from 1s/],
   ['{min_age: 5}', /update.min_age: expected a time/],
   ['{minage: 1d}', /did you mean min_age/],
   ['[1h]', /expected true, false or a map/],

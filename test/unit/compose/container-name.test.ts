@@ -31,7 +31,7 @@ describe('container_name', () => {
 
   it('gives a note that containers have other names', () => {
     expect(notesOf(withKeys('container_name: site'))).toEqual([
-      'containers have names of their own; this one leads to the service in DNS',
+      'shoal names the containers itself; this name resolves to the service in DNS',
     ]);
   });
 

@@ -59,9 +59,9 @@ it.each([
 });
 
 it.each([
-  ['[base]', "a.yaml:6:18: services.web.depends_on: no service 'base' is in the file"],
+  ['[base]', "a.yaml:6:18: services.web.depends_on: there is no service 'base' in the file"],
   ['{db: {condition: healthy}}', 'a.yaml:6:34: services.web.depends_on.db.condition: expected one of'],
-  ['[web]', 'a.yaml:6:18: services.web.depends_on: services wait for each other in a circle: web -> web'],
+  ['[web]', 'a.yaml:6:18: services.web.depends_on: services depend on each other in a cycle: web -> web'],
   ['db', "a.yaml:6:17: services.web.depends_on: expected a list or a map of services, found 'db'"],
 ])('depends_on: %s is refused', (written, message) => {
   expect(mistakes(withWeb(`depends_on: ${written}`))).toEqual([expect.stringContaining(message)]);

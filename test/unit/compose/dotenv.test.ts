@@ -59,7 +59,7 @@ describe('a .env file', () => {
   });
 });
 
-const RULES = 'expected KEY=VALUE; a KEY has no spaces, and a value of several lines needs quotes';
+const RULES = 'expected KEY=VALUE; a KEY cannot contain spaces, and a multi-line value needs quotes';
 
 describe('a mistake in a .env file is reported with its line, and the next lines are read', () => {
   it.each([

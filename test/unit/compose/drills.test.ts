@@ -30,12 +30,12 @@ it('warns of a scheduled drill without a check', () => {
 });
 
 it.each([
-  ['schedule: daily', 'is no cron expression'],
-  ['timezone: UTC', 'only with a schedule'],
+  ['schedule: daily', 'is not a cron expression'],
+  ['timezone: UTC', 'only valid with a schedule'],
   ['check: ./verify', 'name the service that runs it'],
-  ['check: {dv: ./verify}', "'dv' is no service of the drill"],
-  ['check: {db: ""}', 'a command for sh'],
-  ['without: [wep]', "'wep' is no service of the file"],
+  ['check: {dv: ./verify}', "'dv' is not a service of the drill"],
+  ['check: {db: ""}', 'a shell command'],
+  ['without: [wep]', "'wep' is not a service of the file"],
   ['empty: [date]', "'date' is no volume of the file"],
   ['from: live', 'backup or standby'],
 ])('x-shoal.drill refuses %s', (settings, message) => {

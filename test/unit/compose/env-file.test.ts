@@ -63,7 +63,7 @@ describe('a mistake gives one line with its place', () => {
     ['[app.env, ./no.env]', `a.yaml:4:25: services.web.env_file: no.env: there is no such file; ${required}`],
     [
       'bad.env',
-      'bad.env:2:1: expected KEY=VALUE; a KEY has no spaces, and a value of several lines needs quotes',
+      'bad.env:2:1: expected KEY=VALUE; a KEY cannot contain spaces, and a multi-line value needs quotes',
     ],
     ['open.env', 'open.env:1:1: A: the quote is never closed'],
     ['lost.env', 'lost.env:2:4: characters were lost here and replaced by \uFFFD; write them again'],
@@ -90,7 +90,7 @@ describe('a mistake gives one line with its place', () => {
       '[{path: app.env, format: json}]',
       "a.yaml:4:40: services.web.env_file[0].format: expected raw, or no format for the syntax of .env, found 'json'",
     ],
-    ['~ann/app.env', 'a.yaml:4:15: services.web.env_file: write ~ann/app.env as a path that begins with /'],
+    ['~ann/app.env', 'a.yaml:4:15: services.web.env_file: write ~ann/app.env as an absolute path'],
   ])('%s', (value, wrong) => {
     const files = {
       ...beside,

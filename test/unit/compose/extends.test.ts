@@ -43,7 +43,10 @@ describe('extends', () => {
   it.each([
     ['{service: none}', "a.yaml:1:27: services.web.extends: a.yaml has no service 'none'"],
     ['{file: b.yml, service: x}', 'a.yaml:1:27: services.web.extends: b.yml: there is no such file'],
-    ['{file: b.yml}', 'a.yaml:1:27: services.web.extends: expected service, the one to begin with'],
+    [
+      '{file: b.yml}',
+      'a.yaml:1:27: services.web.extends: expected service, the name of the service to extend',
+    ],
     ['web', 'a.yaml:1:17: services.web.extends: the service extends itself'],
   ])('%s is a mistake', (value, line) => {
     expect(mistakes(`services: {web: {extends: ${value}, image: b}}`)).toEqual([line]);
@@ -113,7 +116,7 @@ describe('the tags of later files', () => {
 
   it('belong before a list, not in it', () => {
     expect(mistakes('services: {web: {image: b, ports: [!reset 80]}}')).toEqual([
-      'a.yaml:1:43: services.web.ports: write !reset before the whole list, not in it',
+      'a.yaml:1:43: services.web.ports: put !reset before the whole list, not in it',
     ]);
   });
 

@@ -46,12 +46,12 @@ describe('a config or secret', () => {
   });
 
   it.each<[use: string, declared: string, wrong: RegExp]>([
-    ['b', '{external: true}', /no config 'b': name it under configs of the file$/],
+    ['b', '{external: true}', /no config 'b': define it under the top-level configs of the file$/],
     ['a', '{}', /configs\.a: expected one of file, content, environment, or external: true$/],
-    ['a', '{file: a, external: true}', /remove file: an external config exists already$/],
+    ['a', '{file: a, external: true}', /remove file: an external config already exists$/],
     ['a', '{file: ./none}', /configs\.a\.file: none: there is no such file$/],
     ['a', '{environment: NONE}', /the variable NONE is not set$/],
-    ['{source: a, uid: ann}', '{external: true}', /expected the number of a user or group/],
+    ['{source: a, uid: ann}', '{external: true}', /expected a numeric user or group id/],
   ])('used as %s and declared as %s is refused in one line', (use, declared, wrong) => {
     expect(mistakes(using('config', use, declared))).toEqual([expect.stringMatching(wrong)]);
   });
@@ -64,7 +64,7 @@ describe('a file beside the compose file', () => {
     const { contents, uses, notes } = loaded(file, { beside: { 'x.conf': 'small' } });
     expect(contents).toEqual({ 'st_x.conf': 'small' });
     expect(uses).toEqual([{ File: place('/etc/x.conf', { Mode: 0o644 }), ConfigName: 'st_x.conf' }]);
-    expect(notes).toEqual(['./x.conf travels with the service; deploy again after a change']);
+    expect(notes).toEqual(['./x.conf is copied to the hosts with the service; deploy again after a change']);
   });
 
   it('travels as a secret if only its owner may read it, unless it is a program', () => {
@@ -86,7 +86,7 @@ describe('a file beside the compose file', () => {
     const { contents, uses, notes } = loaded(file, { beside: { 'x.conf': new Uint8Array(1000 * 1024 + 1) } });
     expect({ contents, uses }).toEqual({ contents: {}, uses: undefined });
     expect(notes).toEqual([
-      './x.conf stays where it is: only 400 files of 1000 KB together travel with their services, and private ones of 500 KB; put it into a volume or, if everybody may read it, into the image',
+      './x.conf is not copied to the hosts: only 400 files of 1000 KB in total can be copied with their services, and private ones up to 500 KB; put it into a volume or, if everybody may read it, into the image',
       'only hosts that have ./x.conf can run web',
     ]);
   });

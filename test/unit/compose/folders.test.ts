@@ -38,7 +38,7 @@ describe('a folder or file of the host', () => {
   db: {image: b, volumes: ['/srv/db:/a:Z', './y.conf:/b:ro', '/var/run/docker.sock:/d']}
 `;
     expect(load(text).notes.map(({ message }) => message)).toEqual([
-      'bind mounts that web, db may write to stay with the host that uses them first; a named volume can move. Files in ./data must be on that host; with :ro small ones travel',
+      'bind mounts that web, db may write to stay on the host that uses them first; a named volume can move. Files in ./data must be on that host; with :ro small ones are copied with the service',
       'only hosts that have ./x.conf, ./y.conf can run web, db',
     ]);
   });
@@ -71,7 +71,7 @@ describe('a folder in memory', () => {
 
   it.each<[lines: string, wrong: RegExp]>([
     ['tmpfs: a', /web\.tmpfs: expected \/PATH, or \/PATH:size=64m,noexec, found 'a'$/],
-    ['tmpfs: ["/a:big"]', /tmpfs\[0\]: 'big' is no option of a tmpfs$/],
+    ['tmpfs: ["/a:big"]', /tmpfs\[0\]: 'big' is not an option of a tmpfs$/],
   ])('as %s is refused', (lines, wrong) => {
     expect(mistakes(withKeys(lines))).toEqual([expect.stringMatching(wrong)]);
   });

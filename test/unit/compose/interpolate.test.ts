@@ -38,7 +38,9 @@ describe('a $ in a compose file', () => {
     expect(() => fill(text)).toThrow(/\$\{/),
   );
   it('that is refused is shown without the text around it', () => {
-    expect(() => fill(`first\n${'x'.repeat(99)} \${5} last\nend`)).toThrow(/^'\$\{5\}' names no variable/);
+    expect(() => fill(`first\n${'x'.repeat(99)} \${5} last\nend`)).toThrow(
+      /^'\$\{5\}' is not a valid variable/,
+    );
   });
 });
 

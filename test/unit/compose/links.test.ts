@@ -12,10 +12,10 @@ describe('links', () => {
   });
 
   it.each([
-    ['links: [dbb]', "a.yaml:4:13: services.web.links: no service 'dbb' is in the file"],
+    ['links: [dbb]', "a.yaml:4:13: services.web.links: there is no service 'dbb' in the file"],
     [
       'links: ["db:web"]',
-      'a.yaml:4:13: services.web.links: web is a service itself; ask for db by another name',
+      'a.yaml:4:13: services.web.links: web is a service itself; use another alias for db',
     ],
     [
       'links: ["a:b:c"]',
@@ -34,7 +34,7 @@ describe('scale', () => {
   it('must not contradict deploy.replicas', () => {
     expect(load(withKeys('scale: 3', 'deploy: {replicas: 3}')).services).toHaveLength(1);
     expect(mistakes(withKeys('scale: 3', 'deploy: {replicas: 2}'))).toEqual([
-      'a.yaml:2:3: services.web.scale: deploy has another value; keep one',
+      'a.yaml:2:3: services.web.scale: conflicts with the value under deploy; keep only one',
     ]);
   });
 });

@@ -9,7 +9,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     [['volume: [a]'], 'a.yaml:4:5: services.web.volume: unknown key; did you mean volumes?'],
     [
       ['credential_specs: {}'],
-      'a.yaml:4:5: services.web.credential_specs: unknown key; did you mean credential_spec? That is not supported yet; remove it: it is for Windows alone',
+      'a.yaml:4:5: services.web.credential_specs: unknown key; did you mean credential_spec? That is not supported yet; remove it: it only applies to Windows',
     ],
     [['frobnicate: 1'], 'a.yaml:4:5: services.web.frobnicate: unknown key'],
     [
@@ -48,7 +48,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['mem_limit: 1g', 'deploy: {resources: {limits: {memory: 2g}}}'],
-      'a.yaml:2:3: services.web.mem_limit: deploy has another value; keep one',
+      'a.yaml:2:3: services.web.mem_limit: conflicts with the value under deploy; keep only one',
     ],
     [
       ['deploy: {mode: global, replicas: 2}'],
@@ -64,11 +64,11 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['pull_policy: build'],
-      'a.yaml:2:3: services.web.pull_policy: build needs the key build; write always, missing or never',
+      'a.yaml:2:3: services.web.pull_policy: the policy build needs a build section; add one, or use always, missing or never',
     ],
     [
       ['pull_policy: every_12h'],
-      'a.yaml:4:18: services.web.pull_policy: every_12h is not supported; write always: each deploy looks the image up',
+      'a.yaml:4:18: services.web.pull_policy: every_12h is not supported; use always: each deploy then checks for a new image',
     ],
     [
       ['pull_policy: allways'],
@@ -83,7 +83,10 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [['command: [a, 5]'], 'a.yaml:4:18: services.web.command[1]: expected text, found 5; write "5"'],
     [['command: say "x'], 'a.yaml:4:14: services.web.command: the quote " is never closed'],
-    [['command: {a: b}'], 'a.yaml:4:14: services.web.command: expected text or a list of texts, found a map'],
+    [
+      ['command: {a: b}'],
+      'a.yaml:4:14: services.web.command: expected a string or a list of strings, found a map',
+    ],
     [
       ['environment: x'],
       "a.yaml:4:18: services.web.environment: expected a map, or a list of KEY=VALUE, found 'x'",
@@ -99,7 +102,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     [['environment: {A: "${B"}'], "a.yaml:4:22: services.web.environment.A: '${B' has a ${ without its }"],
     [
       ['environment: {A: "x ${5} y"}'],
-      "a.yaml:4:22: services.web.environment.A: '${5}' names no variable; for a plain $ write $$",
+      "a.yaml:4:22: services.web.environment.A: '${5}' is not a valid variable; for a literal $ write $$",
     ],
     [
       ['command: |', '  first $A', '', '  then ${B', '  last'],
@@ -132,7 +135,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['healthcheck: {disable: true, test: x}'],
-      'a.yaml:4:18: services.web.healthcheck: disable and test exclude each other; keep one',
+      'a.yaml:4:18: services.web.healthcheck: disable and test are mutually exclusive; keep one',
     ],
     [
       ['healthcheck: {test: [curl, x]}'],
@@ -187,7 +190,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [['build: {contex: .}'], 'a.yaml:4:13: services.web.build.contex: unknown key; did you mean context?'],
     [['<<: 5'], 'a.yaml:4:9: <<: expected a map, or a list of maps, to merge'],
-    [['labels: *nobody'], 'a.yaml:4:13: this alias names no anchor; quote it if it is text'],
+    [['labels: *nobody'], 'a.yaml:4:13: this alias does not refer to an anchor; quote it if it is text'],
   ];
   it.each(cases)('%j', (lines, message) => {
     expect(mistakes(withKeys(...lines))).toEqual([message]);
@@ -203,7 +206,7 @@ describe('a mistake in the structure of a file is named', () => {
     ['web: {image: b}', 'a.yaml:1:1: web: unknown key; did you mean services.web?'],
     [
       'services:\n  web: {image: b}\n  ports: [80]',
-      "a.yaml:3:3: services.ports: 'ports' belongs into a service: indent it further",
+      "a.yaml:3:3: services.ports: 'ports' belongs inside a service: indent it further",
     ],
     [
       'services:\n  web:\n    image busybox\n    user: a',
@@ -213,7 +216,7 @@ describe('a mistake in the structure of a file is named', () => {
     ['services:\n  web: {}', 'a.yaml:2:3: services.web: expected image, the image to run'],
     [
       'services:\n  web: {image: "a b"}',
-      "a.yaml:2:16: services.web.image: 'a b' is no name of an image: spaces are not allowed: write 'a-b'",
+      "a.yaml:2:16: services.web.image: 'a b' is not a valid image name: spaces are not allowed: write 'a-b'",
     ],
     ['servces: {}\nservices: {a: {image: b}}', 'a.yaml:1:1: servces: unknown key; did you mean services?'],
     [

@@ -17,14 +17,14 @@ describe('keys that make no difference with Docker either give no note', () => {
 describe('a note tells what differs', () => {
   it.each([
     ['driver: macvlan', 'driver: no effect here: every network of the mesh spans all hosts'],
-    ['enable_ipv6: true', 'enable_ipv6: no effect here: containers have IPv4 addresses alone'],
+    ['enable_ipv6: true', 'enable_ipv6: no effect here: containers only have IPv4 addresses'],
     [
       'ipam: {config: [{subnet: 10.1.0.0/16}]}',
       'ipam: no effect here: addresses come from the range of the mesh',
     ],
     [
       'driver_opts: {encrypted: "true", parent: eth0}',
-      'driver_opts: no effect here: only the option encrypted has one',
+      'driver_opts: no effect here: only the option encrypted is used',
     ],
   ])('%s of a network', (key, note) => {
     expect(notesOf(`${withKeys()}networks: {back: {${key}}}`)).toEqual([`4: networks.back.${note}`]);
@@ -36,14 +36,14 @@ describe('a note tells what differs', () => {
     const [web] = load(text).services;
     expect(web?.TaskTemplate.ContainerSpec['DNSConfig']).toEqual({ Nameservers: ['9.9.9.9'] });
     expect(notesOf(text)).toContain(
-      '2: services.web.dns: names has another address here, so the resolvers of the host are asked',
+      "2: services.web.dns: names gets a different address in shoal, so the host's DNS resolvers are used instead",
     );
   });
 
   it('a port of every host without a number opens where a task runs', () => {
     expect(notesOf(withKeys('ports: [{target: 80, published: 80, mode: ingress}]'))).toEqual([]);
     expect(notesOf(withKeys('ports: [{target: 80, mode: ingress}]'))).toEqual([
-      '4: services.web.ports[0].mode: the port opens on the hosts that run a task: on every host it needs a number, and no address',
+      '4: services.web.ports[0].mode: the port opens only on the hosts that run a task: to open it on every host, set a published port and no host address',
     ]);
   });
 });
@@ -54,12 +54,12 @@ describe('one line names all that a remark is about', () => {
   it('services, also with dots in their names', () => {
     const text = `services:\n  a: {image: b, ${port}}\n  a.b: {image: b, ${port}}`;
     expect(notesOf(text)).toEqual([
-      '2: ports.mode: the port opens on the hosts that run a task: on every host it needs a number, and no address (a, a.b)',
+      '2: ports.mode: the port opens only on the hosts that run a task: to open it on every host, set a published port and no host address (a, a.b)',
     ]);
     expect(
       mistakes('services:\n  a: {image: b, credential_spec: x}\n  a.b: {image: b, credential_spec: y}'),
     ).toEqual([
-      'a.yaml:2:17: credential_spec: not supported yet; remove it: it is for Windows alone (a, a.b)',
+      'a.yaml:2:17: credential_spec: not supported yet; remove it: it only applies to Windows (a, a.b)',
     ]);
   });
 

@@ -39,11 +39,11 @@ it.each([
   [file('copies: 4'), /volumes.data.x-shoal: copies must be a whole number from 1 to 3/],
   [file('copies: yes'), /x-shoal.copies: expected a whole number/],
   [file('every: 1m'), /add copies: 1/],
-  [file('copies: 1, every: 60'), /x-shoal.every: expected a time with its unit/],
+  [file('copies: 1, every: 60'), /x-shoal.every: expected a duration with its unit/],
   [file('copies: 1, every: 10m, max_age: 5m'), /max_age must be longer than every/],
   [file('copies: 1, failover: true'), /x-shoal.failover: expected one of manual, fenced, auto/],
   [file('copy: 1'), /unknown key/],
-  [file('copies: 1', 'driver_opts: {type: tmpfs, device: tmpfs}, '), /a tmpfs volume ends with its task/],
+  [file('copies: 1', 'driver_opts: {type: tmpfs, device: tmpfs}, '), /a tmpfs volume is lost when its task/],
 ])('file %# is a mistake', (text, message) => {
   expect(mistakes(text)).toEqual([expect.stringMatching(message)]);
 });

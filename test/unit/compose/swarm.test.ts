@@ -45,7 +45,7 @@ it.each(['vip', 'dnsrr'])('endpoint_mode %s is taken without a note', (Mode) => 
 });
 
 it.each([
-  ['update_config: {max_failure_ratio: 3}', "expected a share from 0 to 1, such as 0.3, found '3'"],
+  ['update_config: {max_failure_ratio: 3}', "expected a ratio from 0 to 1, such as 0.3, found '3'"],
   ['rollback_config: {failure_action: rollback}', "expected one of pause, continue, found 'rollback'"],
   ['update_config: {delay: 10}', "expected a duration with its unit, such as 10s or 1m30s, found '10'"],
   [

@@ -134,26 +134,23 @@ describe('a volume without a name', () => {
 
 describe('one line says what is wrong', () => {
   it.each<[volume: string, wrong: RegExp]>([
-    ['other:/a', /services.web.volumes: no volume 'other': name it under volumes of the file$/],
-    ['data', /expected NAME:\/PATH or .\/FOLDER:\/PATH, perhaps with :ro, found 'data'$/],
-    ['data:path', /expected NAME:\/PATH or .\/FOLDER:\/PATH, perhaps with :ro, found 'data:path'$/],
-    ['":/a"', /expected NAME:\/PATH or .\/FOLDER:\/PATH, perhaps with :ro, found ':\/a'$/],
-    ['data:/a:rx', /'rx' is no option of a volume; write ro or nothing$/],
+    ['other:/a', /services.web.volumes: no volume 'other': define it under the top-level volumes key$/],
+    ['data', /expected NAME:\/PATH or .\/FOLDER:\/PATH, optionally with :ro, found 'data'$/],
+    ['data:path', /expected NAME:\/PATH or .\/FOLDER:\/PATH, optionally with :ro, found 'data:path'$/],
+    ['":/a"', /expected NAME:\/PATH or .\/FOLDER:\/PATH, optionally with :ro, found ':\/a'$/],
+    ['data:/a:rx', /'rx' is not an option of a volume; use ro or nothing$/],
     ['data:/a, data:/a:ro', /volumes\[1\]: \/a has two volumes; keep one$/],
-    ['./data:/a:nocopy', /'nocopy' is no option of a bind mount; write ro or nothing$/],
-    ['~other/data:/a', /write ~other\/data as a path that begins with \/$/],
-    ['~/data:/a', /write ~\/data as a path that begins with \/$/],
-    ['{source: ./data, target: /a}', /'.\/data' is a path on the host: write type: bind$/],
-    ['{type: bind, source: data, target: /a}', /expected source, a path that begins with \/, .\/ or ~\/$/],
+    ['./data:/a:nocopy', /'nocopy' is not an option of a bind mount; use ro or nothing$/],
+    ['~other/data:/a', /write ~other\/data as an absolute path$/],
+    ['~/data:/a', /write ~\/data as an absolute path$/],
+    ['{source: ./data, target: /a}', /'.\/data' is a path on the host: use type: bind$/],
+    ['{type: bind, source: data, target: /a}', /expected source, a path that starts with \/, .\/ or ~\/$/],
     ['{type: bind, source: /a, target: /a, volume: {}}', /volume has no meaning with type: bind$/],
     ['{type: tmpfs, source: /a, target: /a}', /remove source: a tmpfs mount has none$/],
     ['{type: npipe, source: /a, target: /a}', /type npipe is not supported; use a named volume$/],
-    [
-      '{type: volume, target: /a, read_only: true}',
-      /volumes\[0\]: a volume without a name has nothing to read/,
-    ],
-    ['{type: volume, source: data}', /expected target, a path that begins with \/$/],
-    ['{source: a b, target: /a}', /'a b' is no name of a volume$/],
+    ['{type: volume, target: /a, read_only: true}', /volumes\[0\]: an anonymous volume has nothing to read/],
+    ['{type: volume, source: data}', /expected target, a path that starts with \/$/],
+    ['{source: a b, target: /a}', /'a b' is not a valid volume name$/],
   ])('with %s', (volume, wrong) => {
     expect(mistakes(withVolume(volume))).toEqual([expect.stringMatching(wrong)]);
   });

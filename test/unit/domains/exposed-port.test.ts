@@ -37,7 +37,7 @@ describe('a domain without a port', () => {
 
   it('gets a note if there is a choice', () => {
     expect(notesOf(DOMAIN, 'expose: [9229, 3000]')).toEqual([
-      'git.test leads to the first port, 9229; for another one write http://git.test:3000 in shoal.host',
+      'git.test routes to the first port, 9229; for another one write http://git.test:3000 in shoal.host',
     ]);
     expect(notesOf(DOMAIN, 'expose: [3000, 3000/udp]')).toEqual([]);
     expect(notesOf('labels: {shoal.host: "git.test:3000"}', 'expose: [22, 3000]')).toEqual([]);
@@ -48,7 +48,7 @@ describe('a domain without a port', () => {
     const mesh = readyMesh(1);
     deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22]'));
     expect(deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22, 3000]')).result).toMatchObject({
-      data: [{ result: 'unchanged', notes: [expect.stringContaining('git.test leads to port 22')] }],
+      data: [{ result: 'unchanged', notes: [expect.stringContaining('git.test is routed to port 22')] }],
     });
   });
 
@@ -62,7 +62,7 @@ describe('a domain without a port', () => {
     const before = idsOf(mesh);
     expect(ports()).toEqual([80]);
     const spec = specOf(DOMAIN, 'expose: [3000]');
-    const note = 'git.test now leads to port 3000 of `expose`; to keep port 80, write http://git.test:80';
+    const note = 'git.test is now routed to port 3000 of `expose`; to keep port 80, write http://git.test:80';
     expect(deploy(mesh, first, spec).result).toMatchObject({
       data: [{ changes: ['exposed port'], notes: [note] }],
     });

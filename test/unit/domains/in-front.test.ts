@@ -33,7 +33,7 @@ it.each<[string, string, Answers, string[], RegExp]>([
     [],
     /^fault Cloudflare .* 403 .*its rules/,
   ],
-  ['a slow CDN', CLOUDFLARE, SILENT, [], /^fault DNS leads to Cloudflare/],
+  ['a slow CDN', CLOUDFLARE, SILENT, [], /^fault DNS points to Cloudflare/],
   ['a balancer without port 80', OTHER, { http: 'ECONNREFUSED', https: mesh }, [], /^fault .*port 80 too/],
   [
     'a trusted balancer without hosts',

@@ -64,7 +64,7 @@ describe('a domain', () => {
       deploying(named('other', '', { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80 }] } })),
     ],
     ['change it in the compose file', exposing('web', 'a.test:81')],
-    ['stands in the label shoal.host of web', unexposing('a.test')],
+    ['is set in the label shoal.host of web', unexposing('a.test')],
     ['no such domain: b.test', unexposing('b.test')],
   ])('is refused with: %s', (words, wanted) => {
     const mesh = readyMesh(1, FLAT);

@@ -83,7 +83,7 @@ it("Knot's BADKEY for an update names the right that the key lacks", async () =>
     '(BADKEY): allow the key to change CNAME records too, or delete the CNAME of www.z.test yourself',
   );
   await expect(provider.change({ add, remove: [] })).rejects.toThrow('change the A records of www.z.test');
-  await expect(find(provider, NAME)).rejects.toThrow('it knows no key of this name');
+  await expect(find(provider, NAME)).rejects.toThrow('it has no key with this name');
 });
 
 it('a DNS challenge waits longer after each refusal, up to two minutes', () => {

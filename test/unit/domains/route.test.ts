@@ -19,7 +19,7 @@ describe('routes', () => {
   ])('%j means %s', (text, meant) => expect(cleaned(text)).toBe(meant));
 
   it.each([
-    ['10.0.0.1', 'not an address'],
+    ['10.0.0.1', 'not an IP address'],
     ['bücher.test', 'xn--'],
     ['a_b.test', 'write a name such as'],
     [`${'a'.repeat(64)}.test`, 'write a name such as'],

@@ -27,7 +27,7 @@ const DOMAIN: DomainInfo = {
 it.each<[Partial<DomainInfo>, RegExp]>([
   [{}, /https:\/\/a\.test\/api +shop_api:80 \(1 task\) +ready +2 +from Test, until 2030-01-02 +public/],
   [{ certificate: { ...CERTIFICATE, isOwn: true } }, /your own, from Test/],
-  [{ routes: [{ ...ROUTE, port: NO_PORT }] }, /the names that users deploy +ready/],
+  [{ routes: [{ ...ROUTE, port: NO_PORT }] }, /subdomains that users deploy +ready/],
   [{ routes: [{ ...ROUTE, service: '', access: 'staff' }] }, /the console .* staff/],
   [{ faults: ['the CA refused'] }, /^a\.test: the CA refused$/m],
 ])('a domain with %j is shown as %s', (more, shown) => {
@@ -55,6 +55,6 @@ it('a retry during a rate limit says why the order waits, and until when', () =>
   commandOk(mesh, host, order);
   expect(askedOrder(stateOf(host), 'a.test')).toEqual({
     code: 'BUSY',
-    message: expect.stringMatching(/^too many orders \(the order goes on by itself on 2100-01-02.03:04/),
+    message: expect.stringMatching(/^too many orders \(the order resumes automatically on 2100-01-02.03:04/),
   });
 });

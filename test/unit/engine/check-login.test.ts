@@ -58,5 +58,5 @@ it('of the whole mesh is named to whoever reads why a pull was refused', async (
   vi.stubEnv('DOCKER_CONFIG', '/none');
   const stored = (registry: string) => (registry === 'a.test:5000' ? JSON.stringify(login) : null);
   const { note } = await loginFor('a.test:5000/web:1', stored);
-  expect(note).toBe('with the login of `shoal login a.test:5000`, which may have expired');
+  expect(note).toBe('with the login from `shoal login a.test:5000`, which may have expired');
 });

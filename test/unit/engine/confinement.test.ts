@@ -25,7 +25,7 @@ it('z and Z leave the task template as it is, so that no container is replaced',
 
 it('a deploy says when Z would lock other containers out', () => {
   const { notes } = load(withKeys("volumes: ['/srv/a:/a:Z']", 'scale: 2'));
-  expect(notes.at(-1)?.message).toContain('with SELinux, Z gives /srv/a to the newest container alone');
+  expect(notes.at(-1)?.message).toContain('with SELinux, Z gives only the newest container access to /srv/a');
 });
 
 it('only with SELinux do mounts move to Binds, and never a missing source, which Docker would create', () => {

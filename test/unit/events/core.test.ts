@@ -124,7 +124,9 @@ describe("an operator's change", () => {
     const { cores, hosts } = mesh('a', 'b');
     give(cores, hosts[0]!, { command: 'setAvailability', host: 'b', availability: 'drain' });
     mergeAll(cores, hosts);
-    const expected = [{ host: 'b', by: 'a', text: 'b is drained: its tasks move away, by an operator on a' }];
+    const expected = [
+      { host: 'b', by: 'a', text: 'b is drained: its tasks move to other hosts, by an operator on a' },
+    ];
     for (const host of hosts) expect(told(host, 'host.drained')).toMatchObject(expected);
   });
 });

@@ -17,5 +17,5 @@ it('an event says that a demoted host keeps its rights, and how to take them awa
   const story = createStory();
   for (const effect of a.effects) if (effect.kind === 'event') story.add(effect.event, 'a');
   const demotion = story.take().find(({ kind }) => kind === 'host.demoted');
-  expect(demotion?.text).toMatch(/^b was demoted, but keeps the rights .*shoal host remove --force b/);
+  expect(demotion?.text).toMatch(/^b was demoted, but keeps the rights .*shoal host rm --force b/);
 });

@@ -37,7 +37,7 @@ it('warns once while its file cannot be written, then keeps figures and restarts
   mkdirSync(join(dataDir, 'usage.bin'));
   let ticks = 0;
   await tickUntil(() => lines.length > 0 && ++ticks > 3);
-  expect(lines).toEqual([expect.stringMatching(/^usage is not kept in .*usage.bin: EISDIR/)]);
+  expect(lines).toEqual([expect.stringMatching(/^usage history cannot be saved in .*usage.bin: EISDIR/)]);
   await expect(read()).rejects.toThrow(/usage.bin cannot be read/);
   rmSync(join(dataDir, 'usage.bin'), { recursive: true });
   await tickUntil(async () => (await read()).fault === null);

@@ -115,7 +115,7 @@ it.each([
     'leads round',
   ],
   [web({ ...HOST, 'shoal.proxy-options': 'stiky' }), 'did you mean sticky'],
-  [web({ ...HOST, 'shoal.proxy-options': 'sticky=b.test' }), 'none of its routes'],
+  [web({ ...HOST, 'shoal.proxy-options': 'sticky=b.test' }), 'not one of its routes'],
 ])('a deploy is refused (%#)', (spec, words) => {
   expect(withRule().deploy([spec])).toContain(words);
 });

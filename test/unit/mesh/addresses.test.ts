@@ -318,7 +318,7 @@ describe('a task that no other host can replace, while its agent is down', () =>
       expect([byFront(mesh, '1.db'), behind(mesh, given)], `${what} for ${seconds} s`).toEqual([db, db]);
     }
     expect(tasksOf(stateOf(hostOf(mesh, 1)), serviceOf(mesh, 'db'))).toMatchObject([
-      { state: 'running', message: expect.stringContaining('no agent looks after it') },
+      { state: 'running', message: expect.stringContaining('no agent is managing it') },
     ]);
     for (const { seen } of host.engine.containers.values()) seen.state = 'exited';
     runFor(mesh, 5_000);

@@ -98,7 +98,7 @@ it('a dead host and the database that waits for it are one incident, which anoth
         done: expect.stringContaining('task'),
         command: `shoal events --host ${home.name}`,
       },
-      { text: 'db.1 waits for its data', command: 'shoal why db' },
+      { text: 'db.1 is waiting for its data', command: 'shoal why db' },
     ],
   ]);
   const teller = tellerOf(mesh);
@@ -155,7 +155,7 @@ it('a receiver that is down gets its messages later and in order, and holds up n
   awaitTold(mesh, 1, 10_000);
   boot(hostOf(mesh, 3));
   runFor(mesh, 130_000);
-  const fails = 'messages do not reach the target chat';
+  const fails = 'messages are not reaching the target chat';
   expect(told(mesh)).toEqual([...FAILED, `firing: ${fails}`]);
   const status = deliveryOf(stateOf(hostOf(mesh, 1)), 'chat');
   expect(status).toMatchObject({ error: 'connection refused', waiting: 2, lastSentAt: null });
@@ -260,7 +260,7 @@ it('a deploy, an update and the restart of an agent are not told, but an agent t
   const [, atFirst, settled] = received(mesh).map(({ message }) => message.items[0]?.done);
   expect([atFirst, settled]).toEqual([
     expect.stringContaining('but not yet app.'),
-    'other hosts run all of its 2 tasks',
+    'other hosts are running all of its 2 tasks',
   ]);
 });
 
@@ -354,8 +354,8 @@ it('a task that would find no room after the loss of a host is told, but not one
   deploy(mesh, hostOf(mesh, 1), big(2));
   runFor(mesh, 60_000);
   expect(told(mesh).map((line) => line.replace(/\d/g, 'N'))).toEqual([
-    'firing: big.N would find no room if hN failed',
-    'resolved: big.N would find no room if hN failed',
+    'firing: big.N would find no host to run on if hN failed',
+    'resolved: big.N would find no host to run on if hN failed',
   ]);
 });
 

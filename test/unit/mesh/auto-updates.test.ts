@@ -119,11 +119,11 @@ it('a deploy is refused where an update could do harm, or could never come', () 
   );
   expect(plan([app(undefined, {}, { Mounts })])).toMatch(/shop_app cannot be .*with_volumes: true/);
   expect(plan([app('with_volumes'), withData()])).toMatch(
-    /shop_db has the image of shop_app .*update: false/,
+    /shop_db has the same image as shop_app .*update: false/,
   );
-  expect(plan([app(undefined, {}, { Image: `${TAG}@${digest('1')}` })])).toMatch(/given by a digest/);
+  expect(plan([app(undefined, {}, { Image: `${TAG}@${digest('1')}` })])).toMatch(/pinned to a digest/);
   expect(plan([app(), service('old', { Image: `${TAG}@${digest('0')}` })])).toMatch(
-    /shop_old .* given by a digest/,
+    /shop_old .* pinned to a digest/,
   );
   expect(plan([app()], { tags: { [TAG]: { why: 'not found', isLocal: true } } })).toMatch(
     /no registry .*not found/,

@@ -48,7 +48,7 @@ describe('a deploy beside a folder that has changed', () => {
     [true, 'bare', /BAD_SPEC.*mount its disk again/],
     [true, 'accepted', /"updated".*get new containers/],
     [false, 'replaced', /"updated".*get new containers/],
-    [false, 'bare', /"unchanged".*keep the former files/],
+    [false, 'bare', /"unchanged".*keep the old files/],
   ])('that is written: %s, and %s', (isWritten, change, answer) => {
     const mesh = readyMesh(1);
     const spec = web({ ReadOnly: !isWritten });
@@ -73,7 +73,7 @@ describe('a shared folder', () => {
     );
     expect(answerTo(mesh, deploying(mesh, web({ shared: PATH })))).toContain('as a list of paths');
     expect(answerTo(mesh, deploying(mesh, web({ shared: '["/other"]' })))).toContain(
-      'none of its bind mounts',
+      'not one of its bind mounts',
     );
   });
 
@@ -125,6 +125,6 @@ it('a full disk with data is one trouble with its path, and only that of the vol
     { severity: 'critical', text: `the disk of ${PATH} on h2 is 100 % full`, done: null },
   ]);
   expect(fill(10, 92)).toMatchObject([{ severity: 'warning', cause: expect.stringContaining('inodes') }]);
-  expect(fill(99, 1, true)).toMatchObject([{ done: 'the host takes no new tasks' }]);
+  expect(fill(99, 1, true)).toMatchObject([{ done: 'the host accepts no new tasks' }]);
   expect(fill(89, 1)).toEqual([]);
 });

@@ -74,7 +74,7 @@ describe('a clone', () => {
     });
     expect(new Set(Object.values(names)).size).toBe(4);
     expect(notes).toEqual([
-      'shop_mail is left out, since it has a schedule',
+      'shop_mail is omitted, since it has a schedule',
       '/etc/localtime of the host is mounted read-only',
     ]);
     expect(specs.map((spec) => breachesOf(spec, 'try'))).toEqual([[], []]);
@@ -86,7 +86,7 @@ describe('a clone', () => {
     expect(app.TaskTemplate.ContainerSpec.Labels?.['shoal.check']).toBe('3000/up');
     expect(app.Labels?.['shoal.depends-on']).toBe('try_db:service_started');
     give({ command: 'deploy', stack: 'try', services: specs, exact: true });
-    expect(plan()).toMatchObject(refusal('`shoal rm --stack try`'));
+    expect(plan()).toMatchObject(refusal('`shoal stack rm try`'));
     expect(plan({ from: 'live' }, 'Shop')).toMatchObject({
       message: 'the stack shop exists: give the clone another name',
     });
@@ -96,8 +96,8 @@ describe('a clone', () => {
       ...app,
       TaskTemplate: { ContainerSpec: { ...app.TaskTemplate.ContainerSpec, ...more } },
     });
-    expect(deploy({ ...APP, Name: 'try_app' })).toContain('would end its isolation');
-    expect(deploy({ ...service('new'), Name: 'try_new' })).toContain('would end its isolation');
+    expect(deploy({ ...APP, Name: 'try_app' })).toContain('would break its isolation');
+    expect(deploy({ ...service('new'), Name: 'try_new' })).toContain('would break its isolation');
     expect(deploy({ ...app, EndpointSpec: APP.EndpointSpec })).toContain('publishes a port');
     expect(deploy({ ...app, Networks: [{ Target: 'shop_default' }] })).toContain(
       'is on the network shop_default',
@@ -105,7 +105,7 @@ describe('a clone', () => {
     expect(deploy(container({ Mounts: [volume('shop_data')] }))).toContain('mounts shop_data');
     expect(deploy(container({ Mounts: [bind('/srv/uploads')] }))).toContain('mounts /srv/uploads');
     const routes = readRoutes('try.example.test') as Route[];
-    expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toContain('gets no domain');
+    expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toContain('cannot have a domain');
     expect(deploy(container({ Env: ['A=1'] }))).toBeUndefined();
   });
 
@@ -121,9 +121,7 @@ describe('a clone', () => {
     const without = Object.keys(risky).map((_, at) => `x${at}`);
     for (const [at, text] of Object.keys(risky).entries())
       expect(plan({ from: 'live', without: without.toSpliced(at, 1) })).toMatchObject(refusal(text));
-    expect(plan({ from: 'live', without: ['dv'] })).toMatchObject(
-      refusal('no service to leave out named dv'),
-    );
+    expect(plan({ from: 'live', without: ['dv'] })).toMatchObject(refusal('no service named dv'));
     expect(plan({ without })).toMatchObject(
       refusal('data cannot be copied: it has no backup and no standby'),
     );
@@ -147,19 +145,21 @@ describe('a clone', () => {
     runFor(mesh, 10_000);
     expect(runningOn(hostOf(mesh, 1))).toHaveLength(before + 4);
     fail(1);
-    expect(plan({ from: 'live' }, 'more')).toMatchObject(refusal('needs a host with the overlay network'));
+    expect(plan({ from: 'live' }, 'more')).toMatchObject(
+      refusal('needs a host that has the overlay network'),
+    );
   });
 
   it("is refused for a global service's volume without a name, and for a network with a plain container", () => {
     const Mounts = [{ Type: 'volume', Target: '/data' }];
     const { mesh, give, plan } = shop([service('cache', { Mounts }, { Mode: { Global: {} } })]);
-    expect(plan()).toMatchObject(refusal('the global service shop_cache has other data on each host'));
+    expect(plan()).toMatchObject(refusal('the global service shop_cache has different data on each host'));
     const choice: CloneChoice = { from: 'live', empty: ['cache:/data'] };
     expect(plan(choice)).toMatchObject({ copies: [], volumes: ['try_cache-data'] });
     const guest = { networks: ['try_default'], names: ['tool'], resolvers: [], isEnclosed: false };
     give({ command: 'setGuest', address: null, guest });
     runFor(mesh, 1_000);
-    expect(plan(choice)).toMatchObject(refusal('a container is on a network try_default'));
+    expect(plan(choice)).toMatchObject(refusal('a container is already on a network named try_default'));
   });
 });
 
@@ -180,7 +180,9 @@ describe('a drill', () => {
     const host = mesh.hosts.find((one) => stateOf(one).self === keeper)!;
     cutPower(host);
     runFor(mesh, 30_000);
-    expect(plan({})).toMatchObject(refusal('shop_queue cannot be copied: no live host has a whole standby'));
+    expect(plan({})).toMatchObject(
+      refusal('shop_queue cannot be copied: no live host has a complete standby'),
+    );
     expect(plan({ without: ['queue'] })).toMatchObject({
       notes: ['shop_cache starts empty, since backups exclude it'],
     });
@@ -214,8 +216,8 @@ it('drills come once for each tick, and a failed one is an alert until one succe
     stack: 'shop',
     services: [drill(settings)],
   });
-  expect(refusalOf(deploy({ schedule: 'daily' }))).toContain('is no cron expression');
-  expect(refusalOf(deploy({ chek: {} }))).toContain('no setting of drills');
+  expect(refusalOf(deploy({ schedule: 'daily' }))).toContain('is not a cron expression');
+  expect(refusalOf(deploy({ chek: {} }))).toContain('not a drill setting');
   atRest(mesh, 30_000);
   give(deploy({ schedule: '*/20 * * * * *' }));
   runUntilTrue(

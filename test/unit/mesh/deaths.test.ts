@@ -88,7 +88,7 @@ describe('a lost host', () => {
     cutPower(hostOf(mesh, 2));
     startAgent(asked);
     runFor(mesh, 5_000);
-    expect(told()).toEqual(['its host has not been heard since h1 started']);
+    expect(told()).toEqual(['its host has not been reachable since h1 started']);
   });
 
   it('leaves its tasks to the others, down to the last host, and no container starts twice when all return', () => {

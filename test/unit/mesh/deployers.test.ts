@@ -175,7 +175,7 @@ describe('beside the stacks of an admin', () => {
     ['the volume shop_any', mounting(volume('shop_any'), { Mode: { Global: {} } })],
     ['the volume shop_any', mounting(volume('shop_any'), { Mode: { Replicated: { Replicas: 0 } } })],
     [
-      'which a host has already',
+      'which already exists on a host',
       shop([spec('shop_new', { Mounts: [volume('shop_any')] })], {
         volumes: { found: { shop_any: [hostOf(world.mesh, 2).id] }, silent: [] },
       }),
@@ -201,7 +201,7 @@ describe('beside the stacks of an admin', () => {
     ['the domain *.preview.test', shop([labelled({ 'shoal.host': '*.preview.test' })])],
     ['except /a', shop([labelled({ 'shoal.host': 'a.preview.test', 'shoal.access': 'staff, except /a' })])],
     [
-      'drop the access rule',
+      'remove the access rule',
       deploying('pr-9', [
         labelled({ 'shoal.host': 'pr-9.preview.test', 'shoal.access': 'public' }, {}, 'pr-9_web'),
       ]),
@@ -231,7 +231,7 @@ describe('beside the stacks of an admin', () => {
     ['use the stack bank', { command: 'removeServices', services: ['shop_web', 'bank_db'] }],
     ['use the stack bank', { command: 'start', names: ['bank'] }],
     ['use the stack bank', { command: 'storeStackFile', stack: 'bank', text: '' }],
-    ['give this command', { command: 'removeUser', name: 'lead' }],
+    ['run this command', { command: 'removeUser', name: 'lead' }],
   ])('may not %s', (words, what) => {
     const refusal = tried(what);
     expect(refusal).toMatch(REFUSED);
@@ -307,7 +307,7 @@ it('a service counts as root for as long as a privileged container of it runs', 
   tell(
     deploying('shop', [spec('shop_web', { Image: 'web:slow-20', Healthcheck: { Test: ['CMD', 'true'] } })]),
   );
-  expect(tried(update)).toContain('in tasks of a former version');
+  expect(tried(update)).toContain('in tasks of a previous version');
   runFor(mesh, 60_000);
   expect(tried(update)).toBe('');
 });

@@ -47,10 +47,10 @@ it('a nearly full host keeps its tasks but takes no new ones, and all hosts know
   expect(idsOf(mesh)).toEqual(expect.arrayContaining(before));
   const state = stateOf(hostOf(mesh, 3));
   const reasons = whyService(state, [...state.services.values()][0]!, '9').flatMap(({ refused }) => refused);
-  expect(reasons).toContainEqual({ host: second!.name, filter: 'disk', reason: 'disk is full to 97 %' });
+  expect(reasons).toContainEqual({ host: second!.name, filter: 'disk', reason: 'disk is 97 % full' });
   expect(listHosts(state).map(({ load }) => load?.disk?.isFull)).toEqual([undefined, true, undefined]);
   expect(freshness(state).warnings).toEqual([
-    `the disk of ${second!.name} is 97 % full: the host takes no new tasks`,
+    `the disk of ${second!.name} is 97 % full: the host accepts no new tasks`,
   ]);
   // With free space the host takes tasks again.
   tell(second!, space(50, 50));

@@ -62,7 +62,7 @@ describe('a folder with files on the machine of the command line', () => {
     const on = (host: string) =>
       mounted({ deploy: { placement: { constraints: [`node.hostname==${host}`] } } });
     expect(check(mesh, on(second), [1], [], { isHere: true })).toEqual(emptyOn(second));
-    expect(check(mesh, on('later'), [1], [], { isHere: true })).toEqual(emptyOn('a later host'));
+    expect(check(mesh, on('later'), [1], [], { isHere: true })).toEqual(emptyOn('whichever host'));
     const everywhere = mounted({ deploy: { mode: 'global' } });
     expect(check(mesh, everywhere, [1], [], { isHere: true })).toEqual(emptyOn(second));
     expect(check(mesh, everywhere, [1], [], { isOfProject: false })).toEqual([]);
@@ -71,7 +71,7 @@ describe('a folder with files on the machine of the command line', () => {
   it("is accepted if the host has files, with a note unless they are the client's own", () => {
     expect(check(mesh, mounted(), [1], [], { isHere: true })).toEqual([]);
     expect(check(mesh, mounted(), [2])).toEqual([
-      `st_db uses ${PATH} of ${second}: changes to ./init on this machine do not reach it`,
+      `st_db uses ${PATH} on ${second}: changes to ./init on this machine do not reach it`,
     ]);
   });
 

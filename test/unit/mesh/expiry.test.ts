@@ -113,13 +113,13 @@ it('is refused for a stack that exists without it, and for volumes that exist', 
   const { mesh, tell } = withPreview(preview());
   expect(tell(preview(WEEK))).toContain('pr-1 exists without --expires');
   tell({ command: 'removeStack', stack: 'pr-1' });
-  expect(tell(preview(WEEK))).toContain('the volume pr-1_data exists already');
+  expect(tell(preview(WEEK))).toContain('the volume pr-1_data already exists');
   tell(deploying(null, [spec('pr-4_db')]));
   expect(tell(deploying('pr-4', [spec('pr-4_db')], WEEK))).toContain('exists without');
   const second = (volumes: object) =>
     deploying('pr-2', [spec('pr-2_db', { Mounts: [volume('pr-2_data')] })], { ...WEEK, volumes });
   const { id } = hostOf(mesh, 2);
-  expect(tell(second({ found: { 'pr-2_data': [id] }, silent: [] }))).toContain('exists already');
+  expect(tell(second({ found: { 'pr-2_data': [id] }, silent: [] }))).toContain('already exists');
   expect(tell(second({ found: { 'pr-2_data': [] }, silent: [id] }))).toContain('try again');
 });
 

@@ -270,7 +270,7 @@ describe('a command is refused, and stores nothing,', () => {
     const content = (bytes: number): Content => ({ ...file(kind, 'big', ''), bytes: new Uint8Array(bytes) });
     const most = MAX_BYTES[kind];
     expect(refusal(mesh, { command: 'setFile', file: content(most + 1), stack: null })).toMatch(
-      `${kind} big has ${most + 1} bytes, at most ${most} are possible`,
+      `${kind} big has ${most + 1} bytes, at most ${most} are allowed`,
     );
     commandOk(mesh, hostOf(mesh, 1), { command: 'setFile', file: content(most), stack: null });
     const [version] = versions(stateOf(hostOf(mesh, 1)).table);
@@ -296,7 +296,7 @@ describe('a command is refused, and stores nothing,', () => {
   it('for a service whose secret nobody has set, and with what is wrong in another service', () => {
     const mesh = readyMesh(1);
     expect(refusal(mesh, deploy(withFiles('web', 1, ['kye'])))).toBe(
-      'service web: no such secret: kye; `shoal secret set kye FILE` makes it',
+      'service web: no such secret: kye; `shoal secret set kye FILE` creates it',
     );
     const wrong = { ...withFiles('web', 1, ['key']), Sidecar: 'x' };
     expect(refusal(mesh, deploy(wrong, [file('secret', 'key', 'a')]))).toContain('Sidecar is not supported');

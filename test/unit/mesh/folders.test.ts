@@ -45,7 +45,7 @@ it('a folder stays with the host that used it first, also when all hosts have on
   runFor(mesh, 60_000);
   expect(holders(mesh)).toEqual([]);
   const [service] = stateOf(second).services.values();
-  expect(tasksOf(stateOf(second), service!)[0]?.message).toContain('waits for h1, which has its data');
+  expect(tasksOf(stateOf(second), service!)[0]?.message).toContain('waiting for h1, which has its data');
   boot(first);
   atRest(mesh, 60_000);
   expect(holders(mesh)).toEqual([first]);
@@ -131,7 +131,7 @@ it('a deploy from another checkout gets no other folder in place of the one with
     runFor(mesh, 1_000);
     return asked.result;
   };
-  const message = `service web: its data is in ${old} on h1. Write that path, or copy the folder and run \`shoal volume use ${other} h1\``;
+  const message = `service web: its data is in ${old} on h1. Use that path, or copy the folder and run \`shoal volume use ${other} h1\``;
   for (const found of [[], [second.id], [first.id, second.id]])
     expect(deployOther(found)).toMatchObject({ failure: { message } });
   first.engine.volumes.set(other, 0);

@@ -123,7 +123,9 @@ it('a host that is cut off removes nothing, and says so', async () => {
   host.remove();
   split(mesh, [hostOf(mesh, 1)], [hostOf(mesh, 2)]);
   runFor(mesh, 30_000);
-  expect((await host.cleanup.prune()).faults).toEqual([expect.stringContaining('reaches no other host')]);
+  expect((await host.cleanup.prune()).faults).toEqual([
+    expect.stringContaining('cannot reach any other host'),
+  ]);
   expect(await host.after(60 * MINUTE)).toEqual(['web:1']);
   heal(mesh);
   runFor(mesh, 60_000);

@@ -101,7 +101,7 @@ it("the member's clock ends an invite, also below a made-up host, and a second c
   runFor(mesh, 10_000);
   expect(refusal(one, hostBy(brief, 'x'))).toMatch(/^its invite expired \d+ seconds ago, by the clock of h1/);
   expect(refusal(one, hostBy(fresh, 'x'))).toMatch(/that host's invite expired/);
-  expect(refusal(one, hostBy(brief, 'x').slice(0, 1))).toMatch(/does not go back to the first host/);
+  expect(refusal(one, hostBy(brief, 'x').slice(0, 1))).toMatch(/does not chain to the first host/);
 });
 
 it('both sides of a cut admit a host: both stay and are named, unless one gives way while it joins', () => {

@@ -134,7 +134,9 @@ describe('a volume without a name', () => {
     const { mesh, home, other } = started(at('/data'));
     cutPower(home);
     runFor(mesh, 15_000);
-    expect(troublesAt(other, 'began-empty')).toMatchObject([{ text: 'db.1 has begun with an empty /data' }]);
+    expect(troublesAt(other, 'began-empty')).toMatchObject([
+      { text: 'db.1 has started with an empty /data' },
+    ]);
     boot(home);
     runFor(mesh, 20_000);
     expect(troublesAt(other, 'began-empty')).toEqual([]);
@@ -165,7 +167,7 @@ it('the advice for a host that has joined again is to use its data', () => {
   runFor(mesh, 15_000);
   expect(taskAt(other)?.message).toMatch(
     new RegExp(
-      `has joined again, and \`shoal volume use data ${home.name}\` goes on with its data(?!.*forget)`,
+      `has joined again, and \`shoal volume use data ${home.name}\` continues with its data(?!.*forget)`,
     ),
   );
 });

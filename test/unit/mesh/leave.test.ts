@@ -30,9 +30,9 @@ it('one of several hosts leaves without a question', () => {
 it('the last host is told what would end with it', () => {
   const mesh = readyMesh(1);
   const [last] = mesh.hosts;
-  expect(refusal(mesh, last!)).toMatch(/^h1 is the last host: the mesh would end with it; /);
+  expect(refusal(mesh, last!)).toMatch(/^h1 is the last host: the mesh would be lost with it; /);
   deploy(mesh, last!, ...['a', 'b', 'c', 'd'].map((name) => serviceSpec(name, 1)));
-  expect(refusal(mesh, last!)).toContain('the mesh and 4 services (a, b, c ...) would end with it');
+  expect(refusal(mesh, last!)).toContain('the mesh and 4 services (a, b, c ...) would be lost with it');
   commandOk(mesh, last!, { command: 'leave', force: true });
 });
 

@@ -101,7 +101,7 @@ describe('a member that is too old', () => {
       {
         kind: 'host-too-old',
         severity: 'critical',
-        text: 'h3 runs a release before 0.4, which is too old for this mesh',
+        text: 'h3 runs a version before 0.4, which is too old for this mesh',
         command: 'shoal host upgrade h3',
       },
     ]);
@@ -135,7 +135,7 @@ describe('a member that is too old', () => {
     ];
     for (const change of changes)
       expect(refusalOf(mesh, change)).toBe(
-        'services cannot be changed while h3 runs a release before 0.4: run `shoal host upgrade h3`',
+        'services cannot be changed while h3 runs a version before 0.4: run `shoal host upgrade h3`',
       );
   });
 
@@ -173,7 +173,7 @@ describe('a member that is too old', () => {
     runFor(mesh, 20_000);
     expect(refusalOf(mesh, SCALE)).toContain('start or remove h3 (failed), then run');
     const trouble = listTroubles(first(mesh)).find(({ kind }) => kind === 'host-too-old');
-    expect(trouble?.cause).toContain('`shoal host remove h3`');
+    expect(trouble?.cause).toContain('`shoal host rm h3`');
     commandOk(mesh, hostOf(mesh, 1), { command: 'removeHost', host: 'h3' });
     expect(refusalOf(mesh, SCALE)).toBeNull();
   });
@@ -181,7 +181,7 @@ describe('a member that is too old', () => {
   it('is named when another host is removed, since it may go on trusting that one', () => {
     const mesh = downgraded();
     const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'removeHost', host: 'h2', force: true });
-    expect(JSON.stringify(result)).toMatch(/h3 runs a release before 0\.4, and may ignore .*revocations/);
+    expect(JSON.stringify(result)).toMatch(/h3 runs a version before 0\.4, and may ignore .*revocations/);
   });
 
   it('is told to the targets by a host of this release', () => {

@@ -49,10 +49,10 @@ it('an empty folder does not win over a filled one, and a filled one names its r
   );
   expect(deployed(mesh, 'a', db('a_db', '/a'), findings('/a', [h1, h2], [h1, h2]))).toContain('"notes":[]');
   expect(deployed(mesh, 'b', db('b_db', '/b'), findings('/b', [h1, h2], []))).toContain(
-    'b_db uses /b on h1, not with the files of that folder on h2: `shoal volume use /b h2`',
+    'b_db uses /b on h1, and ignores the files in that folder on h2: `shoal volume use /b h2`',
   );
   expect(deployed(mesh, 'c', db('c_db', '/c', ['node.hostname==h1']), findings('/c', [h2], []))).toContain(
-    'c_db starts empty in /c on h1, not with the files of that folder on h2',
+    'c_db starts empty in /c on h1, and ignores the files in that folder on h2',
   );
   // Another checkout on the same host has the folder too, with nothing in it.
   expect(deployed(mesh, 'c', db('c_db', '/d'), findings('/d', [h1], [h1]))).toContain(
@@ -64,7 +64,7 @@ it('a renamed volume is refused, and a renamed stack or service names the data t
   const mesh = readyMesh(1);
   expect(deployed(mesh, 'shop', db('shop_db', 'shop_data'))).toContain('"notes":[]');
   expect(deployed(mesh, 'shop', db('shop_db', 'shop_pg'))).toContain(
-    'its data is in shop_data on h1, and shop_pg would start empty: write `name: shop_data` at the volume',
+    'its data is in shop_data on h1, and shop_pg would start empty: set `name: shop_data` on the volume',
   );
   const planned = (stack: string, spec: ServiceSpec): string => {
     const wanted = withFindings(mesh, hostOf(mesh, 1), { command: 'deploy', stack, services: [spec] });
@@ -87,9 +87,11 @@ it('a swap of two volumes that exist says so, also by a rollback', () => {
   const mesh = readyMesh(1);
   deployed(mesh, 'shop', db('shop_db', 'old'));
   hostOf(mesh, 1).engine.volumes.set('new', 0);
-  expect(deployed(mesh, 'shop', db('shop_db', 'new'))).toContain('/data now shows new. The data that it');
+  expect(deployed(mesh, 'shop', db('shop_db', 'new'))).toContain(
+    '/data now mounts new. Its previous data is kept',
+  );
   atRest(mesh, 30_000);
-  expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toContain('so far stays in new');
+  expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toContain('is kept in new');
 });
 
 it('the advice on a lost volume names the older copy, and no command that deletes it', () => {
@@ -107,7 +109,7 @@ it('the advice on a lost volume names the older copy, and no command that delete
   const message = () =>
     [...stateOf(first).services.values()].map((one) => tasksOf(stateOf(first), one)[0]?.message)[0];
   const older =
-    /`shoal volume use data h2` goes back to the older copy on h2, which lacks all writes since \d{4}-.* UTC/;
+    /`shoal volume use data h2` goes back to the older copy on h2, which is missing all writes since \d{4}-.* UTC/;
   expect(message()).toMatch(older);
   expect(message()).not.toContain('volume rm');
   const ofOlderHost =
@@ -120,7 +122,7 @@ it('the advice on a lost volume names the older copy, and no command that delete
   cutPower(first);
   boot(first);
   runFor(mesh, 30_000);
-  expect(message()).toContain('waits for h3, which has its data but is no longer in the mesh');
+  expect(message()).toContain('waiting for h3, which has its data but is no longer in the mesh');
   expect(message()).toMatch(older);
 });
 
@@ -151,7 +153,7 @@ it.each([
   cutPower(hostOf(mesh, 2));
   runFor(mesh, 30_000);
   expect(said(mesh, { command: 'removeHost', host: 'h2' })).toContain(
-    `\`shoal volume restore data ${flags}\` reads a backup`,
+    `\`shoal volume restore data ${flags}\` restores a backup`,
   );
 });
 

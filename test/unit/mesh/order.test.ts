@@ -180,7 +180,7 @@ it.each([
   [
     'a circle',
     ['web', 'db:service_started', 'db', 'web:service_started'],
-    'services depend on each other in a circle: web -> db -> web',
+    'services depend on each other in a cycle: web -> db -> web',
   ],
   [
     'an unreadable label',

@@ -112,6 +112,6 @@ it('an order that cannot be had is said at the deploy', () => {
   });
   const mesh = readyMesh(1);
   expect(resultOf(deploy(mesh, hostOf(mesh, 1), spec))?.notes).toEqual([
-    'web: old tasks end before new ones start, since both need the same volume or port of the host',
+    'web: old tasks stop before new ones start, since both need the same volume or host port',
   ]);
 });

@@ -58,7 +58,7 @@ it('tasks run where their image does, also after a rollback, and `why` says so',
   expect(whyService(state, [...state.services.values()][0]!, null)[0]?.refused).toContainEqual({
     host: 'h1',
     filter: 'constraint',
-    reason: 'without a processor for its image, which is for linux/arm64',
+    reason: 'without a processor that matches its image, which is for linux/arm64',
   });
   carryOut(mesh, deployOf('web:2', ['linux/386']));
   expect(hostsAtWork(mesh)).toEqual(['h1', 'h2']);
@@ -82,13 +82,15 @@ it('an image that no host can run is refused, and the former release stays', () 
   carryOut(mesh, deployOf('web:1', [AMD, ARM], GLOBAL));
   const before = containers(mesh);
   const cause =
-    'is for linux/s390x, but no host has such a processor (the hosts for it are linux/amd64, linux/arm64)';
+    'is for linux/s390x, but no host has such a processor (the eligible hosts are linux/amd64, linux/arm64)';
   expect(refusal(mesh, deployOf('web:2', ['linux/s390x'], GLOBAL))).toContain(cause);
   const platforms = { images: { 'web:2': ['linux/s390x'] } };
   expect(
     refusal(mesh, { command: 'update', service: 'web', change: { image: 'web:2' }, platforms }),
   ).toContain(cause);
-  expect(refusal(mesh, deployOf('web:2', [AMD], GLOBAL))).toContain('its task on h3 (linux/arm64) would end');
+  expect(refusal(mesh, deployOf('web:2', [AMD], GLOBAL))).toContain(
+    'its task on h3 (linux/arm64) would stop',
+  );
   expect(containers(mesh)).toEqual(before);
 });
 

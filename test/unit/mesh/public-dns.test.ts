@@ -121,11 +121,11 @@ it('an address that does not answer is left out, and labels are believed if none
   expose('shop.z.test, more.z.test');
   until('13', 30_000);
   runFor(mesh, 2_000);
-  expect(info().hosts[1]?.whyOut).toContain('answers at port 80 of 192.0.2.2');
+  expect(info().hosts[1]?.whyOut).toContain('answers on port 80 of 192.0.2.2');
   world.dark.add(1).add(3);
   until('123', 2 * MINUTE);
   runFor(mesh, 2_000);
-  expect(info().notes).toEqual([expect.stringContaining('believes the labels')]);
+  expect(info().notes).toEqual([expect.stringContaining('trusts the labels')]);
 });
 
 it('records of others stay as they are, also under a wildcard and in a name of the mesh', () => {

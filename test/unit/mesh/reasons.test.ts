@@ -119,7 +119,7 @@ describe('an update to an image that no engine can pull', () => {
     runUntilTrue(mesh, 30_000, () => shown(mesh).some((line) => why.test(line)));
     const serving = shown(mesh).filter((line) => line.includes(' running: '));
     expect(serving).toEqual([
-      expect.stringMatching(/^web\.1 running: the update waits/),
+      expect.stringMatching(/^web\.1 running: the update is waiting/),
       'web.2 running: null',
     ]);
     expect(shown(mesh)).toHaveLength(3);

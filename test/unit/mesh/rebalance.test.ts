@@ -50,17 +50,17 @@ describe('a host that joins', () => {
     expect(starts(mesh)).toBe(24 + 6);
     atRest(mesh, 5_000);
     expect(events(newcomer)).toContainEqual(
-      expect.stringMatching(/^web.\d+ moves from h\d to h4: h4 has less than its share$/),
+      expect.stringMatching(/^web.\d+ moves from h\d to h4: h4 has less than its share of tasks$/),
     );
     expect(events(hostOf(mesh, 1))).toContainEqual(
-      expect.stringMatching(/ends on h1: moved to h4 to even out the hosts$/),
+      expect.stringMatching(/ends on h1: moved to h4 to balance the hosts$/),
     );
     const state = stateOf(hostOf(mesh, 2));
     const why = whyService(state, [...state.services.values()][0]!, null).filter(
       ({ holder }) => holder === 'h4',
     );
     expect(why.map(({ message }) => message)).toEqual(
-      Array(6).fill(expect.stringMatching(/^moved from h\d to even/)),
+      Array(6).fill(expect.stringMatching(/^moved from h\d to rebalance/)),
     );
   });
 
@@ -93,7 +93,7 @@ describe('a host that joins', () => {
     ['is updated stop-first', { ...asked('true'), UpdateConfig: { Order: 'stop-first' } }],
     ['is a job', { ...asked('true'), Mode: { ReplicatedJob: { TotalCompletions: 4, MaxConcurrent: 4 } } }],
     [
-      'has a volume without a name',
+      'has an anonymous volume',
       task({ ContainerSpec: { Image: 'web:1', Mounts: [{ Type: 'volume', Target: '/data' }] } }),
     ],
     ['has a constraint against it', task({ Placement: { Constraints: ['node.hostname!=h2'] } })],

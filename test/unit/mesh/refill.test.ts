@@ -72,7 +72,7 @@ it('a new mesh gets the volumes of one task on one host, spreads replicas, and i
     'fill h3',
   ]);
   expect(planned(mesh, [writer('db', ['data'], ['node.labels.disk==ssd'])], { data: 'h2' })[0]).toContain(
-    'data needs a host that takes tasks, meets node.labels.disk==ssd',
+    'data needs a host that accepts tasks, meets node.labels.disk==ssd',
   );
   const state = stateOf(hostOf(mesh, 1));
   expect([state.services.size, listVolumes(state)]).toEqual([0, []]);
@@ -110,6 +110,6 @@ it('a volume that is gone is not filled while it has a standby copy', () => {
   deploy(mesh, hostOf(mesh, 1), withStandbys('db', ['data'], { copies: 1, everyMs: 2_000 }));
   runUntilTrue(mesh, 20_000, () => bestStandby(stateOf(hostOf(mesh, 1)), 'data') !== null);
   expect(planned(mesh, [], { data: 'h1' })[0]).toMatch(
-    /may need no backup: `shoal volume use data h\d` takes over/,
+    /may not need to be restored: `shoal volume use data h\d` takes over/,
   );
 });

@@ -109,7 +109,7 @@ it('update waits for no other service, and says that it drops the release', () =
     service: 'app',
     change: { image: 'app:3' },
   });
-  expect(JSON.stringify(result)).toContain('the release that waited is dropped');
+  expect(JSON.stringify(result)).toContain('the pending version is dropped');
   until(mesh, 'app', ['app:3', 'app:3'], 30_000);
   runFor(mesh, 90_000);
   expect(imagesOf(mesh, 'app')).toEqual(['app:3', 'app:3']);
@@ -279,7 +279,7 @@ it('a deploy says that --prune does not wait for a successor', () => {
   };
   prune('ok-1', 'app');
   expect(prune('ok-1', 'web')).not.toContain('--prune');
-  expect(prune('ok-2', 'site')).toContain('while site still waits');
+  expect(prune('ok-2', 'site')).toContain('while site is still waiting');
 });
 
 it('a release is paused if the release that it waits for is dropped', () => {

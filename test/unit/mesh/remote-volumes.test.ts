@@ -52,7 +52,7 @@ it('one replica waits for its lost host until an operator says that this host is
   const mesh = readyMesh(3);
   const { result } = deploy(mesh, hostOf(mesh, 1), using(1));
   expect(result).toMatchObject({
-    data: [{ notes: [expect.stringContaining('one host at a time writes data')] }],
+    data: [{ notes: [expect.stringContaining('one host at a time writes to data')] }],
   });
   atRest(mesh, 10_000);
   const [lost] = holders(mesh);
@@ -62,7 +62,7 @@ it('one replica waits for its lost host until an operator says that this host is
   const other = mesh.hosts.find((host) => host !== lost)!;
   const [service] = stateOf(other).services.values();
   expect(tasksOf(stateOf(other), service!)[0]?.message).toContain(
-    `waits for ${lost!.name}, which has its data`,
+    `waiting for ${lost!.name}, which has its data`,
   );
   commandOk(mesh, other, { command: 'removeHost', host: lost!.name });
   runFor(mesh, 10_000);

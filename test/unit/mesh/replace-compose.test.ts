@@ -73,7 +73,7 @@ it.each([
     on(UNNAMED),
     'would run on h1',
   ],
-  ['a task that no host can take', db(null, 1, ['node.hostname==h9']), container('db'), 'no host can take'],
+  ['a task that no host can run', db(null, 1, ['node.hostname==h9']), container('db'), 'no host can run'],
   ['a running one-off command', db(null), container('db', { isOneOff: true }), 'docker compose run'],
 ])('refuses %s', (_, spec, old, words) => {
   expect(plan([spec], [old])).toMatchObject({ message: expect.stringContaining(words) });

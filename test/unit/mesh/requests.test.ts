@@ -56,7 +56,7 @@ it('a release that answers 500 stops, and its new task gets no requests', () => 
   load(mesh, 12);
   expect(infoOf(mesh, 'web')).toMatchObject({
     update: 'paused',
-    progress: expect.stringMatching(/requests for a.test failed.*the former tasks serve/),
+    progress: expect.stringMatching(/requests for a.test failed.*the old tasks are serving/),
   });
   expect(load(mesh, 30)).toBe(0);
   release(mesh, hostOf(mesh, 1), [web('2')]);

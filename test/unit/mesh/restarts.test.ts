@@ -66,7 +66,7 @@ describe('restart policy', () => {
     deploy(mesh, hostOf(mesh, 1), job('bad', { Condition: 'on-failure', MaxAttempts: 2 }));
     runFor(mesh, 120_000);
     expect(starts(mesh)).toBe(3);
-    expect(told(hostOf(mesh, 2))[0]).toContain('failed: exited with code 3; given up after 2 restarts');
+    expect(told(hostOf(mesh, 2))[0]).toContain('failed: exited with code 3; gave up after 2 restarts');
   });
 
   it('a job without a policy starts again and again, and its message says how to mend that', () => {
@@ -74,7 +74,7 @@ describe('restart policy', () => {
     deploy(mesh, hostOf(mesh, 1), { ...job('done'), TaskTemplate: { ContainerSpec: { Image: 'done' } } });
     runUntilTrue(mesh, 10_000, () => told(hostOf(mesh, 1))[0]?.includes('starts again in') === true);
     expect(told(hostOf(mesh, 1))[0]).toMatch(
-      /exited with code 0; starts again in [\d.]+ s, since no restart: is written; for a job write restart: "no", and for a schedule the label shoal\.schedule$/,
+      /exited with code 0; starts again in [\d.]+ s, since restart: is not set; for a job write restart: "no", and for a schedule the label shoal\.schedule$/,
     );
   });
 

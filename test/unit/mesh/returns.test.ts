@@ -60,7 +60,9 @@ it.each(Object.entries(FORMS))('a service %s goes back, and can be updated after
   expect(infoOf(mesh)).toMatchObject({ image: 'db:1', running: tasks });
   const told = mesh.hosts.flatMap((host) => host.agent?.process.events ?? []);
   expect(told.filter(({ kind }) => kind === 'service.rolled-back').map(({ text }) => text)).toEqual([
-    expect.stringMatching(/^service db goes back to the version before: db\.\w+ on h\d: exited with code 1/),
+    expect.stringMatching(
+      /^service db is rolling back to the previous version: db\.\w+ on h\d: exited with code 1/,
+    ),
   ]);
   deploy(mesh, hostOf(mesh, 3), spec('db:2'));
   runUntilTrue(mesh, 120_000, () => infoOf(mesh).image === 'db:2' && infoOf(mesh).update === null);

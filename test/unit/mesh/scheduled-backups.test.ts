@@ -158,7 +158,7 @@ describe('backups on a schedule', () => {
     const mesh = readyMesh(1);
     const wrong: [object, string][] = [
       [{ password: 'other' }, '`shoal secret set --standalone other FILE`'],
-      [{ schedule: 'daily' }, 'is no cron expression'],
+      [{ schedule: 'daily' }, 'is not a cron expression'],
       [{ kep: { last: 1 } }, 'has a key that is no setting'],
       [{ keep: {} }, 'keep has no rule'],
       [{ volume: 'shop_other' }, 'does not mount this volume'],

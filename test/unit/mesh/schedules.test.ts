@@ -54,7 +54,7 @@ describe('ticks', () => {
     const other = mesh.hosts.find((host) => host !== runner)!;
     cutPower(runner);
     until(mesh, 90);
-    expect(troublesOn(other)).toEqual(['job-failed: the job report was cut off']);
+    expect(troublesOn(other)).toEqual(['job-failed: the job report was interrupted']);
     powerOn(runner);
     until(mesh, 110);
     expect(ticksOn(mesh.hosts)).toEqual([20, 40, 60, 80, 100]);
@@ -77,7 +77,7 @@ describe('ticks', () => {
     until(mesh, 45);
     const told = mesh.hosts.flatMap(({ agent }) => agent?.process.events ?? []);
     expect(told.filter(({ kind }) => kind === 'job.skipped').map(({ text }) => text)).toEqual([
-      'report skips its run of 2026-03-01T00:17:10.000Z: its run of 2026-03-01T00:17:00.000Z has not ended',
+      'report skips its run of 2026-03-01T00:17:10.000Z: its run of 2026-03-01T00:17:00.000Z has not finished',
     ]);
     const runner = runnerOf(mesh);
     killAgent(runner);
@@ -261,7 +261,7 @@ describe('runs', () => {
     cutPower(home);
     until(mesh, 62);
     const other = mesh.hosts.find((host) => host !== home)!;
-    expect(troublesOn(other)).toEqual(['waits-for-data: report.1 waits for its data']);
+    expect(troublesOn(other)).toEqual(['waits-for-data: report.1 is waiting for its data']);
     powerOn(home);
     until(mesh, 78);
     expect([ticksOn(mesh.hosts), ticksOn([home])]).toEqual([
@@ -326,7 +326,7 @@ test("a deploy names the next run in the job's time zone", () => {
 
 test.each([
   ['is only information if a host can take the run', [], 1],
-  ['is a warning if no host can take the run', ['node.hostname==nowhere'], 0],
+  ['is a warning if no host can run the run', ['node.hostname==nowhere'], 0],
 ])('the note on the next run %s', (_, Constraints, infos) => {
   const mesh = jobMesh(1);
   const spec = jobSpec('30 2 * * *', 'job:1');
@@ -347,9 +347,9 @@ test('a wrong schedule is refused in one line', () => {
   const cases: [ServiceSpec, RegExp][] = [
     [
       jobSpec('61 * * * *', 'job:1'),
-      /'61 \* \* \* \*' is no cron expression \(Invalid value for minute: 61\)/,
+      /'61 \* \* \* \*' is not a cron expression \(Invalid value for minute: 61\)/,
     ],
-    [jobSpec('2030-01-01T00:00:00', 'job:1'), /is no cron expression/],
+    [jobSpec('2030-01-01T00:00:00', 'job:1'), /is not a cron expression/],
     [jobSpec('0 0 31 2 *', 'job:1'), /never comes/],
     [jobSpec(YEARLY, 'job:1', { timeout: 0 }), /shoal.timeout: expected a number of seconds/],
     [jobSpec(YEARLY, 'job:1', { Mode: { Replicated: { Replicas: 1 } } }), /needs the mode replicated-job/],
@@ -358,9 +358,9 @@ test('a wrong schedule is refused in one line', () => {
       jobSpec(YEARLY, 'job:1', { EndpointSpec: { Ports: [{ TargetPort: 80, PublishMode: 'host' }] } }),
       /no ports/,
     ],
-    [labelled({ [SCHEDULE_LABEL]: YEARLY, [TIMEZONE_LABEL]: 'Mars/\nX' }), /^.*is no time zone.*$/],
+    [labelled({ [SCHEDULE_LABEL]: YEARLY, [TIMEZONE_LABEL]: 'Mars/\nX' }), /^.*is not a time zone.*$/],
     [labelled({ [TIMEZONE_LABEL]: 'UTC' }), /needs the label shoal.schedule/],
-    [serviceSpec('web', 1, { Labels: { [SCHEDULE_LABEL]: YEARLY } }), /write it under labels/],
+    [serviceSpec('web', 1, { Labels: { [SCHEDULE_LABEL]: YEARLY } }), /put it under labels/],
   ];
   for (const [spec, message] of cases) {
     const answer = command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });

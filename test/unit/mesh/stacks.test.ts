@@ -219,7 +219,7 @@ describe('the rollback of a stack', () => {
       const { stays } = rollBack(mesh);
       expect(images(mesh)).toEqual(['web:1', 'app:1']);
       expect(stays).toEqual(
-        FailureAction === 'pause' ? [] : [{ service: 'web', why: 'it has gone back by itself' }],
+        FailureAction === 'pause' ? [] : [{ service: 'web', why: 'it was rolled back automatically' }],
       );
     },
   );
@@ -280,7 +280,9 @@ describe('the rollback of a stack', () => {
     for (const image of ['db:1', 'db:2']) deploy(mesh, withVolume(service(image)));
     const rollback = { command: 'rollbackStack', stack: 'shop' } as const;
     expect(refusal(mesh, rollback)).toContain('db would get another image');
-    expect(refusal(mesh, { ...rollback, force: true, deploy: 1 })).toContain('deployed again meanwhile');
+    expect(refusal(mesh, { ...rollback, force: true, deploy: 1 })).toContain(
+      'deployed again in the meantime',
+    );
     give(mesh, { ...rollback, force: true, deploy: 2 }, 30_000);
     expect(images(mesh)).toEqual(['db:1']);
   });

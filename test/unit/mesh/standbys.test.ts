@@ -151,7 +151,7 @@ describe('a takeover by command', () => {
     runFor(mesh, 30_000);
     expect(ps(other)).toMatch(
       new RegExp(
-        `^waits for ${owner.name}, which has its data: \`shoal volume use data ${keeper.name}\` .* the last \\d s of writes`,
+        `^waiting for ${owner.name}, which has its data: \`shoal volume use data ${keeper.name}\` .* the last \\d s of writes`,
       ),
     );
     expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: owner.name })).toContain(
@@ -182,7 +182,7 @@ describe('a takeover by command', () => {
     runFor(mesh, 8_000);
     commandOk(mesh, other, takeOver(keeper));
     const again = { command: 'useVolume', volume: 'data', host: keeper.name, isThere: true } as const;
-    expect(refusalOf(mesh, other, again)).toContain('is taking data over already');
+    expect(refusalOf(mesh, other, again)).toContain('data is already');
     runsOn(mesh, keeper);
   });
 
@@ -210,7 +210,7 @@ describe('a takeover by command', () => {
     runFor(mesh, 15_000);
     expect([runners(mesh), asideOn(owner)]).toEqual([[], []]);
     expect(ps(other)).toContain(
-      `cannot be installed: no standby of data; to go back to the former data, run \`shoal volume use data ${owner.name}\` and`,
+      `cannot be installed: no standby of data; to go back to the previous data, run \`shoal volume use data ${owner.name}\` and`,
     );
     for (const volume of ['data', 'logs'])
       commandOk(mesh, other, { command: 'useVolume', volume, host: owner.name, isThere: true });
@@ -235,7 +235,7 @@ describe('failover: auto', () => {
     const { mesh, owner, keeper, other } = story(3, AUTO);
     cutPower(owner);
     runFor(mesh, 8_000);
-    expect(ps(other)).toContain('has not been failed for 10s yet');
+    expect(ps(other)).toContain('has not been down for 10s yet');
     boot(owner);
     runFor(mesh, 20_000);
     expect(runners(mesh)).toEqual([owner.name]);
@@ -247,7 +247,7 @@ describe('failover: auto', () => {
     const { mesh, owner, keeper, other } = story(3, AUTO);
     split(mesh, [keeper], [owner, other]);
     runFor(mesh, 30_000);
-    expect(ps(keeper)).toContain('does not hear a majority');
+    expect(ps(keeper)).toContain('cannot reach a majority');
     heal(mesh);
     runFor(mesh, 10_000);
     killAgent(owner);
@@ -292,13 +292,13 @@ describe('a deploy', () => {
     [{ Mode: { Global: {} } }, 'a global service has data on each host'],
     [mounting({ Type: 'bind', Source: '/srv/x', Target: '/x' }), 'bind mount /srv/x belongs to its host'],
     [mounting({ Type: 'volume', Source: 'x', Target: '/x', VolumeOptions: nfs }), 'x has a driver'],
-    [{ Labels: { [STANDBY_LABEL]: 'other:copies=1' } }, 'names other, which is none of its volumes'],
+    [{ Labels: { [STANDBY_LABEL]: 'other:copies=1' } }, 'lists other, which is not one of its volumes'],
     [{ Labels: { [STANDBY_LABEL]: 'data:copies=4' } }, 'copies must be a whole number from 1 to 3'],
     [
       { Labels: { [STANDBY_LABEL]: 'data:copies=1,every=1h,max_age=5m' } },
       'max_age must be longer than every',
     ],
-    [{ Labels: { [STANDBY_LABEL]: 'data:copies=1,evry=1m' } }, "'evry=1m' is none of"],
+    [{ Labels: { [STANDBY_LABEL]: 'data:copies=1,evry=1m' } }, "'evry=1m' is not one of"],
   ])('is refused with %j', (change, why) => {
     expect(plan({ ...db(MANUAL), ...change })).toMatchObject({ message: expect.stringContaining(why) });
   });
@@ -310,7 +310,7 @@ describe('a deploy', () => {
         notes: [
           expect.stringMatching(/^data, logs: no host can keep a standby: h2: without .*ssd/),
           expect.stringContaining('needs three hosts'),
-          expect.stringContaining('`failover: fenced` freezes it'),
+          expect.stringContaining('`failover: fenced` pauses it'),
         ],
       },
     ]);

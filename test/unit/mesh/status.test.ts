@@ -59,8 +59,8 @@ it('an old proxy is a risk, also if the mesh has never stored its image', () => 
   hostOf(mesh, 1).agent?.loop.post({ kind: 'proxy', fault: null, image: 'caddy:2.11.3' });
   runFor(mesh, 5_000);
   expect(oldProxyRisk(mesh)).toMatchObject({
-    text: 'the proxy image caddy:2.11.3 has known faults that visitors can reach',
-    fix: 'shoal domains set --image caddy:2.11.9',
+    text: 'the proxy image caddy:2.11.3 has known vulnerabilities that visitors can reach',
+    fix: 'shoal domain set --image caddy:2.11.9',
   });
   setProxyImage(mesh, 'caddy:2.11.9');
   expect(oldProxyRisk(mesh)).toBeUndefined();
@@ -72,12 +72,12 @@ it('that risk names the fault of --ask while a rule asks and Caddy is below 2.11
   const value = { allow: [], users: [], ask, headers: [] };
   commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });
   setProxyImage(mesh, 'caddy:2.11.4');
-  expect(oldProxyRisk(mesh)?.text).toContain('known faults');
+  expect(oldProxyRisk(mesh)?.text).toContain('known vulnerabilities');
   const Labels = { [DOMAINS_LABEL]: 'a.test', 'shoal.access': 'staff' };
   deploy(mesh, hostOf(mesh, 1), { ...service('app:1'), Labels });
   expect(oldProxyRisk(mesh)?.text).toContain('GHSA-6365-7ppr-5r92');
   setProxyImage(mesh, 'caddy:2.11.5');
-  expect(oldProxyRisk(mesh)?.text).toContain('known faults');
+  expect(oldProxyRisk(mesh)?.text).toContain('known vulnerabilities');
 });
 
 it('risks do not count, and can be dismissed', () => {
@@ -108,7 +108,7 @@ it.each([
   spec.TaskTemplate.Placement = { Constraints: ['node.labels.tier==web'] };
   deploy(mesh, hostOf(mesh, 1), spec);
   atRest(mesh, 20_000);
-  expect(label('h2', 'db')[0]).toMatch(/app.1 stays on h2.*no other host fits/);
+  expect(label('h2', 'db')[0]).toMatch(/app.1 stays on h2.*no other host is suitable/);
   runFor(mesh, 10_000);
   expect(risks(mesh)).toContain('misplaced');
   expect(label('h3', 'web')).toEqual(Array(3).fill(expect.stringContaining('will move from h2')));
@@ -154,12 +154,15 @@ it.each([true, false])('an old task serves until its successor listens, for 45 s
     }
   };
   report(15, { isNotListening: true });
-  expect([backend(), infoOf(mesh, 'app')?.progress]).toEqual([before, 'waits until the new app.1 listens']);
+  expect([backend(), infoOf(mesh, 'app')?.progress]).toEqual([
+    before,
+    'waiting until the new app.1 is listening',
+  ]);
   expect(status(mesh).troubles).toEqual([]);
   report(40, listens ? {} : { isNotListening: true });
   expect(imagesOf(mesh, 'app')).toEqual(['app:2']);
   expect(status(mesh).troubles.map(({ cause }) => cause)).toEqual(
-    listens ? [] : [expect.stringContaining('nothing listens at port 80 of app.1')],
+    listens ? [] : [expect.stringContaining('nothing is listening on port 80 of app.1')],
   );
 });
 

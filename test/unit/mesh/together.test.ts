@@ -169,7 +169,7 @@ it.each([
   [
     'that join each other',
     [joining('vpn', 'network=client'), joining('client', 'network=vpn')],
-    'services depend on each other in a circle: vpn -> client -> vpn',
+    'services depend on each other in a cycle: vpn -> client -> vpn',
   ],
   [
     'that join a name no service can have',

@@ -65,7 +65,7 @@ it('a proxy that fails on another host is a trouble until it runs', () => {
   const mesh = meshWith();
   const { loop } = hostOf(mesh, 2).agent!;
   loop.post({ kind: 'proxy', fault: 'no image' });
-  expect(awaited(mesh, 'proxy-fault')).toMatchObject({ subject: { name: 'h2' }, command: 'shoal domains' });
+  expect(awaited(mesh, 'proxy-fault')).toMatchObject({ subject: { name: 'h2' }, command: 'shoal domain ls' });
   loop.post({ kind: 'proxy', fault: null });
   awaitNone(mesh);
 });
@@ -91,7 +91,7 @@ it('a blocked path of the overlay network is a trouble, and so is a missing netw
   const report = (now: typeof up | null, failure: string | null) =>
     own.agent!.loop.post({ kind: 'network', up: now, failure });
   report({ ...up, lost: [hostOf(mesh, 3).net.block!] }, null);
-  expect(awaited(mesh, 'overlay-fault').text).toBe('h1 does not reach the containers of h3');
+  expect(awaited(mesh, 'overlay-fault').text).toBe('h1 cannot reach the containers of h3');
   report(up, null);
   awaitNone(mesh);
   report(null, 'nft is missing');
@@ -114,11 +114,13 @@ it('a failed host says where its tasks are, and a task waits for its data until 
   cutPower(home);
   expect(awaited(mesh, 'waits-for-data')).toMatchObject({
     severity: 'critical',
-    cause: `db.1: waits for ${home.name}, which has its data`,
+    cause: `db.1: waiting for ${home.name}, which has its data`,
     command: 'shoal why db',
   });
   runFor(mesh, 5_000);
-  expect(awaited(mesh, 'host-failed').done).toBe('other hosts run 1 of its 2 tasks, but not yet db.1');
+  expect(awaited(mesh, 'host-failed').done).toBe(
+    'other hosts are running 1 of its 2 tasks, but not yet db.1',
+  );
   expect(new Set(alive(mesh).map((host) => JSON.stringify(listTroubles(stateOf(host))))).size).toBe(1);
   boot(home);
   awaitNone(mesh);
@@ -250,7 +252,7 @@ it('failed starts are no trouble once the task runs', () => {
 
 it('a crash loop names the time by which its trouble ends', () => {
   const mesh = meshWith(service('app:fail-2'));
-  const [, time] = /ends by (\d\d:\d\d) UTC/.exec(awaited(mesh, 'crashing', 60_000).done ?? '') ?? [];
+  const [, time] = /clears by (\d\d:\d\d) UTC/.exec(awaited(mesh, 'crashing', 60_000).done ?? '') ?? [];
   const inMinutes = (minutes: number) =>
     new Date(stateOf(hostOf(mesh, 1)).wall + minutes * 60_000).toISOString().slice(11, 16);
   expect([inMinutes(5), inMinutes(6)]).toContain(time);

@@ -16,6 +16,6 @@ it('a move names the volumes without a name of its own services only', () => {
   }
   atRest(mesh, 20_000);
   expect(leftByMove(listVolumes(stateOf(hostOf(mesh, 1))), 'db_data')).toEqual([
-    expect.stringMatching(/^db\.1 begins with an empty \/keys .* on h1$/),
+    expect.stringMatching(/^db\.1 starts with an empty \/keys .* on h1$/),
   ]);
 });

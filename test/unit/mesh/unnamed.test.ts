@@ -199,7 +199,7 @@ describe('a slot begins empty, says so, and leaves its volume listed', () => {
     atRest(mesh, 30_000);
     expect(places(mesh)).toEqual([expect.not.stringContaining(volume)]);
     expect(emptied(mesh)).toEqual([
-      expect.stringMatching(`^cache.1 begins with an empty /data on h\\d: .* ${volume} on ${home.name}$`),
+      expect.stringMatching(`^cache.1 starts with an empty /data on h\\d: .* ${volume} on ${home.name}$`),
     ]);
     expect(former(other)).toEqual([volume]);
   });

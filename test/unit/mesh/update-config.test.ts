@@ -87,7 +87,7 @@ describe('an update', () => {
     expect(idsOf(mesh)).toEqual(before);
     expect(infoOf(mesh)).toMatchObject({ update: null, wentBack: true });
     expect(infoOf(mesh).progress).toMatch(
-      /^went back to the version before: web\.\d on h\d: became unhealthy/,
+      /^went back to the previous version: web\.\d on h\d: became unhealthy/,
     );
     const [now, failed, first] = historyOf(stateOf(hostOf(mesh, 3)), infoOf(mesh).id);
     expect([now?.image, failed?.image, first]).toEqual(['web:1', 'web:sick', undefined]);
@@ -178,7 +178,7 @@ describe('an update', () => {
     runFor(mesh, 10_000);
     expect(infoOf(mesh)).toMatchObject({
       update: 'updating',
-      progress: '1 of 2 replaced, waits 20 s after each',
+      progress: '1 of 2 replaced, waiting 20 s after each',
     });
     const steward = stewardOf(stateOf(hostOf(mesh, 1)), infoOf(mesh).id);
     const [other] = mesh.hosts.filter(({ id }) => id !== steward);
@@ -202,7 +202,7 @@ describe('an update', () => {
     runFor(mesh, 20_000);
     deploy(mesh, a!, web('web:sick', 3, { UpdateConfig }));
     runUntilTrue(mesh, 60_000, () => infoOf(mesh).update === 'paused');
-    expect(infoOf(mesh).progress).toMatch(/^does not go back yet, since h3 is missing/);
+    expect(infoOf(mesh).progress).toMatch(/^not rolling back yet, since h3 is missing/);
     heal(mesh);
     runUntilTrue(mesh, 30_000, () => infoOf(mesh).wentBack === true);
     atRest(mesh, 30_000);

@@ -98,18 +98,18 @@ it('an old snapshot of a store brings no removed user back', () => {
 });
 
 it.each<[Partial<NewUser>, string]>([
-  [{ name: 'other' }, 'the user ci has this key'],
-  [{ name: 'a b', keys: [madeUpKey(2)] }, "'a b' is no name of a user"],
+  [{ name: 'other' }, 'the user ci already has this key'],
+  [{ name: 'a b', keys: [madeUpKey(2)] }, "'a b' is not a valid user"],
   [{ keys: [`${madeUpKey(2)}\nssh-rsa AAAA`] }, 'line 2: the key is damaged'],
-  [{ stacks: [] }, 'a deployer needs its stacks'],
-  [{ stacks: ['*'] }, 'that would be every stack'],
-  [{ stacks: ['*-pr'] }, "--stack *-pr: expected a stack's name"],
-  [{ role: 'admin' }, 'an admin has all stacks'],
+  [{ stacks: [] }, 'a deployer needs at least one stack'],
+  [{ stacks: ['*'] }, 'that would match every stack'],
+  [{ stacks: ['*-pr'] }, '--stack *-pr: expected a stack name'],
+  [{ role: 'admin' }, 'an admin has access to all stacks'],
   [{ role: 'read', mounts: ['/srv/a'] }, 'are for --role deploy'],
   [{ domains: ['*'] }, '--domain *: write a name'],
   [{ access: 'staff' }, 'give that too'],
   [{ domains: ['a.test'], access: 'staff' }, 'there is no access rule staff'],
-  [{ mounts: ['uploads'] }, 'write a path that begins with /'],
+  [{ mounts: ['uploads'] }, 'use a path that starts with /'],
   [{ mounts: ['/srv/a', '/srv/a/b'] }, '/srv/a is mounted too'],
   [{ mounts: ['/srv/bank/in'] }, '/srv/bank is mounted too'],
   ...[
@@ -120,7 +120,7 @@ it.each<[Partial<NewUser>, string]>([
     '/opt/shoal',
     ...['a', 'a/.ssh'].map((path) => ['/home', path].join('/')),
     '/var/lib/shoal-users/.ssh',
-  ].map((path): [Partial<NewUser>, string] => [{ mounts: [path] }, 'this folder may give root']),
+  ].map((path): [Partial<NewUser>, string] => [{ mounts: [path] }, 'this folder could grant root']),
 ])('%j is refused, and changes nothing', (more, why) => {
   const { tell, state } = usersMesh(1);
   tell(deploying('bank', [spec('bank_db', { Mounts: [bind('/srv/bank')] })]));

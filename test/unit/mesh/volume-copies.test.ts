@@ -91,7 +91,7 @@ it('a task moves with its data once its host has decided so, and never runs on b
   const [target, asked] = others;
   const wanted: Command = { command: 'moveVolumes', moved: ['data'], host: target!.id };
   expect(ask(mesh, asked!, wanted)).toMatchObject({
-    failure: { message: expect.stringContaining('moved meanwhile') },
+    failure: { message: expect.stringContaining('moved in the meantime') },
   });
   target!.engine.volumes.set('data', 0);
   const { started } = owner.engine;

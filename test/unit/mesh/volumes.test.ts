@@ -55,7 +55,7 @@ describe('a task with a volume', () => {
     expect(tasks(mesh, holder)).toBe(0);
     const state = stateOf(other);
     const [service] = state.services.values();
-    expect(tasksOf(state, service!)[0]?.message).toContain(`waits for ${holder.name}, which has its data`);
+    expect(tasksOf(state, service!)[0]?.message).toContain(`waiting for ${holder.name}, which has its data`);
     boot(holder);
     atRest(mesh, 60_000);
     expect(running(holder.engine)).toHaveLength(1);

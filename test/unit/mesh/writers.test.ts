@@ -60,7 +60,7 @@ describe('a task that writes a volume', () => {
     deploy(mesh, [writer(name)], true);
     expect(mostWriters(mesh, 3)).toBe(1);
     expect(tasks(mesh)).toEqual([
-      expect.stringMatching(/pending: waits for container shop_db.1.* a former task/),
+      expect.stringMatching(/pending: waiting for container shop_db.1.* an old task/),
     ]);
     expect(mostWriters(mesh, 15)).toBe(1);
     expect(tasks(mesh)).toEqual([`shop_${name}.1 running: null`]);

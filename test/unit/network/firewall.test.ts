@@ -92,8 +92,8 @@ describe("Docker's chains", () => {
   });
 
   it.each([
-    [true, 'containers run on meanwhile'],
-    [false, "all of the host's containers start anew"],
+    [true, 'containers keep running during the restart'],
+    [false, "this restarts all of the host's containers"],
   ])(
     'are named as the reason of a failed start if they are gone, with the remedy and its cost (live-restore: %s)',
     async (LiveRestoreEnabled, cost) => {

@@ -75,8 +75,8 @@ async function opened(...flags: string[]) {
 describe('an agent', () => {
   it.each([
     [['--engine', 'process:/tmp'], 'needs a Docker engine on this machine'],
-    [['--advertise', '127.0.0.1'], 'and 127.0.0.1 is none'],
-    [['--advertise', 'fd00::1'], 'and fd00::1 is none'],
+    [['--advertise', '127.0.0.1'], 'but 127.0.0.1 is not one'],
+    [['--advertise', 'fd00::1'], 'but fd00::1 is not one'],
   ])(
     'with %s works without the overlay network, which is a fault only if a flag asks for it',
     async (flags, why) => {
@@ -209,7 +209,7 @@ describe('the MTU', () => {
   });
 
   it.each(['575', '65536', '1400b', '1e3'])('cannot be set to %s', (mtu) => {
-    expect(() => readSettings(['--mtu', mtu], {})).toThrow(`--mtu ${mtu}: give a number of bytes from 576`);
+    expect(() => readSettings(['--mtu', mtu], {})).toThrow(`--mtu ${mtu}: use a number of bytes from 576`);
   });
 });
 

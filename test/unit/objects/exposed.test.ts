@@ -127,6 +127,6 @@ it('a certificate is ordered anew, with new keys for the account and the order',
   runFor(mesh, 1_000);
   expect(work()).toEqual([]);
   expect(exposureLines(stateOf(h2))).toEqual([
-    expect.stringContaining('`shoal domains cert own.test CHAIN KEY`'),
+    expect.stringContaining('`shoal domain cert own.test CHAIN KEY`'),
   ]);
 });

@@ -153,16 +153,18 @@ it('refuses bad input in one line, and writes nothing', () => {
     runUntilTrue(mesh, 2_000, () => answer.result !== null);
     return answer.result?.ok === false ? answer.result.failure.message : 'accepted';
   };
-  expect(refusal(putting(note, 'a b', 'x'))).toMatch("'a b' is no name of a note: use letters");
+  expect(refusal(putting(note, 'a b', 'x'))).toMatch("'a b' is not a valid note name: use letters");
   expect(refusal(putting(note, 'a', 5))).toMatch('note a: url: expected text');
   expect(refusal(putting(hook, 'a', 'x'.repeat(70_000)))).toMatch(
-    /hook a: Object has \d+ bytes, at most \d+ fit/,
+    /hook a: Object has \d+ bytes, at most \d+ are allowed/,
   );
-  expect(refusal(putting({ ...note, type: 'later' }, 'a', 'x'))).toMatch("no objects of type 'later'");
+  expect(refusal(putting({ ...note, type: 'later' }, 'a', 'x'))).toMatch(
+    "does not support objects of type 'later'",
+  );
   expect(refusal(removing({ ...note, type: 'secret' }, 'a'))).toMatch('a secret has commands of its own');
   expect(refusal(removing(note, 'a'))).toMatch('no such note');
   expect(storedIds(stateOf(host).table, 'service')).toEqual([]);
   for (const name of ['a', 'b']) commandOk(mesh, host, putting(note, name, 'x'));
-  expect(refusal(putting(note, 'c', 'x'))).toBe('a mesh has at most 2 notes: remove some');
+  expect(refusal(putting(note, 'c', 'x'))).toBe('a mesh can have at most 2 notes: remove some');
   expect(refusal(putting(note, 'b', 'y'))).toBe('accepted');
 });

@@ -73,7 +73,7 @@ describe('a drill', () => {
     let code = 3;
     const { asker, answerTo, leftovers } = await drilling(async () => code);
     const last = () => listDrills(stateOf(asker().host))[0]?.last;
-    expect(await answerTo(drill())).toMatch(/^failed: .*the check in app ended with code 3: too old/);
+    expect(await answerTo(drill())).toMatch(/^failed: .*the check in app exited with code 3: too old/);
     expect([leftovers(), last()?.error]).toEqual([[], expect.stringContaining('too old')]);
     code = 0;
     expect(await answerTo(drill())).toMatch(/^done/);
@@ -82,7 +82,7 @@ describe('a drill', () => {
 
   it('whose check hangs ends in time, and leaves nothing', async () => {
     const { answerTo, leftovers } = await drilling(never);
-    expect(await answerTo(drill({ timeoutMs: 20_000 }))).toMatch(/^failed: .*has not ended within 20 s/);
+    expect(await answerTo(drill({ timeoutMs: 20_000 }))).toMatch(/^failed: .*did not finish within 20 s/);
     expect(leftovers()).toEqual([]);
   });
 
@@ -90,7 +90,7 @@ describe('a drill', () => {
     const { bed, asker, answerTo, leftovers, untilChecking } = await drilling(never);
     const first = ask(asker(), drill());
     await untilChecking();
-    expect(await answerTo(drill())).toMatch(/^failed: .*runs a drill of shop now/);
+    expect(await answerTo(drill())).toMatch(/^failed: .*is running or removing a drill of shop/);
     first.cancel?.();
     await play(bed, LIMIT_MS, first.end);
     expect([first.end(), leftovers()]).toEqual(['failed', []]);
@@ -128,7 +128,7 @@ it('a restore refuses volumes with data, and says which backups there are', asyn
     await answerTo({ route: 'POST /volumes/:volume/restore', params: { volume: DB }, body: {} }),
   ).toMatch(/^failed: .*--as NAME.*--overwrite/);
   expect(await ofStack('shop', { atMs: 1_000 })).toMatch(
-    /^failed: the oldest backup of the stack shop is of/,
+    /^failed: the oldest backup of the stack shop is from/,
   );
   const from = { to: '/b', password: 'secret', credentials: null };
   expect(await ofStack('shpo', { from })).toMatch(
@@ -149,6 +149,6 @@ it('the replacement of a Compose project says so if there is no such project', a
   const { answerTo } = await shopWithBackup();
   const body = { stack: 'none', services: [{ ...shopSpec(), Name: 'none_app' }] };
   expect(await answerTo({ route: 'POST /deploy/replace-compose', body })).toMatch(
-    /^failed: no host runs a Compose project none/,
+    /^failed: no host is running a Compose project none/,
   );
 });

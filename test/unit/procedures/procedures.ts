@@ -121,7 +121,7 @@ const takeover: Procedure = {
 
 const backup: Procedure = {
   mesh: { hosts: 2 },
-  unknown: /has failed, and will be tried again/,
+  unknown: /failed, and will be tried again/,
   async begin(bed, shop) {
     const { home, others } = await deployWithBackups(bed, shop);
     const before = shop.orders;
@@ -145,7 +145,7 @@ const backup: Procedure = {
 
 const restore: Procedure = {
   mesh: { hosts: 2 },
-  old: /is as it was/,
+  old: /is unchanged/,
   unknown: /may have/,
   async begin(bed, shop) {
     const { home, others } = await deployWithBackups(bed, shop);
@@ -176,7 +176,7 @@ const restore: Procedure = {
 
 const clone: Procedure = {
   mesh: { hosts: 2, range: parseRange('10.200.0.0/16')! },
-  old: /was not made/,
+  old: /was not created/,
   async begin(bed, shop) {
     const { home, others } = await deploy(bed, shop);
     const before = shop.orders;
@@ -203,7 +203,7 @@ const clone: Procedure = {
 const replaceCompose: Procedure = {
   mesh: { hosts: 2 },
   old: /runs again|nothing was stopped/,
-  unknown: /goes on or undoes/,
+  unknown: /will finish or undo/,
   async begin(bed, shop) {
     const [name, { docker }] = ['shop-app-1', on(bed, 'h2')];
     const words = { project: 'shop', service: 'app', oneoff: 'False', 'container-number': '1' };

@@ -61,9 +61,9 @@ it('the label for parts of the create call holds only JSON with known options', 
 });
 
 it.each([
-  [['Resources.Limits.NanoCPUs', 1e9], ['HostConfig.CpuQuota', 5_000], 'a limit of CPUs (cpus) and CpuQuota'],
+  [['Resources.Limits.NanoCPUs', 1e9], ['HostConfig.CpuQuota', 5_000], 'a CPU limit (cpus) and CpuQuota'],
   [['Resources.Limits.MemoryBytes', 2e9], ['HostConfig.MemorySwap', 1e9], 'MemorySwap (memswap_limit) is'],
-  [['ContainerSpec.Hostname', 'box'], ['HostConfig.UTSMode', 'host'], "a host name and the host's own"],
+  [['ContainerSpec.Hostname', 'box'], ['HostConfig.UTSMode', 'host'], 'a hostname and'],
 ] as const)('%j and %j are refused at once, not only when a host starts the task', (first, second, why) => {
   const spec = specWith({
     [`TaskTemplate.${first[0]}`]: first[1],

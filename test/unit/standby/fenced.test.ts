@@ -51,7 +51,7 @@ describe('an owner that is cut off', () => {
     expect(taskAt(owner)).toMatchObject({
       state: 'pending',
       message: expect.stringMatching(
-        `^is frozen: ${owner.name} has no lease on data, .*shoal volume use data ${owner.name}`,
+        `^is paused: ${owner.name} has no lease on data, .*shoal volume use data ${owner.name}`,
       ),
     });
     expect(troublesAt(owner, 'frozen')).toMatchObject([{ severity: 'critical' }]);
@@ -172,7 +172,7 @@ describe('a deploy', () => {
 
   it('says that two hosts freeze nothing, and they do not', () => {
     const { mesh, owner, keeper } = story(2, FENCED);
-    expect(JSON.stringify(plan(mesh, database(FENCED)))).toContain('nothing is frozen');
+    expect(JSON.stringify(plan(mesh, database(FENCED)))).toContain('nothing is paused');
     split(mesh, [owner], [keeper]);
     expect(watch(mesh, 60_000)).toEqual([owner.name]);
   });

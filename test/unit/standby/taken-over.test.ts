@@ -46,7 +46,9 @@ it.each([
   expect(Math.abs(copiedAt - since)).toBeLessThan(3_000);
   expect([until - cutAt > least, until - cutAt < most]).toEqual([true, true]);
   const info = volumeInfo(stateOf(other), aside);
-  expect(copyText(info, info.copies[0]!)).toMatch(/^set aside: data of its former owner, written until \d/);
+  expect(copyText(info, info.copies[0]!)).toMatch(
+    /^set aside: data of its previous primary, written until \d/,
+  );
 });
 
 it('an alert tells of writes that the former owner finds only after it has named its set-aside data', () => {
@@ -145,7 +147,9 @@ describe('the volumes of a stack', () => {
     const not = (...hosts: string[]) => hosts.map((host) => `node.hostname!=${host}`);
     const { mesh, owner, copies, notes } = shop(not('h2', 'h3'), not('h4', 'h5'));
     expect(notes()).toEqual([
-      expect.stringMatching(/^db and uploads take over from different moments, since no other host meets/),
+      expect.stringMatching(
+        /^db and uploads would fail over to different points in time, since no other host meets/,
+      ),
     ]);
     commandOk(mesh, owner, deployOf(service('db', []), service('uploads', [])));
     for (let ms = 0; ms < 20_000; ms += 200) {
@@ -175,7 +179,7 @@ describe('the volumes of a stack', () => {
     });
     runFor(mesh, 3_000);
     expect(stateOf(owner).standbys.sends?.map(({ volumes }) => volumes)).toEqual([['db'], ['uploads']]);
-    expect(notes()).toEqual([expect.stringContaining('joint pause')]);
+    expect(notes()).toEqual([expect.stringContaining('pausing them together')]);
   });
 
   it('get the move that would join them from the deploy', () => {

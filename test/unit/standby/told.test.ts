@@ -38,7 +38,7 @@ it('is a trouble while the host of the standby is away', () => {
   cutPower(keeper);
   runUntilTrue(mesh, 30_000, () => troubles(owner).length > 0);
   expect(troubles(owner)).toMatchObject([
-    { text: 'the standby of data is late', cause: expect.stringContaining(keeper.name) },
+    { text: 'the standby of data is behind', cause: expect.stringContaining(keeper.name) },
   ]);
   expect(lines(owner)).toEqual([expect.stringMatching(/^standby, .*late, host failed$/)]);
   boot(keeper);
@@ -70,7 +70,7 @@ it('is a trouble while its host lacks the image, and does not take over by itsel
   const cause = `${keeper.name} cannot get the image of db: the registry does not answer`;
   expect(troubles(owner)).toMatchObject([{ text: 'the standby of data could not start its task', cause }]);
   expect(lines(owner)).toEqual(['standby, no image']);
-  expect(whyOf(owner, [owner])).toContain(`could not take over: ${cause}`);
+  expect(whyOf(owner, [owner])).toContain(`failover would not be possible: ${cause}`);
   cutPower(owner);
   runFor(mesh, 25_000);
   expect(keeper.engine.installs.size).toBe(0);
@@ -85,9 +85,9 @@ it('tells how a standby would take over, and promises none that is lost too', ()
   const times = new Map([[keeper.id, new Map([['data', stateOf(owner).wall - 40_000]])]]);
   const waits = `its data is on ${owner.name}`;
   const copy = `${waits}; its standby on ${keeper.name} is`;
-  expect(whyOf(owner, [owner], times)).toBe(`${copy} 40 s old, and would take over after 2m`);
+  expect(whyOf(owner, [owner], times)).toBe(`${copy} 40 s old, and failover would happen after 2m`);
   expect(whyOf(owner, [owner, other])).toBe(
-    `${copy} at most 15 s old, and \`shoal volume use data ${keeper.name}\` would take over`,
+    `${copy} at most 15 s old, and \`shoal volume use data ${keeper.name}\` would fail over to it`,
   );
   expect(whyOf(owner, [owner, keeper], times)).toBe(waits);
   expect(whyOf(owner, [owner], new Map([[keeper.id, new Map()]]))).toBe(waits);

@@ -59,7 +59,7 @@ it('a read-only socket is a need, and a deploy says when a socket has all rights
   );
   expect(
     notesOf("volumes: ['/run:/host:ro'], labels: [shoal.socket=read-only], x-shoal: {socket: read-only}"),
-  ).toContain('all rights through its bind mount of /run');
+  ).toContain('through its bind mount of /run');
   expect(notesOf(mount)).toContain('no longer read-only');
   expect(() => notesOf('x-shoal: {socket: read-only, engine-socket: true}')).toThrow('cannot be read-only');
   expect(mistakes(fileOf('x-shoal: {socket: readonly}'))[0]).toContain('expected read-only');

@@ -117,5 +117,5 @@ test('a damaged identity file is reported in one line', () => {
   ]) {
     expect(complaint(text)).toMatch(/^cannot use .*identity\.json: .*join again$/);
   }
-  expect(() => loadIdentity(folder())).toThrow(/belongs to no mesh/);
+  expect(() => loadIdentity(folder())).toThrow(/does not belong to a mesh/);
 });

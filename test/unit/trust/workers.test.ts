@@ -322,7 +322,7 @@ it('a demoted host is named as an operator until it is promoted or removed', () 
     runUntilTrue(mesh, 2_000, () => answer.result !== null);
     return answer.result?.ok === false ? answer.result.failure.message : 'accepted';
   };
-  expect(setRole(hostOf(mesh, 3), 'manager')).toContain('join with the token for managers');
+  expect(setRole(hostOf(mesh, 3), 'manager')).toContain('rejoin with the manager token');
   expect(setRole(hostOf(mesh, 2), 'worker')).toBe('accepted');
   expect(demotionTexts(stateOf(first))).toEqual([
     expect.stringMatching(/^h2 is demoted, but keeps .* --force h2`/),

@@ -144,7 +144,7 @@ it('tells of hosts that are gone and tasks that wait already, and of the loss of
   expect(ask(hostOf(mesh, 1), { lose: ['h3'] })).toMatchObject({
     fits: false,
     today: { tasks: [{ task: waiting, outcome: 'no-host', from: null }] },
-    cases: [{ fits: true, tasks: [], notes: ['h3 is gone already'] }],
+    cases: [{ fits: true, tasks: [], notes: ['h3 is already gone'] }],
   });
   expect(ask(hostOf(mesh, 1), {}).cases).toMatchObject([
     { lose: ['h1'], tasks: { length: 1 } },

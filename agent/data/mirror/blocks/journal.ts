@@ -39,7 +39,9 @@ export class Journal {
     if (placeOf(dataIn(this.home), change.path).length >= MAX_PATH_BYTES)
       throw new Error(`a path in ${change.path.slice(1, 60)}… is too long for the copy: shorten it`);
     if (!IS_ROOT && change.kind === 'put' && isDevice(change.entry))
-      throw new Error(`${change.path.slice(1)} is a device, which only root can create: run the agent as root`);
+      throw new Error(
+        `${change.path.slice(1)} is a device, which only root can create: run the agent as root`,
+      );
     let at = 0;
     for (const { sum, length, wasHole } of blocksWithData(this.tree.apply(change), data)) {
       const head = Buffer.alloc(HEAD);

@@ -76,7 +76,9 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
   } catch (error) {
     for (const { writer } of copies) writer?.close();
     const why =
-      codeOf(error) === 'ENOSPC' ? 'no space is left on its disk: free up disk space there' : firstLineOf(error);
+      codeOf(error) === 'ENOSPC'
+        ? 'no space is left on its disk: free up disk space there'
+        : firstLineOf(error);
     if (link.writable) await tell({ kind: 'failed', why: `${options.host}: ${why}`.slice(0, 10_000) });
   } finally {
     for (const unlock of unlocks) unlock();

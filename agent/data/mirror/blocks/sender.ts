@@ -27,7 +27,9 @@ const ignore = (): void => undefined;
 
 function refuseGone(path: string): never {
   const name = Buffer.from(path.slice(1), 'latin1').toString();
-  throw new Error(`${name} changed while the tasks were paused or stopped: stop the other program that writes there`);
+  throw new Error(
+    `${name} changed while the tasks were paused or stopped: stop the other program that writes there`,
+  );
 }
 
 class TooLate extends Error {}

@@ -53,7 +53,8 @@ export const bindSources = (plan: ContainerPlan): string[] =>
 
 function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string): string {
   const wrong = [Source, Target].find((path) => path.includes(':'));
-  if (wrong) throw new CallFailed(`Docker cannot set an SELinux label on a path with a colon: rename ${wrong}`);
+  if (wrong)
+    throw new CallFailed(`Docker cannot set an SELinux label on a path with a colon: rename ${wrong}`);
   const words = [ReadOnly ? 'ro' : 'rw', label, BindOptions?.Propagation ?? []].flat();
   return `${Source}:${Target}:${words.join(',')}`;
 }
@@ -88,6 +89,8 @@ export async function explainSnap(
   const isOfMount = /source path does not exist|creating mount source path/.test(message);
   const path = paths.filter((one) => message.includes(one)).sort((a, b) => b.length - a.length)[0];
   if (!isOfMount || path === undefined || isMissing(path)) return error;
-  const info = await connection.call('return its system info', ms, (docker) => docker.info()).catch(() => null);
+  const info = await connection
+    .call('return its system info', ms, (docker) => docker.info())
+    .catch(() => null);
   return confinementIn(info).isSnap ? new CallFailed(snapText(path)) : error;
 }

@@ -196,7 +196,8 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
     const still = users.find(
       ({ Id, State }) => freezer.fenced.has(Id) && (means === 'stop' || State !== 'paused'),
     );
-    if (still) throw new CallFailed(`${nameOf(still)} is paused, because this host has no lease on ${volume}`);
+    if (still)
+      throw new CallFailed(`${nameOf(still)} is paused, because this host has no lease on ${volume}`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));

@@ -111,7 +111,9 @@ export async function volumeFolder(
     (await inspect(connection, name, ms)) ??
     (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
   if (!isPlain(found))
-    throw new CallFailed(`volume ${name} has a driver or options of its own: copy its files directly from where they are stored`);
+    throw new CallFailed(
+      `volume ${name} has a driver or options of its own: copy its files directly from where they are stored`,
+    );
   mendFolder(found.Mountpoint);
   if (existsSync(found.Mountpoint)) return found.Mountpoint;
   throw new CallFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);

@@ -17,9 +17,7 @@ const BEGIN = ['-c', `${UNSPARE}; exec "$@"`, 'sh'];
 export async function processExec(container: Supervised, options: ExecOptions): Promise<ExecSession> {
   const { stored, ended, observed } = container;
   if (options.tty) {
-    throw new Error(
-      'the process engine has no terminals: omit -t (containers of a Docker engine have them)',
-    );
+    throw new Error('the process engine has no terminals: omit -t (containers of a Docker engine have them)');
   }
   if (observed().state !== 'running') throw new Error(`${stored.name} is not running`);
   const { uid = stored.uid, gid = stored.gid } = identityOf(options.user);

@@ -233,7 +233,10 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
     };
     const withdraw = (value: string) =>
       removeText(zone!, challengeOf(name, value)).catch((error) =>
-        log('warn', `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`),
+        log(
+          'warn',
+          `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`,
+        ),
       );
     const proof = { challenge: `${way}-01`, hasZone: zone !== null } as const;
     const request = { name, settings, accountKey, order, ...proof };

@@ -13,7 +13,12 @@ export function lockRoutes({ rule: name, except }: Lock, setting: Context): obje
   const stranger = { not: [{ [isBehindProxy ? 'client_ip' : 'remote_ip']: { ranges: rule.allow } }] };
   const routes = [
     ...(rule.allow.length > 0
-      ? [{ match: [stranger], handle: [answer(403, 'Access to this domain is not allowed from your address.\n')] }]
+      ? [
+          {
+            match: [stranger],
+            handle: [answer(403, 'Access to this domain is not allowed from your address.\n')],
+          },
+        ]
       : []),
     { handle: [...passwords(rule), ...asking(rule, setting)] },
   ];

@@ -29,7 +29,9 @@ function targetOf(state: State, name: string) {
     throw new Error(`this host has no key for the zone ${zone.name}: run the command on an operator host`);
   const memory = memoryOfZone(state, zone);
   if (!memory)
-    throw new Error(`the zone ${zone.name} is only for certificates: add it again without --certificates-only`);
+    throw new Error(
+      `the zone ${zone.name} is only for certificates: add it again without --certificates-only`,
+    );
   if (!namesIn(state, zone).includes(name))
     throw new Error(`no service has the domain ${name}: run \`shoal domain add\` first`);
   const fitness = fitnessByAddress(state);

@@ -62,10 +62,7 @@ function outcomeOf(state: State, request: Request, planId: string): BackupInfo |
     return isRunning ? 'waiting for the running backup' : 'starting';
   if (memory.begun === null) return backupInfo(state, plan);
   if (memory.begun === tries) return 'running';
-  throw new ApiError(
-    'NOT_RUNNING',
-    `the backup of ${plan.name} failed, and will be tried again: ${error}`,
-  );
+  throw new ApiError('NOT_RUNNING', `the backup of ${plan.name} failed, and will be tried again: ${error}`);
 }
 
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */

@@ -40,7 +40,10 @@ async function checked(request: Request<Parts>, login: RegistryLogin): Promise<L
 function kindIn({ params }: Request): FileKind {
   const kind = FILE_KINDS.find((known) => known === params['kind']);
   if (kind) return kind;
-  throw new ApiError('BAD_REQUEST', `'${params['kind']}' is not a kind of file: use ${FILE_KINDS.join(', ')}`);
+  throw new ApiError(
+    'BAD_REQUEST',
+    `'${params['kind']}' is not a kind of file: use ${FILE_KINDS.join(', ')}`,
+  );
 }
 
 export const files = {

@@ -34,9 +34,6 @@ function rangeIn({ query }: Request, { usual, most }: typeof POINTS_OF_ALL) {
   if (points < 1 || points > most) throw new ApiError('BAD_REQUEST', `points=${points}: give 1 to ${most}`);
   const sinceMs = wholeNumber(query, 'sinceMs') ?? now - HOUR_MS;
   if (sinceMs > now + AHEAD_MS)
-    throw new ApiError(
-      'BAD_REQUEST',
-      "the start is in the future by this host's clock: use an earlier time",
-    );
+    throw new ApiError('BAD_REQUEST', "the start is in the future by this host's clock: use an earlier time");
   return rangeOf(sinceMs, now, points);
 }

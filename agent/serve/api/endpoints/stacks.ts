@@ -67,5 +67,8 @@ async function endDependants(request: Request, stack: string): Promise<void> {
   const hasEnded = () => !dependants().some((one) => read(request, (state) => isStopping(state, one)));
   await until(hasEnded, { everyMs: 100, forMs, ref: false });
   if (!members().every(isAtStop))
-    throw new ApiError('CANCELLED', `${stack} was deployed or started in the meantime, so it was not removed`);
+    throw new ApiError(
+      'CANCELLED',
+      `${stack} was deployed or started in the meantime, so it was not removed`,
+    );
 }

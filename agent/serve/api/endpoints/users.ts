@@ -31,7 +31,9 @@ export const users = {
       expiresAt: until === null ? null : isoText(until),
       hosts: open.flatMap(({ host, stamps }) => (Object.hasOwn(stamps, user.name) ? host : [])),
     }));
-    const silent = unconfirmed.map((host) => `${host} does not answer, and may still allow the users that it last knew about`);
+    const silent = unconfirmed.map(
+      (host) => `${host} does not answer, and may still allow the users that it last knew about`,
+    );
     return {
       data: { users: users.sort((a, b) => (a.name < b.name ? -1 : 1)), notes: [...notes, ...silent] },
     };

@@ -103,7 +103,10 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
   const used = copies.filter(({ isUsed }) => isUsed);
   if (used.length > 1) {
     const names = used.map(({ host }) => host).join(', ');
-    throw new ApiError('BAD_REQUEST', `${volume} has different data on each of ${names}: choose one with --host`);
+    throw new ApiError(
+      'BAD_REQUEST',
+      `${volume} has different data on each of ${names}: choose one with --host`,
+    );
   }
   const found = used[0]?.hostId ?? hostId;
   if (found !== null && (action === 'write' || used.length > 0)) return found;

@@ -34,10 +34,7 @@ function checkAttachable({ Name, Attachable }: SwarmNetwork, endpoint: Endpoint 
       `network ${Name} is not manually attachable: create it with --attachable, or write attachable: true in its compose file`,
     );
   if (endpoint?.IPAMConfig?.IPv4Address)
-    throw new DockerError(
-      400,
-      `network ${Name}: the host chooses the address, so omit --ip and use names`,
-    );
+    throw new DockerError(400, `network ${Name}: the host chooses the address, so omit --ip and use names`);
 }
 
 /** Only a host's own agent gives out the addresses of its block. */

@@ -54,7 +54,10 @@ function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: Replace
   const unchecked = 'Without a health check, new tasks get requests before they listen.';
   if (how.stopsFirst.length === 0)
     return { subject, text: checked ? 'None expected.' : `Possible. ${unchecked}` };
-  return { subject, text: `${left} of ${running} tasks keep serving meanwhile.${checked ? '' : ` ${unchecked}`}` };
+  return {
+    subject,
+    text: `${left} of ${running} tasks keep serving meanwhile.${checked ? '' : ` ${unchecked}`}`,
+  };
 }
 
 const OUTSIDE = 'Files outside of volumes are lost with the old container.';
@@ -106,7 +109,9 @@ export function releaseEffects({ service, tasks, all }: Subject, how: Replacemen
 export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: ReplacementInfo): Effect[] {
   const dropped = now.volumes.filter((volume) => !how.volumes.includes(volume));
   const left =
-    dropped.length > 0 ? ` This version does not mount ${listed(dropped)}, whose data is kept but not used.` : '';
+    dropped.length > 0
+      ? ` This version does not mount ${listed(dropped)}, whose data is kept but not used.`
+      : '';
   const hasData = how.volumes.length > 0 || how.unnamed === 'kept';
   const unrestored = hasData
     ? ' A rollback does not restore data: the previous version finds what the current one wrote.'

@@ -39,7 +39,9 @@ export function ChangeImage({ service, onClose }: ActionProps) {
     >
       <Field
         label="Image"
-        hint={fault ?? `Currently ${change.read.image}. The next deploy of a compose file sets its own image.`}
+        hint={
+          fault ?? `Currently ${change.read.image}. The next deploy of a compose file sets its own image.`
+        }
       >
         <input
           class="mono"

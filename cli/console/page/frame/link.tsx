@@ -41,7 +41,9 @@ export function ViewAge() {
       {silent.length > 0 && (
         <span title={listed(silent, 20)}>
           <State tone="warn">
-            {silent.length > 2 ? `${silent.length} hosts are not responding` : silent.map(withState).join(', ')}
+            {silent.length > 2
+              ? `${silent.length} hosts are not responding`
+              : silent.map(withState).join(', ')}
           </State>
         </span>
       )}

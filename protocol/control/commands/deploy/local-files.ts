@@ -82,13 +82,20 @@ function atHome(use: Use): Failure | string | null {
     const mayStartElsewhere = specifiedSlots(after, use.service).length > 0;
     if (filled.length > 0 && !mayStartElsewhere) return null;
     if (filled.length === 0) return refusal(use, 'the hosts', `copy it to ${path} on a host`);
-    return refusal(use, 'whichever host runs it later, since none can run it now', `let it run on ${namesOf(use, filled)}`);
+    return refusal(
+      use,
+      'whichever host runs it later, since none can run it now',
+      `let it run on ${namesOf(use, filled)}`,
+    );
   }
   const host = hostName(after, home);
   if (filled.includes(home)) return otherFilesNote(use, [home]);
   if (silent.includes(home)) {
     if (isCreated(before, path)) return otherFilesNote(use, [home]);
-    return failure('BAD_SPEC', `${use.service.name}: ${host} did not report whether it has ${path}: try again`);
+    return failure(
+      'BAD_SPEC',
+      `${use.service.name}: ${host} did not report whether it has ${path}: try again`,
+    );
   }
   // An operator has chosen this folder, or it had files that the tasks have deleted since.
   if (!isFile && filledHome(before, path) === home) return emptyNote(use, [home]);

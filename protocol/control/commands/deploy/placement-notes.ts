@@ -57,12 +57,12 @@ function workerNotes(state: State, spec: ServiceSpec): string[] {
     return `${spec.Name}: the worker ${hostName(state, host)} gets no key for secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
   });
   const rest = notes.length - MAX_WORKERS;
-  return rest > 0 ? [...notes.slice(0, MAX_WORKERS), `${spec.Name}: the same applies to ${rest} more`] : notes;
+  return rest > 0
+    ? [...notes.slice(0, MAX_WORKERS), `${spec.Name}: the same applies to ${rest} more`]
+    : notes;
 }
 
 const orderNotes = (spec: ServiceSpec): string[] =>
   spec.UpdateConfig?.Order === 'start-first' && isExclusive({ spec })
-    ? [
-        `${spec.Name}: old tasks stop before new ones start, since both need the same volume or host port`,
-      ]
+    ? [`${spec.Name}: old tasks stop before new ones start, since both need the same volume or host port`]
     : [];

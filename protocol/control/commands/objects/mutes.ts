@@ -55,7 +55,10 @@ function write(
     );
   const lasting = mutesOf(state);
   if (until !== null && new Set([...lasting.keys(), ...names]).size > (mute.most ?? 0))
-    return failure('BAD_REQUEST', `a mesh can have at most ${mute.most} mutes and dismissed risks: remove some`);
+    return failure(
+      'BAD_REQUEST',
+      `a mesh can have at most ${mute.most} mutes and dismissed risks: remove some`,
+    );
   for (const held of list(state, mute)) if (!lasting.has(held.name)) remove(state, mute, held.name);
   for (const key of names)
     if (until === null) remove(state, mute, key);

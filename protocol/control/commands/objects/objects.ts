@@ -16,7 +16,8 @@ import { setEncryption } from './encryption.ts';
 /** Services depend on files and networks, and Docker's clients on the version of the settings, so these have their own commands. */
 function findType(word: string): ObjectType | Failure {
   const type = typeNamed(word);
-  if (!type) return failure('BAD_REQUEST', `this agent does not support objects of type '${word}': upgrade it`);
+  if (!type)
+    return failure('BAD_REQUEST', `this agent does not support objects of type '${word}': upgrade it`);
   const isPlain = type !== encryption && (type.format === undefined || type.format === 'document');
   return isPlain ? type : failure('BAD_REQUEST', `a ${word} has commands of its own: see \`shoal help\``);
 }

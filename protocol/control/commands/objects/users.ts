@@ -32,7 +32,8 @@ const REMOVALS_KEPT = 100;
 function mountFault(state: State, path: string, all: readonly string[]): string | null {
   if (!path.startsWith('/') || /[{\p{Cc}]/u.test(path))
     return 'use a path that starts with /, without a template';
-  if (OF_SYSTEM.test(path)) return 'this folder could grant root access: choose one such as /srv/shop/uploads';
+  if (OF_SYSTEM.test(path))
+    return 'this folder could grant root access: choose one such as /srv/shop/uploads';
   const other = nestedWith(state, path) ?? all.find((one) => one !== path && isBelow(path, one));
   return other
     ? `${other} is mounted too, and a symbolic link in one could replace the other: choose a separate folder`
@@ -42,7 +43,8 @@ function mountFault(state: State, path: string, all: readonly string[]): string 
 function faultOf(state: State, { role, stacks, domains, access, mounts }: User): string | null {
   if (role === 'admin' && stacks.length > 0)
     return 'an admin has access to all stacks: omit --stack, or use --role deploy';
-  if (role === 'deploy' && stacks.length === 0) return 'a deployer needs at least one stack: specify each with --stack';
+  if (role === 'deploy' && stacks.length === 0)
+    return 'a deployer needs at least one stack: specify each with --stack';
   if (role !== 'deploy' && domains.length + mounts.length > 0)
     return '--domain and --mount are for --role deploy';
   if (access !== null && domains.length === 0)
@@ -88,7 +90,9 @@ function notesOn(state: State, user: User): string[] {
         ? `${user.name} can reach ${one.name} through ${fewOf(shared, 3)}, and could gain the privileges of that service`
         : [];
     }),
-    ...user.mounts.map((path) => `${path} now belongs to ${user.name} on all hosts: do not run anything from it`),
+    ...user.mounts.map(
+      (path) => `${path} now belongs to ${user.name} on all hosts: do not run anything from it`,
+    ),
   ];
 }
 

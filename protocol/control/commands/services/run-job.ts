@@ -29,7 +29,8 @@ export function runJob(state: State, given: string): JobRequested | Failure {
       : `\`shoal scale ${name}=1\` gives it one`;
     return failure('BAD_REQUEST', `${name} has no tasks: ${why}`);
   }
-  if (job.isRunning) return failure('BUSY', `${name} is running, and runs never overlap: wait for it to finish`);
+  if (job.isRunning)
+    return failure('BUSY', `${name} is running, and runs never overlap: wait for it to finish`);
   const now = jobTime(state);
   // A request counts only if it is later than the deploy and the last run, whose clocks may have been ahead.
   const at = Math.max(now, hlcWall(state.meta.hlc), (runsOf(state, service, now)[0]?.at ?? 0) + 1);

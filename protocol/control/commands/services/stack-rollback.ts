@@ -161,7 +161,10 @@ export function rollbackStack(
   if (isFailure(planned)) return planned;
   const { steps, plan } = planned;
   if (deploy !== undefined && deploy !== plan.deploy.number)
-    return failure('STALE_VERSION', `${stack} was deployed again in the meantime: check it, then repeat this command`);
+    return failure(
+      'STALE_VERSION',
+      `${stack} was deployed again in the meantime: check it, then repeat this command`,
+    );
   if (plan.asks.length > 0 && !force)
     return failure(
       'NOT_ALLOWED',

@@ -82,7 +82,10 @@ export function revertTo(
     const advice = own
       ? `specify one, such as ${own.name}`
       : `\`shoal volume backup ${name}\` and \`shoal volume restore\` copy its files`;
-    return failure('NOT_FOUND', `${name} is not a volume that this version of shoal has set aside: ${advice}`);
+    return failure(
+      'NOT_FOUND',
+      `${name} is not a volume that this version of shoal has set aside: ${advice}`,
+    );
   }
   const all = asideWith(state, first);
   const [why] = all.flatMap((one) => whyNoWayBack(state, all, one) ?? []);

@@ -33,7 +33,10 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   const { self } = state;
   const target = hostName(state, to);
   if (state.identity.role !== 'operator')
-    return failure('NOT_ALLOWED', `${hostName(state, self)} joined as a worker, so it cannot move data to another host`);
+    return failure(
+      'NOT_ALLOWED',
+      `${hostName(state, self)} joined as a worker, so it cannot move data to another host`,
+    );
   if (to === self) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
   const unnamed = refuseUnnamed(state, volume);

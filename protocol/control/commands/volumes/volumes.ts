@@ -72,10 +72,12 @@ export function forgetVolume(
 ): Failure | null {
   const former = lostOn(state, volume);
   if (former !== null && (name ?? former) === former) return giveUpLost(state, volume);
-  if (former !== null)
-    return failure('BAD_REQUEST', `no host has ${volume}: omit --host to start empty`);
+  if (former !== null) return failure('BAD_REQUEST', `no host has ${volume}: omit --host to start empty`);
   if (name === undefined)
-    return failure('BAD_REQUEST', `${volume} is not waiting for a restore: specify the lost host with --host`);
+    return failure(
+      'BAD_REQUEST',
+      `${volume} is not waiting for a restore: specify the lost host with --host`,
+    );
   const host = findHolder(state, volume, name);
   if (isFailure(host)) return host;
   const standing = hostState(state, host);

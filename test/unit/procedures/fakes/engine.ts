@@ -78,7 +78,7 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Dr
     start: (plan) =>
       ask(life, () => {
         const copied = plan.volumes?.find(({ name }) => frozen.has(name));
-        if (copied) throw new StartBlocked(`waits until ${copied.name} is copied`);
+        if (copied) throw new StartBlocked(`waiting until ${copied.name} is copied`);
         const found = containers.get(plan.name);
         return { ...(found?.seen.state === 'running' ? found : addContainer(dockerd, plan)).seen };
       }),

@@ -43,7 +43,9 @@ function Status({ pausedUntil, error, waiting, exposedTo }: ListedTarget) {
       {waiting > 0 && <div class="muted">{count(waiting, 'message')} to be sent</div>}
       {exposedTo.length > 0 && (
         <div>
-          <State tone="bad">{listed(exposedTo)} could read its address before being removed: replace it</State>
+          <State tone="bad">
+            {listed(exposedTo)} could read its address before being removed: replace it
+          </State>
         </div>
       )}
     </div>

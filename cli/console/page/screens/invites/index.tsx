@@ -77,7 +77,8 @@ export function Screen() {
         >
           <p>
             No more hosts can join with it. This cannot be undone.
-            {asked.hosts.length > 0 && ` Hosts that have already joined stay in the mesh: ${listed(asked.hosts)}.`}
+            {asked.hosts.length > 0 &&
+              ` Hosts that have already joined stay in the mesh: ${listed(asked.hosts)}.`}
           </p>
         </Confirm>
       )}

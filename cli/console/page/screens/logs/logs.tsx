@@ -113,7 +113,9 @@ const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
 function Missing({ reading, hasLines }: { reading: Reading; hasLines: boolean }) {
   if (reading.is === 'broken' && hasLines)
     return (
-      <Notice tone="warn">New lines are not arriving: {reading.error.message}. The console keeps retrying.</Notice>
+      <Notice tone="warn">
+        New lines are not arriving: {reading.error.message}. The console keeps retrying.
+      </Notice>
     );
   const silent = freshness.value?.silent ?? [];
   if (silent.length === 0) return null;

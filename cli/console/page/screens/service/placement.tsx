@@ -122,7 +122,11 @@ function Bid({ bid, load }: { bid: WhyInfo['bids'][number]; load: WhyInfo['loads
   const terms = parts.map((part) => `${part.name}\u00a0${share(part.score)}`).join(' + ');
   return (
     <div class={won ? 'plain-bars bid' : 'plain-bars bid is-lost'}>
-      <Bar label={`${host} ${won ? 'was chosen' : 'was not chosen'}`} share={score / BEST_SCORE} text={share(score)} />
+      <Bar
+        label={`${host} ${won ? 'was chosen' : 'was not chosen'}`}
+        share={score / BEST_SCORE}
+        text={share(score)}
+      />
       <p class="muted bid-detail">{terms || had}</p>
     </div>
   );

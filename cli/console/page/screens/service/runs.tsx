@@ -102,7 +102,10 @@ export function RunNow({ service: { id, name }, onClose }: ActionProps) {
       run={run}
       onClose={onClose}
     >
-      <p>The job runs once, and its schedule is unchanged. A scheduled run is skipped while this one is running.</p>
+      <p>
+        The job runs once, and its schedule is unchanged. A scheduled run is skipped while this one is
+        running.
+      </p>
     </Confirm>
   );
 }

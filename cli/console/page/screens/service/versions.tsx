@@ -52,7 +52,8 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Ve
         <Differences differences={differences} />
         {differences.length === 0 && (
           <p class="muted">
-            {changes.join('; ') || (number === 1 ? 'The first version' : 'No previous version to compare with')}
+            {changes.join('; ') ||
+              (number === 1 ? 'The first version' : 'No previous version to compare with')}
           </p>
         )}
       </div>

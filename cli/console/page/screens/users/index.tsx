@@ -33,7 +33,9 @@ export function Screen() {
   const [late, setLate] = useState<string[]>([]);
   const remove = async (name: string) => {
     const answer = await call('DELETE /users/:name', { params: { name } });
-    setLate(answer.data.unconfirmed.map((host) => `${host} may still let ${name} in until the removal reaches it`));
+    setLate(
+      answer.data.unconfirmed.map((host) => `${host} may still let ${name} in until the removal reaches it`),
+    );
     reload();
   };
   const button = ({ name }: UserInfo) => (
