@@ -75,7 +75,7 @@ export function summaryText(answer: WhatIf, style: Style): string {
       style,
     );
   const parts = [
-    table(['without', 'move', 'find no host', 'wait for data', 'unavailable'], rows, style),
+    table(['without', 'move', 'find no host', 'wait for data', 'stay unavailable'], rows, style),
     ...listed(HEADINGS['no-host'], ({ outcome }) => outcome === 'no-host'),
     ...listed(HEADINGS.data, ({ outcome }) => outcome === 'data'),
     ...listed('Would move, with a warning', ({ outcome, why }) => outcome === 'moves' && why !== null),

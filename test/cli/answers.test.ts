@@ -326,7 +326,7 @@ describe('an operation of the agent', () => {
     expect(await ask('host', 'drain', '--timeout', '300ms', 'alpha')).toMatchObject({
       code: 1,
       out: expect.stringMatching(/^alpha is drained: /),
-      err: 'shoal: after 0.3 s alpha: 2 containers still stop\n',
+      err: 'shoal: after 0.3 s alpha: 2 containers are still stopping\n',
     });
     expect(agent.asked[0]?.body).toEqual({ withData: false, timeoutMs: 300 });
     const { out } = await ask('host', 'drain', '--json', 'alpha');
@@ -351,7 +351,7 @@ describe('an operation of the agent', () => {
     agent.answers['GET /hosts'] = () => [host({ state: 'failed' })];
     expect(await ask('host', 'drain', 'alpha')).toMatchObject({
       code: 0,
-      out: expect.stringContaining('alpha runs nothing more'),
+      out: expect.stringContaining('alpha has no tasks left'),
     });
     expect(looks).toEqual([]);
     agent.answers['GET /tasks'] = () => refuse('UNREACHABLE', 'the agent is shutting down');

@@ -214,7 +214,7 @@ describe('a restore', () => {
     const early = await on(fresh, 'restore', file);
     expect(early).toMatchObject({ code: 1, err: expect.stringContaining('1 of 4 not restored yet') });
     expect(early.out).toMatch(/host +first +restored +label disk/);
-    expect(early.out).toMatch(/host +second +left out +the mesh has no host with this name/);
+    expect(early.out).toMatch(/host +second +skipped +the mesh has no host with this name/);
     expect(await on(other, 'join', await inviteOf(fresh))).toMatchObject({ code: 0 });
     const again = await on(fresh, 'restore', file);
     expect(again).toMatchObject({

@@ -118,7 +118,7 @@ it('a backup with keys brings secrets back to a new mesh, one without keys says 
   await on(other, 'init');
   const plain = await on(other, 'restore', files[0]);
   expect(plain.out).toMatch(
-    /secret +password +left out +the backup was made without --keys: run `shoal secret/,
+    /secret +password +skipped +the backup was made without --keys: run `shoal secret/,
   );
   expect((await on(other, 'ps', 'read_web')).out).toContain('secret password is missing');
   expect((await on(other, 'restore', files[1])).out).toMatch(/secret +password +created/);

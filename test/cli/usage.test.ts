@@ -39,7 +39,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['secret', 'get', 'a'], 'secret has no command get; it has set, ls, inspect, rm'],
     [
       ['logs', 'a', '--grep', '('],
-      '--grep (: expected a regular expression; write \\ before a sign such as ( or [',
+      '--grep (: expected a regular expression; put \\ before a special character such as ( or [',
     ],
     [['--jsno', 'ps'], 'shoal has no flag --jsno; did you mean --json?'],
     [['host', 'drain', '-x', 'a'], 'host drain has no flag -x; `shoal host drain --help` lists them'],

@@ -258,7 +258,7 @@ it('a removal ends open logs, and a restore admits the user only with --users', 
   await ended;
   expect(await on(first, 'restore', backup)).toMatchObject({
     code: 1,
-    out: expect.stringMatching(/user support +left out +add --users/),
+    out: expect.stringMatching(/user support +skipped +add --users/),
   });
   expect(await as('support', 'ps')).toMatchObject(refused('this key belongs to no user'));
   await on(first, 'restore', '--users', backup);

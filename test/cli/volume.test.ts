@@ -76,7 +76,7 @@ it('a restore into a new mesh finds the data, and waits for its host', async () 
   for (const host of [second, first]) expect(await on(host, 'leave', '--force')).toMatchObject({ code: 0 });
   expect(await on(first, 'init')).toMatchObject({ code: 0 });
   const early = await on(first, 'restore', file);
-  expect(early.out).toMatch(/service +shop_old +created, cannot start +waits for its data/);
+  expect(early.out).toMatch(/service +shop_old +created, cannot start +waiting for its data/);
   expect(await on(second, 'join', await inviteOf(first))).toMatchObject({ code: 0 });
   const restored = await on(first, 'restore', file);
   expect(restored.out).toMatch(/volume +shop_old +located/);

@@ -24,7 +24,7 @@ describe('the name of an image', () => {
   it.each([
     ['Nginx', "capital letters are not allowed: write 'nginx'"],
     ['reg:5000/My/App:1', "write 'reg:5000/my/app'"],
-    ['nginx:', "there is no tag after ':': write 'nginx' or 'nginx:TAG'"],
+    ['nginx:', "there is not a valid tag after ':': write 'nginx' or 'nginx:TAG'"],
     ['a//b', "write 'a/b'"],
     ['/nginx', "write 'nginx'"],
     ['web:tag:tag', "there is more than one tag: write 'web:tag'"],
@@ -33,7 +33,7 @@ describe('the name of an image', () => {
     [HEX, `write 'sha256:${HEX}'`],
     ['https://reg.test/app', "write 'reg.test/app'"],
     ['app@sha256:12', "'sha256:12' is not a digest"],
-    [`app:${'x'.repeat(129)}`, 'is no tag'],
+    [`app:${'x'.repeat(129)}`, 'is not a valid tag'],
     ['a___b', "'a___b' is not a valid name"],
     ['reg.test:x/app', "'reg.test:x' is not a registry"],
     [`${'a/'.repeat(130)}a`, 'longer than 255'],

@@ -55,5 +55,5 @@ it('a broken move is listed by the word of its target, and by that of its source
     { host: 'silent', reason: 'it has failed' },
     { host: 'has some', answer: [to('has some')] },
   ];
-  expect(believed(asked).map(({ host }) => host)).toEqual(['silent', 'not be checked', 'has some']);
+  expect(believed(asked).map(({ host }) => host)).toEqual(['silent', 'not asked', 'has some']);
 });

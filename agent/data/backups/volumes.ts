@@ -16,7 +16,7 @@ const LOOK_MS = 250;
 /** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */
 function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
   const ended = command.catch((error) =>
-    Promise.reject(new Error(firstLineOf(error).replace(' of --', ' of '))),
+    Promise.reject(new Error(firstLineOf(error).replace(/^the --/, 'the '))),
   );
   return within(
     within(ended, signal),

@@ -49,8 +49,8 @@ export interface Hooks {
   whyNot?: (() => string | null) | undefined;
 }
 
-export const UNABLE =
-  'cannot make a block-level copy: that needs Linux on amd64 or arm64, and the koffi package';
+/** Hosts of 0.4 look for this exact text in a refusal. */
+export const UNABLE = 'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 

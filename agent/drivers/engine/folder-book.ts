@@ -59,7 +59,7 @@ export class FolderBook {
         : `the file server of ${folder.path} does not answer`;
       if (why !== null)
         throw folder.isWritten && folder.sharedAt === undefined
-          ? new StartBlocked(`waits: ${why}`)
+          ? new StartBlocked(`waiting: ${why}`)
           : new Error(why);
     }
   }

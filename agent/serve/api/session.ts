@@ -79,7 +79,7 @@ export async function beginThere<Session = ExecSession>(
     stream.abort('not begun');
     if (error instanceof CallRefused)
       throw new ApiError(error.code, `${subject} on ${host}: ${error.message}`);
-    throw new ApiError('UNREACHABLE', `${host}, ${where}, closed the connection: ${firstLineOf(error)}`);
+    throw new ApiError('UNREACHABLE', `lost the connection to ${host}, ${where}: ${firstLineOf(error)}`);
   }
 }
 

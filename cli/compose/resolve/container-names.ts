@@ -2,7 +2,7 @@
 
 import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
-import { inform, note, problem, type Report } from '../report.ts';
+import { note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
 
 /** Adds the names to every network of the service. A service that lists none is on `default`. */
@@ -18,6 +18,9 @@ const addAliases = (draft: ServiceDraft, names: string[]): void => {
   );
 };
 
+const ONLY_IN_DNS =
+  'this name works only in DNS: shoal names the containers itself, so scripts need `shoal exec` instead of `docker exec`';
+
 export const applyContainerNames = ({ services }: ProjectDraft, report: Report): void => {
   const owners = new Map<string, string>();
   for (const [service, draft] of services) {
@@ -32,7 +35,7 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     else if (services.has(name)) note(report, at, key, `no effect here: ${name} is another service`);
     else {
       addAliases(draft, [name]);
-      inform(report, at, key, 'shoal names the containers itself; this name resolves to the service in DNS');
+      note(report, at, key, ONLY_IN_DNS);
     }
   }
 };

@@ -62,7 +62,7 @@ export function planDeploy(
   return noted.map((result) => ({
     ...result,
     ...(waits.has(result.id) && {
-      notes: [...(result.notes ?? []), `the new version of ${result.service} ${waits.get(result.id)}`],
+      notes: [...(result.notes ?? []), `the new version of ${result.service} is ${waits.get(result.id)}`],
     }),
     differences: differencesOf(state.services.get(result.id)?.spec, after.services.get(result.id)?.spec),
     tasks: tasks.get(result.id) ?? [],

@@ -71,7 +71,7 @@ function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'pro
   if (unmet?.hasFailed)
     return { update: 'paused', progress: `keeps its current version, since ${unmet.service} has failed` };
   const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waiting for an operator host to start it';
-  return { update: 'updating', progress: `the new version ${awaited}` };
+  return { update: 'updating', progress: `the new version is ${awaited}` };
 }
 
 /** Says which tasks take the requests that a release has failed (rule C29). */

@@ -39,7 +39,7 @@ export function cases(bed: () => Bed): void {
     await shoal('host', 'label', 'h2', 'atlas=yes');
     for (const [verb, shown] of [
       ['Pause', 'paused'],
-      ['Drain', 'h3 runs nothing more'],
+      ['Drain', 'h3 has no tasks left'],
       ['Activate', 'alive'],
     ] as const) {
       await page.getByRole('button', { name: verb }).click();

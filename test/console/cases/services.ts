@@ -87,7 +87,7 @@ function changes(bed: () => Bed): void {
     await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
     await page.getByText('store_web is no longer at version').waitFor();
     expect((await inspect()).desired).toBe(2);
-    await page.getByRole('button', { name: 'Read it again' }).click();
+    await page.getByRole('button', { name: 'Reload' }).click();
     await confirm(page, 'Scale');
     expect(await endOf(page)).toMatch(/Scale store_web to 3: doneall 3 tasks are running/);
   });

@@ -76,7 +76,7 @@ function timeline(bed: () => Bed): void {
     await expect
       .poll(() => list.locator('.event-text').allTextContents())
       .toEqual([
-        expect.stringMatching(/was changed.*asked by .* on h1$/),
+        expect.stringMatching(/was changed.*requested by .* on h1$/),
         expect.stringMatching(/was deployed/),
       ]);
     await page.getByLabel('Kind').selectOption('task');

@@ -67,7 +67,7 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('button', { name: 'Stop', exact: true }).click();
     await page.getByRole('dialog').getByRole('button', { name: /^Stop/ }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await (await bed().open('#/timeline')).getByText('asked by the user ci on h1').first().waitFor();
+    await (await bed().open('#/timeline')).getByText('requested by the user ci on h1').first().waitFor();
   });
 
   it('lists the users, and removes one after a confirmation', async () => {

@@ -130,7 +130,7 @@ export const DECISIONS: Record<string, Proof> = {
       peerOf(mesh, 1, 2).state = 'unknown';
     },
     wrote: (mesh) => wroteClaim(hostOf(mesh, 1), bidFor(mesh, 1)),
-    says: /h1 bids for .* of h2, which it has not reached yet/,
+    says: /h1 bids for .* of h2, which it has not heard yet/,
   },
   'a bid wins only after its delay': {
     wrote: (mesh) => {

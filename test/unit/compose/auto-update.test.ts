@@ -15,7 +15,7 @@ it.each([
 
 it.each([
   ['{every: 0s}', /update.every: expected a duration from 1s/],
-  ['{min_age: 5}', /update.min_age: expected a time/],
+  ['{min_age: 5}', /update.min_age: expected a duration/],
   ['{minage: 1d}', /did you mean min_age/],
   ['[1h]', /expected true, false or a map/],
   ['1h', /expected true or false/],

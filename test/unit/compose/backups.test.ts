@@ -59,7 +59,7 @@ describe('x-shoal.backup', () => {
     [backup('timezone: Mars'), 'is not a time zone'],
     [backup('before: sync'), 'specify the service that runs it, as in before: {db: COMMAND}'],
     [backup('after: {web: sync}'), "'web' does not write to a volume of this backup"],
-    [backup('exclude: [tpm]'), "'tpm' is no volume of the file"],
+    [backup('exclude: [tpm]'), "'tpm' is neither a volume in this file"],
     ['x-shoal: {backup: {to: /b}}', 'expected schedule and password'],
     ['x-shoal: {backups: {to: /b}}', 'did you mean backup?'],
   ])('refuses %s', (top, message) => {

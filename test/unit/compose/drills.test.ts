@@ -36,7 +36,7 @@ it.each([
   ['check: {dv: ./verify}', "'dv' is not a service of the drill"],
   ['check: {db: ""}', 'a shell command'],
   ['without: [wep]', "'wep' is not a service of the file"],
-  ['empty: [date]', "'date' is no volume of the file"],
+  ['empty: [date]', "'date' is not a volume of the file"],
   ['from: live', 'backup or standby'],
 ])('x-shoal.drill refuses %s', (settings, message) => {
   expect(String(mistakes(file(settings)))).toContain(message);

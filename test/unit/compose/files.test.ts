@@ -46,7 +46,7 @@ describe('a config or secret', () => {
   });
 
   it.each<[use: string, declared: string, wrong: RegExp]>([
-    ['b', '{external: true}', /no config 'b': define it under the top-level configs of the file$/],
+    ['b', '{external: true}', /no config 'b': define it under the top-level configs key$/],
     ['a', '{}', /configs\.a: expected one of file, content, environment, or external: true$/],
     ['a', '{file: a, external: true}', /remove file: an external config already exists$/],
     ['a', '{file: ./none}', /configs\.a\.file: none: there is no such file$/],

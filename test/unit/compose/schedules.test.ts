@@ -29,7 +29,7 @@ it.each([
   [['x-shoal: {schedule: "@daily", timeout: 60}'], 'expected a duration'],
   [['x-shoal: {shedule: "@daily"}'], 'did you mean schedule?'],
   [['x-shoal: {cron: "@daily"}'], 'did you mean schedule?'],
-  [['x-shoal: {access: staff}'], 'write the label shoal.access'],
+  [['x-shoal: {access: staff}'], 'put the label shoal.access'],
   [['x-shoal: {timeout: 1h}'], 'add schedule'],
   [[DAILY, 'restart: unless-stopped'], 'write restart: "no"'],
   [[DAILY, 'deploy: {restart_policy: {condition: any}}'], 'write condition: none'],

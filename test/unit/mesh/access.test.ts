@@ -104,15 +104,15 @@ it.each([
   [web({ ...HOST, 'shoal.access': 'staf' }), 'did you mean staff'],
   [web({ ...HOST, 'shoal.access': '' }), 'write the name of a rule'],
   [web({ ...HOST, 'shoal.access': 'staff, except /a/../b' }), 'write a path'],
-  [web(HOST, { 'shoal.acess': 'staff' }), 'write shoal.access'],
-  [web({ ...HOST, 'Shoal.Access': 'staff' }), 'write shoal.access'],
-  [web(LOCKED, { 'shoal.network': 'host' }), 'leads round'],
+  [web(HOST, { 'shoal.acess': 'staff' }), 'use shoal.access'],
+  [web({ ...HOST, 'Shoal.Access': 'staff' }), 'use shoal.access'],
+  [web(LOCKED, { 'shoal.network': 'host' }), 'bypasses the access rule'],
   [
     {
       ...web(LOCKED),
       EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' as const }] },
     },
-    'leads round',
+    'bypasses the access rule',
   ],
   [web({ ...HOST, 'shoal.proxy-options': 'stiky' }), 'did you mean sticky'],
   [web({ ...HOST, 'shoal.proxy-options': 'sticky=b.test' }), 'not one of its routes'],
@@ -126,8 +126,8 @@ it('a rollback does not bring back a port round the rule', () => {
     { ...web(HOST), EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' }] } },
   ]);
   deploy([web(LOCKED)]);
-  expect(tell({ command: 'rollback', service: 'web' })).toContain('leads round');
-  expect(tell({ command: 'rollbackStack', stack: 'shop' })).toContain('leads round');
+  expect(tell({ command: 'rollback', service: 'web' })).toContain('bypasses the access rule');
+  expect(tell({ command: 'rollbackStack', stack: 'shop' })).toContain('bypasses the access rule');
 });
 
 it.each(['the deploy', 'expose'])(
@@ -217,7 +217,7 @@ it('a former task with a port round the rule keeps its host unconfirmed, and no 
   for (const index of [1, 2, 3]) confirm(index);
   expect(listAccess(state()).locks[0]?.unconfirmed).toHaveLength(1);
   runUntilTrue(mesh, 90_000, () => listAccess(state()).locks[0]?.unconfirmed.length === 0);
-  expect(deploy([open], { exact: true })).toContain('leads round');
+  expect(deploy([open], { exact: true })).toContain('bypasses the access rule');
 });
 
 it('a confirmation from before a rule was taken away does not count for its return', () => {

@@ -69,7 +69,7 @@ describe('a shared folder', () => {
   it('is proposed for a file server, and refused with a wrong label', () => {
     const mesh = readyMesh(1);
     expect(answerTo(mesh, deploying(mesh, web(), { mounts }))).toMatch(
-      /lies on nfs4.*shared: true.*write twice/,
+      /is on nfs4.*shared: true.*write from two hosts/,
     );
     expect(answerTo(mesh, deploying(mesh, web({ shared: PATH })))).toContain('as a list of paths');
     expect(answerTo(mesh, deploying(mesh, web({ shared: '["/other"]' })))).toContain(

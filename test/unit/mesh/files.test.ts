@@ -270,7 +270,7 @@ describe('a command is refused, and stores nothing,', () => {
     const content = (bytes: number): Content => ({ ...file(kind, 'big', ''), bytes: new Uint8Array(bytes) });
     const most = MAX_BYTES[kind];
     expect(refusal(mesh, { command: 'setFile', file: content(most + 1), stack: null })).toMatch(
-      `${kind} big has ${most + 1} bytes, at most ${most} are allowed`,
+      `${kind} big has ${most + 1} bytes, but the limit is ${most}`,
     );
     commandOk(mesh, hostOf(mesh, 1), { command: 'setFile', file: content(most), stack: null });
     const [version] = versions(stateOf(hostOf(mesh, 1)).table);
@@ -289,7 +289,7 @@ describe('a command is refused, and stores nothing,', () => {
         [sized('a', MAX_BYTES.config), sized('b', rest - 10), sized('c', 10 + more)],
         'shop',
       );
-    expect(refusal(mesh, wanted(1))).toContain(`at most ${MAX_STACK_BYTES} are possible`);
+    expect(refusal(mesh, wanted(1))).toContain(`but the limit is ${MAX_STACK_BYTES}`);
     commandOk(mesh, hostOf(mesh, 1), wanted(0));
   });
 

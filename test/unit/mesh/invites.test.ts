@@ -190,7 +190,7 @@ it('the root key cannot pass off the key of the first host as an invite', () => 
   const first = chainOn(one).slice(0, 1);
   const state = { ...stateOf(one), identity: { ...stateOf(one).identity, chain: encodeChain(first) } };
   const asInvite = signed('h1', 'root', first, { kind: 'invite' }).slice(0, 1);
-  expect(refuseStranger(state, hostBy(asInvite, 'x'), state.wall)).toMatch(/does not go back/);
+  expect(refuseStranger(state, hostBy(asInvite, 'x'), state.wall)).toMatch(/does not chain to/);
 });
 
 it("a host's invites share one row, and go a day after their end", () => {

@@ -230,7 +230,7 @@ describe('a member that is too old', () => {
     runFor(mesh, 5_000);
     for (const { id } of mesh.hosts.slice(1)) Object.assign(hostBody(first(mesh), id)!, { level: undefined });
     expect(tooOldNotes(first(mesh))).toEqual([
-      expect.stringMatching(/h8 and 1 more run a release .*: run `shoal host upgrade --all`$/),
+      expect.stringMatching(/h8 and 1 more run a version .*: run `shoal host upgrade --all`$/),
     ]);
   });
 });

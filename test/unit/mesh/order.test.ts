@@ -71,12 +71,12 @@ it('a service starts when another one is healthy and a third one has finished', 
   runFor(mesh, 1_000);
   expect(tasks(h1)).toEqual([
     'db.1 starting: started, not healthy yet',
-    'proxy.1 pending: waits for web to start',
+    'proxy.1 pending: waiting for web to start',
     'seed.1 running',
-    'web.1 pending: waits for seed to complete',
+    'web.1 pending: waiting for seed to complete',
   ]);
   runFor(mesh, 3_000);
-  expect(tasks(h1)).toContain('web.1 pending: waits for db to become healthy');
+  expect(tasks(h1)).toContain('web.1 pending: waiting for db to become healthy');
   expect(startsOf(mesh, 'web')).toBe(0);
   runUntilTrue(mesh, 20_000, () => tasks(h1).includes('proxy.1 running'));
   expect(tasks(h1)).toEqual([
@@ -95,10 +95,10 @@ it('services start in their order again after all hosts have lost power', () => 
   for (const host of mesh.hosts) cutPower(host);
   runFor(mesh, 5_000);
   for (const host of mesh.hosts) boot(host);
-  runUntilTrue(mesh, 20_000, () => tasks(h1).includes('web.1 pending: waits for db to become healthy'));
+  runUntilTrue(mesh, 20_000, () => tasks(h1).includes('web.1 pending: waiting for db to become healthy'));
   expect(startsOf(mesh, 'web')).toBe(1);
   const web = [...stateOf(h1).services.values()].find(({ name }) => name === 'web')!;
-  expect(whyService(stateOf(h1), web, null)).toMatchObject([{ message: 'waits for db to become healthy' }]);
+  expect(whyService(stateOf(h1), web, null)).toMatchObject([{ message: 'waiting for db to become healthy' }]);
   // A new agent keeps to the order too.
   for (const host of mesh.hosts) {
     killAgent(host);
@@ -151,7 +151,7 @@ it('an operator can have a task start that waits after a loss of power', () => {
   const { mesh, web, other } = withoutDatabase();
   cutPower(web);
   boot(web);
-  runUntilTrue(mesh, 30_000, () => tasks(other).includes('web.1 pending: waits for db to become healthy'));
+  runUntilTrue(mesh, 30_000, () => tasks(other).includes('web.1 pending: waiting for db to become healthy'));
   commandOk(mesh, other, { command: 'update', service: 'web', change: { force: true } });
   runUntilTrue(mesh, 20_000, () => startsOf(mesh, 'web') === 2);
   runUntilTrue(mesh, 20_000, () => tasks(other).includes('web.1 running'));

@@ -53,7 +53,7 @@ describe('a host that joins', () => {
       expect.stringMatching(/^web.\d+ moves from h\d to h4: h4 has less than its share of tasks$/),
     );
     expect(events(hostOf(mesh, 1))).toContainEqual(
-      expect.stringMatching(/ends on h1: moved to h4 to balance the hosts$/),
+      expect.stringMatching(/stops on h1: moved to h4 to balance the hosts$/),
     );
     const state = stateOf(hostOf(mesh, 2));
     const why = whyService(state, [...state.services.values()][0]!, null).filter(

@@ -36,7 +36,7 @@ it('the app is replaced only after the new migration has ended well', () => {
   expect(imagesOf(mesh, 'app')).toEqual(['app:1', 'app:1']);
   expect(infoOf(mesh, 'app')).toMatchObject({
     update: 'updating',
-    progress: expect.stringMatching(/waits for migrate/),
+    progress: expect.stringMatching(/is waiting for migrate/),
   });
   until(mesh, 'app', ['app:2', 'app:2']);
   runUntilTrue(mesh, 20_000, () => infoOf(mesh, 'app')?.update === null);
@@ -186,7 +186,7 @@ it('a dry run shows the release that would wait', () => {
   expect(plans).toMatchObject([
     {
       tasks: [{ action: 'replace' }, { action: 'replace' }],
-      notes: [expect.stringMatching(/waits for migrate/)],
+      notes: [expect.stringMatching(/is waiting for migrate/)],
     },
     {},
   ]);

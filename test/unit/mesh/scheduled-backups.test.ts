@@ -159,7 +159,7 @@ describe('backups on a schedule', () => {
     const wrong: [object, string][] = [
       [{ password: 'other' }, '`shoal secret set --standalone other FILE`'],
       [{ schedule: 'daily' }, 'is not a cron expression'],
-      [{ kep: { last: 1 } }, 'has a key that is no setting'],
+      [{ kep: { last: 1 } }, 'has a key that is not a backup setting'],
       [{ keep: {} }, 'keep has no rule'],
       [{ volume: 'shop_other' }, 'does not mount this volume'],
       [{ to: 's3:there/bucket' }, 'need credentials'],

@@ -77,7 +77,7 @@ describe('ticks', () => {
     until(mesh, 45);
     const told = mesh.hosts.flatMap(({ agent }) => agent?.process.events ?? []);
     expect(told.filter(({ kind }) => kind === 'job.skipped').map(({ text }) => text)).toEqual([
-      'report skips its run of 2026-03-01T00:17:10.000Z: its run of 2026-03-01T00:17:00.000Z has not finished',
+      'report skips the run scheduled for 2026-03-01T00:17:10.000Z: its run of 2026-03-01T00:17:00.000Z has not finished',
     ]);
     const runner = runnerOf(mesh);
     killAgent(runner);
@@ -356,7 +356,7 @@ test('a wrong schedule is refused in one line', () => {
     [jobSpec(YEARLY, 'job:1', { Mode: { ReplicatedJob: { TotalCompletions: 51 } } }), /at most 50 tasks/],
     [
       jobSpec(YEARLY, 'job:1', { EndpointSpec: { Ports: [{ TargetPort: 80, PublishMode: 'host' }] } }),
-      /no ports/,
+      /cannot publish ports/,
     ],
     [labelled({ [SCHEDULE_LABEL]: YEARLY, [TIMEZONE_LABEL]: 'Mars/\nX' }), /^.*is not a time zone.*$/],
     [labelled({ [TIMEZONE_LABEL]: 'UTC' }), /needs the label shoal.schedule/],

@@ -279,7 +279,7 @@ describe('the rollback of a stack', () => {
     const mesh = releaseMesh();
     for (const image of ['db:1', 'db:2']) deploy(mesh, withVolume(service(image)));
     const rollback = { command: 'rollbackStack', stack: 'shop' } as const;
-    expect(refusal(mesh, rollback)).toContain('db would get another image');
+    expect(refusal(mesh, rollback)).toContain('db would get a different image');
     expect(refusal(mesh, { ...rollback, force: true, deploy: 1 })).toContain(
       'deployed again in the meantime',
     );

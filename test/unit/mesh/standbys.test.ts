@@ -111,7 +111,7 @@ describe('a standby', () => {
     takeAway(owner.engine, running(owner.engine)[0]!.name);
     owner.engine.volumes.delete('data');
     runFor(mesh, 20_000);
-    expect(ps(keeper)).toContain(`\`shoal volume use data ${keeper.name}\` takes over`);
+    expect(ps(keeper)).toContain(`\`shoal volume use data ${keeper.name}\` fails over`);
     const last = keeper.engine.standbys.get('data')!.writes;
     // The simulated disk keeps the writes of the missing volume under another name, as an unmounted one does.
     owner.engine.writes.set('unmounted', writesIn(owner.engine, 'data')).delete('data');
@@ -290,7 +290,7 @@ describe('a deploy', () => {
 
   it.each<[Partial<ServiceSpec>, string]>([
     [{ Mode: { Global: {} } }, 'a global service has data on each host'],
-    [mounting({ Type: 'bind', Source: '/srv/x', Target: '/x' }), 'bind mount /srv/x belongs to its host'],
+    [mounting({ Type: 'bind', Source: '/srv/x', Target: '/x' }), 'bind mount /srv/x is tied to its host'],
     [mounting({ Type: 'volume', Source: 'x', Target: '/x', VolumeOptions: nfs }), 'x has a driver'],
     [{ Labels: { [STANDBY_LABEL]: 'other:copies=1' } }, 'lists other, which is not one of its volumes'],
     [{ Labels: { [STANDBY_LABEL]: 'data:copies=4' } }, 'copies must be a whole number from 1 to 3'],

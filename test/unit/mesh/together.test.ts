@@ -143,7 +143,7 @@ it('shows in a dry run that they would run on one host, and in `ps` what a task 
   deploy(mesh, hostOf(mesh, 1), ...services);
   runFor(mesh, 5_000);
   const web = [...state.services.values()].find(({ name }) => name === 'web');
-  expect(tasksOf(state, web!).map(({ message }) => message)).toEqual(['waits for app to start']);
+  expect(tasksOf(state, web!).map(({ message }) => message)).toEqual(['waiting for app to start']);
 });
 
 it('lets a service that only brings files end, and run again where its tasks go', () => {

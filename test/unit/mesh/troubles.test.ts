@@ -194,7 +194,7 @@ it.each<[string, ServiceSpec, TroubleKind, string]>([
   deploy(mesh, hostOf(mesh, 1), spec);
   runFor(mesh, 20_000);
   expect(awaited(mesh, kind).cause).toContain(cause);
-  expect(awaited(mesh, kind).done).toMatch(/another release.* ends this alert$/);
+  expect(awaited(mesh, kind).done).toMatch(/a new version.* clears this alert$/);
   deploy(mesh, hostOf(mesh, 1), service('app:3', 2));
   awaitNone(mesh);
 });

@@ -9,5 +9,5 @@ it('a host names linked hosts whose heartbeats never arrive', () => {
   runFor(mesh, 15_000);
   expect(unheardText(state)).toBeNull();
   state.membership.peers.get(hostOf(mesh, 2).id)!.clockOriginMs = null;
-  expect(unheardText(state)).toMatch(/^no heartbeats from h2 arrive here, .* let UDP \d+ pass/);
+  expect(unheardText(state)).toMatch(/^no heartbeats from h2 arrive here, .* allow UDP \d+ between/);
 });

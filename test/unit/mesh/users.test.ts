@@ -107,7 +107,7 @@ it.each<[Partial<NewUser>, string]>([
   [{ role: 'admin' }, 'an admin has access to all stacks'],
   [{ role: 'read', mounts: ['/srv/a'] }, 'are for --role deploy'],
   [{ domains: ['*'] }, '--domain *: write a name'],
-  [{ access: 'staff' }, 'give that too'],
+  [{ access: 'staff' }, 'add --domain too'],
   [{ domains: ['a.test'], access: 'staff' }, 'there is no access rule staff'],
   [{ mounts: ['uploads'] }, 'use a path that starts with /'],
   [{ mounts: ['/srv/a', '/srv/a/b'] }, '/srv/a is mounted too'],
@@ -137,7 +137,7 @@ it('the notes name the services that a deployer cannot change, and what it share
   );
   expect(Object(commandOk(mesh, hostOf(mesh, 1), adding()).result).data.notes).toEqual([
     expect.stringMatching(/^ci cannot change shop_socket, since it has the bind mount/),
-    expect.stringMatching(/^ci reaches shop_socket by the network shop_default/),
+    expect.stringMatching(/^ci can reach shop_socket through the network shop_default/),
   ]);
 });
 

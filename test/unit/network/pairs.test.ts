@@ -20,7 +20,7 @@ function shown(there: Encryption, back: Encryption): string {
 it.each<[Encryption, Encryption, RegExp]>([
   [undefined, undefined, /^$/],
   ['encrypted', 'encrypted', /h1 <-> h2 +encrypted.*encrypted: 1 of 1 pairs/s],
-  ['encrypted', 'changing', /h1 <-> h2 +changing over.*encrypted: 0 of 1 pairs/s],
+  ['encrypted', 'changing', /h1 <-> h2 +switching over.*encrypted: 0 of 1 pairs/s],
   ['down', 'encrypted', /h1 <-> h2 +down.*encrypted: 0 of 1 pairs/s],
   ['cut-off', 'cut-off', /h1 <-> h2 +cut off.*encrypted: 0 of 1 pairs/s],
 ])('a pair that is %s one way and %s the other is shown as %s', (there, back, lines) => {

@@ -138,7 +138,7 @@ it('a lone survivor stays frozen until it is chosen, and is fenced again once th
   const { mesh, owner, keeper, other } = story(3, FENCED);
   for (const host of [keeper, other]) cutPower(host);
   expect(watch(mesh, 90_000)).toEqual([owner.name, 'nobody']);
-  expect(choiceWarning(stateOf(owner), 'data', owner.id)).toEqual([expect.stringContaining('both write')]);
+  expect(choiceWarning(stateOf(owner), 'data', owner.id)).toEqual([expect.stringContaining('both hosts write')]);
   commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
   runFor(mesh, 3_000);
   restart(owner);

@@ -74,7 +74,7 @@ it('is a trouble while its host lacks the image, and does not take over by itsel
   cutPower(owner);
   runFor(mesh, 25_000);
   expect(keeper.engine.installs.size).toBe(0);
-  expect(takeoverAdvice(stateOf(keeper), 'data')).toContain(`waits, since ${cause}`);
+  expect(takeoverAdvice(stateOf(keeper), 'data')).toContain(`is waiting, since ${cause}`);
   keeper.engine.trouble.registryDown = false;
   runUntilTrue(mesh, 70_000, () => keeper.engine.installs.size > 0);
 });

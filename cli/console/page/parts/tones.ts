@@ -79,6 +79,6 @@ export function serviceTone(
   if (update === 'updating') return ['busy', `${counts}, updating`];
   if (wentBack) return ['warn', `${counts}, rolled back`];
   const unsure = tasks.filter(({ state, host }) => state === 'running' && silent.has(host)).length;
-  if (unsure > 0) return ['warn', `${counts}, ${unsure} unreachable`];
+  if (unsure > 0) return ['warn', `${counts}, ${unsure} unconfirmed`];
   return [running < desired ? 'warn' : 'ok', `${counts} running`];
 }

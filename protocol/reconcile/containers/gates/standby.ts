@@ -13,7 +13,7 @@ export const standby: Gate = (state, { service, work }) => {
   const volume = volumes.find((name) => mustInstall(state, name));
   if (volume === undefined) {
     const why = whyNoLease(state, volumes);
-    return why === null ? 'go' : { wait: { kind: 'other-writer', text: `waits: ${why}` } };
+    return why === null ? 'go' : { wait: { kind: 'other-writer', text: `waiting: ${why}` } };
   }
   const error = state.standbys.failures.get(volume)?.error;
   if (error === undefined) return waitFor(`the standby copy of ${volume} to be installed`);

@@ -43,7 +43,7 @@ export function Tiles({ tiles, ...rest }: TilesProps) {
 
 function lookOf({ task, wentTo }: Tile, isSilent: boolean): [Tone, string] {
   if (wentTo !== undefined) return ['idle', wentTo === null ? 'lost' : `now on ${wentTo}`];
-  if (isSilent && task.state === 'running') return ['warn', 'unreachable'];
+  if (isSilent && task.state === 'running') return ['warn', 'unconfirmed'];
   return [TASK_TONES[task.state], task.state];
 }
 
