@@ -92,7 +92,7 @@ export function makeInvite(
   // The joiner's own certificate will be added to the chain.
   if (identity.chain.length + 2 > MAX_CHAIN) {
     throw new Error(
-      'this host is too many invites away from the first one: make the invite on an older host',
+      'the chain of invites from the first host to this one is too long: make the invite on an older host',
     );
   }
   if (options.addresses.length === 0)

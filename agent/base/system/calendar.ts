@@ -27,7 +27,7 @@ export const calendar: Calendar = {
     const advice = 'write minute, hour, day, month and weekday, as in "30 2 * * *"';
     try {
       const first = parse(expression, zone).nextRun(new Date(0));
-      return first ? null : `the schedule '${expression}' specifies a day that never comes: ${advice}`;
+      return first ? null : `the schedule '${expression}' specifies a date that does not exist: ${advice}`;
     } catch (error) {
       const why = String(error instanceof Error ? error.message : error).replace(/^CronPattern: |\.$/g, '');
       return `'${expression}' is not a cron expression (${why}): ${advice}`;

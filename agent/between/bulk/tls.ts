@@ -23,7 +23,7 @@ export function secure(socket: Socket, { key, isServer }: Secret): Promise<TLSSo
   const failed = (error: NodeJS.ErrnoException): void => refuse(error.code ?? error.message);
   function check(link: TLSSocket): void {
     // A handshake by certificate proves nothing here. Only a handshake by the key counts as a reused session.
-    if (!link.isSessionReused()) refuse('the other end has no key');
+    if (!link.isSessionReused()) refuse('the other host did not use the session key');
     else resolve(Object.assign(link, { allowHalfOpen: true }).on('error', () => undefined));
   }
   // A half-open socket would go on waiting for the handshake of a peer that was killed.

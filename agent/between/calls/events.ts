@@ -36,7 +36,7 @@ export async function* eventsOf(
   try {
     yield* ring.since(sinceMs);
     while (follow && !signal.aborted) {
-      if (fresh.length > MAX_BEHIND) throw new Error('the reader is too far behind');
+      if (fresh.length > MAX_BEHIND) throw new Error('the client is reading the events too slowly');
       const next = fresh.shift();
       if (next) yield next;
       else

@@ -62,7 +62,7 @@ export function openOperations(log: Log): Operations {
     if (found) return found;
     throw new ApiError(
       'NOT_FOUND',
-      `no such operation: ${id}; only the agent that started it knows it, and only until that agent restarts`,
+      `no such operation: ${id}; an operation is known only to the agent that started it, and only until that agent restarts`,
     );
   }
 

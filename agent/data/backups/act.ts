@@ -47,8 +47,8 @@ function open({ member, common, signal, opened }: Try, host: HostId, mayInit = f
   const [first] = opened.keys();
   const advice =
     first === undefined
-      ? `is gone: bring it back, or create a new one with \`shoal backups run --init ${run.name}\``
-      : `is missing, though ${peerOf(member, first).name} has it: mount the same share on both`;
+      ? `no longer exists: restore it, or create a new one with \`shoal backups run --init ${run.name}\``
+      : `is missing, though ${peerOf(member, first).name} has it: mount the same shared folder on both hosts`;
   const missing = `on ${peerOf(member, host).name}: the repository at ${repository.to} ${advice}`;
   const answer =
     opened.get(host) ??

@@ -69,7 +69,7 @@ export async function finishBackup(
   const found = await listSnapshots(member, repository, run.name, options);
   const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
   if (absent) {
-    const advice = kindOfAddress(repository.to) === 'folder' ? ': mount the same share on both' : '';
+    const advice = kindOfAddress(repository.to) === 'folder' ? ': mount the same shared folder on both hosts' : '';
     throw new Error(
       `${absent.host} has saved ${absent.name} to a different repository than the one this host uses${advice}`,
     );
@@ -132,7 +132,7 @@ async function deleteOld(
     if (failure) throw failure;
     if (ids.some((id) => !gone.has(id)))
       throw new Error(
-        'the repository still has the data that restic should have deleted: give its credentials permission to delete, or remove `keep`',
+        'the repository still has the data that restic should have deleted: allow your storage credentials to delete files, or remove `keep`',
       );
   }
   try {

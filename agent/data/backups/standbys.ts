@@ -34,5 +34,5 @@ export async function saveStandbys(
       for (const { release } of held) release();
     }
   }
-  throw new Error(`no new standby has arrived from ${host}`);
+  throw new Error(`no new standby copy has arrived from ${host}`);
 }

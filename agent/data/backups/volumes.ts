@@ -21,7 +21,7 @@ function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
   return within(
     within(ended, signal),
     COMMAND_MS,
-    () => new Error('the before or after command did not finish within an hour'),
+    () => new Error('the `before` or `after` command did not finish within an hour'),
   );
 }
 

@@ -60,7 +60,7 @@ function checksOf(
     if (spec && !isJob(spec)) return { name, service: spec.Name, command };
     throw new ApiError(
       'BAD_REQUEST',
-      `the check for ${name} needs a service of that name in the drill, and it must not be a job`,
+      `the check for ${name} cannot run: the drill has no service of that name, or that service is a job`,
     );
   });
 }
@@ -121,7 +121,7 @@ async function prove(work: Work, stack: string, as: string, choice: DrillChoice)
   for (const check of checks) passed += await runCheck(work, check, timeoutMs);
   const { volumes, notes } = clone;
   const dataAgeMs = Math.max(0, ...volumes.map(({ takenAt }) => startedAt - Date.parse(takenAt)));
-  if (passed === 0) notes.push('a healthy service may still have wrong data: give the drill a check');
+  if (passed === 0) notes.push('a healthy service may still have wrong data: add a check to the drill to verify the data');
   return { stack, volumes, notes, recoveredMs, dataAgeMs, checks: passed };
 }
 

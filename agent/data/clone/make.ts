@@ -68,7 +68,7 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
     let backup = found.find(({ manifest }) => manifest.volumes.some(isOwn));
     if (!backup) {
       const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
-      for (const why of unread) report({ note: `another backup of ${volume} was not verified: ${why}` });
+      for (const why of unread) report({ note: `another backup of ${volume} could not be read: ${why}` });
       backup = newest;
       found.push(backup);
     }

@@ -69,7 +69,7 @@ async function install(member: Cloning, pairs: Pair[], purpose: 'clone' | 'stand
 }
 
 export const noFolder = (path: string): string =>
-  `${shellWord(path)} is not a folder: mount its folder, or mount it read-only`;
+  `${shellWord(path)} is a single file, which cannot be cloned: mount the folder that contains it, or mount the file read-only`;
 
 async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: AbortSignal) {
   const volumes = pairs.map(({ volume }) => volume);
@@ -84,7 +84,7 @@ async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: 
   });
   try {
     const { pauseMs } = await snapshot.take();
-    report({ message: `the tasks with ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s` });
+    report({ message: `the tasks that use ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s` });
     expectHome(member, volumes);
     return await install(member, pairs, 'clone', signal);
   } finally {

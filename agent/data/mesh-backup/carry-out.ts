@@ -95,7 +95,7 @@ async function restoreVolume(
   const { data, kept } = await routes.call('POST /volumes/:volume/locate', { params, body });
   if (data === 'found') return { change, kept };
   if (data === 'settled') return { change: { ...change, action: 'same' } };
-  const detail = `its tasks are waiting for its files: ${lostAdvice(volume, isGlobal)}`;
+  const detail = `the tasks that use this volume are waiting for its files: ${lostAdvice(volume, isGlobal)}`;
   return { change: { ...change, action: 'impossible', detail }, kept };
 }
 

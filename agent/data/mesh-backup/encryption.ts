@@ -15,7 +15,7 @@ export const isSetting = ({ type, name }: Change): boolean =>
   type === 'object' && name === `${encryption.type} ${OVERLAY}`;
 
 export const HELD_BACK =
-  "the backup's encryption is not restored: fix that, or run `shoal network encrypt off` to restore without it";
+  "the backup's network encryption could not be restored: fix that error first, or run `shoal network encrypt off` to restore without encryption";
 
 /** Waits until the live hosts have changed over. Throws one line if they cannot, also in a dry run. */
 export async function restoreEncryption(

@@ -15,6 +15,6 @@ export const networkChange = (
   if (!now) return { ...change, action: 'create' };
   if (isDeepStrictEqual(now, network)) return { ...change, action: 'same' };
   const detail =
-    'the mesh has it with different settings: remove it with `docker network rm`, and restore again';
+    'this network already exists with different settings: remove it with `docker network rm`, and restore again';
   return { ...change, action: 'impossible', detail };
 };

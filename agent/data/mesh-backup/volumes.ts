@@ -22,7 +22,7 @@ const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) 
 /** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
 export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null {
   const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
-  return left.length > 0 ? `it no longer mounts ${left.join(', ')}, where its latest data remains` : null;
+  return left.length > 0 ? `the restored service no longer mounts ${left.join(', ')}, where its latest data remains` : null;
 }
 
 const isGlobal = ({ Mode }: ServiceSpec): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
@@ -96,7 +96,7 @@ export function volumeChange(
   if (!isSameMesh || saved.isLost) return { ...change, action: 'same', detail: `on ${now.hostName}` };
   if (found && now.stamp < stamp) return { ...change, action: 'update', differs: ['host'], host: found.id };
   // Not even --overwrite goes back to the former copy, which lacks all later writes.
-  const detail = `its data is on ${now.hostName} now, and stays there: only \`shoal volume use\` goes back to an older copy`;
+  const detail = `its data is on ${now.hostName} now, and stays there: to switch to an older copy, run \`shoal volume use\``;
   return { ...change, action: 'newer', differs: ['host'], detail };
 }
 

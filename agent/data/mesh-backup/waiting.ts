@@ -43,5 +43,5 @@ async function whyNoImage(routes: OwnRoutes, { TaskTemplate }: ServiceSpec): Pro
   const { data } = await routes.call('GET /images/:image', { params: { image } });
   return data.isHere
     ? undefined
-    : 'no backup contains its built image: run `shoal deploy --build` in its project';
+    : 'the image was built locally and is not in any backup: run `shoal deploy --build` in its project';
 }

@@ -32,7 +32,7 @@ export function pauseAdvice(
   ms: number,
 ): string {
   const or = isStandby ? ', or raise `max_pause`' : '';
-  if (2 * lookMs >= ms) return `every file is checked during the pause, so keep fewer files there${or}`;
+  if (2 * lookMs >= ms) return `every file is checked during the pause, so reduce the number of files${or}`;
   const at = folders.findIndex((folder) => !hasReflinks(folder));
   const [volume, folder] = [volumes[at], folders[at]];
   if (volume === undefined || folder === undefined)

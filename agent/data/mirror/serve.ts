@@ -65,7 +65,7 @@ export async function isAble(): Promise<boolean> {
 /** Standbys have a call of their own, which checks who sends. */
 export function serveMirrorCall(context: Receiving, request: unknown, stream: CallStream): Promise<void> {
   if (mirrorRequest(request, 'request').purpose !== 'standby') return serveMirror(context, request, stream);
-  return refuse(stream, 'BAD_REQUEST', 'the call mirror takes no standby');
+  return refuse(stream, 'BAD_REQUEST', 'a standby copy cannot be sent with the `mirror` call');
 }
 
 /** Takes syncs until the sender closes. */

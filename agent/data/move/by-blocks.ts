@@ -105,10 +105,10 @@ async function whileRunning(
   const lastMs = await catchUp((isFirst) => sync(isFirst ? 'first' : 'changes'));
   if (lastMs < LONG_STOP_MS || !services) return;
   const advice = bytesPerSecond
-    ? 'a higher bandwidth limit'
-    : 'a move at a quieter time, or `shoal host volumes`,';
+    ? 'use a higher bandwidth limit'
+    : 'move the volume at a quieter time, or see `shoal host volumes`';
   const seconds = Math.round(lastMs / 1_000);
   tell({
-    note: `copying the changes took ${seconds} s, so expect that much downtime: ${advice} shortens it`,
+    note: `copying the changes took ${seconds} s, so expect that much downtime: to shorten it, ${advice}`,
   });
 }

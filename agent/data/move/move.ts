@@ -120,7 +120,7 @@ async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): 
     // The copy may have taken hours, in which deploys went on and unused images were deleted.
     await bringImages(moving, volume);
     if (JSON.stringify(planOf(member, volume, host)) !== JSON.stringify(plan))
-      throw new Error(`the tasks with ${volume} were given different volumes in the meantime: try again`);
+      throw new Error(`the tasks that use ${volume} were given different volumes in the meantime: try again`);
     await handOver(moving, way, plan, asker);
   } catch (error) {
     fault = over.signal.reason ?? error;
@@ -172,7 +172,7 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     for (const freeze of freezes) await freeze.commit();
     await decide(loop, { command: 'moveVolumes', moved: volumes, host, ...asker });
     const seconds = ((performance.now() - stoppedAt) / 1_000).toFixed(1);
-    const last = services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the stop`;
+    const last = services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
     tell({ copied: { stage: 'stopped', bytes: way.sent() } });
     tell({ message: `sent ${bytes(way.sent())}${last}` });
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.

@@ -15,7 +15,7 @@ async function movesOf(member: Listing, volume: VolumeInfo): Promise<PartialMove
 async function drop(member: Listing, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
   const holders = copies.map(({ hostId }) => hostId);
   const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
-  return why === null ? [] : [`${move.host} keeps an unfinished move of ${name} until ${move.until}: ${why}`];
+  return why === null ? [] : [`${move.host} keeps the data of an unfinished move of ${name} until ${move.until}: ${why}`];
 }
 
 /**
@@ -33,7 +33,7 @@ export async function removeNamedPartial(member: Listing, request: RouteRequest,
     .filter(({ hostId }) => hostId === move.hostId)
     .map(
       ({ host }) =>
-        `only the unfinished move was deleted: repeat the command to delete the complete copy on ${host}`,
+        `only the data of the unfinished move was deleted: repeat the command to delete the complete copy on ${host}`,
     );
   return { removed: volume.name, hosts: [move.host], notes };
 }

@@ -25,7 +25,7 @@ export function beginReplaceCompose(
     const here = replaceCompose(member, body, caller);
     const step = { call: 'replaceCompose', body, caller, here, failure: asItIs };
     return stepAt<Answer<Replacement>>(member, host, step, report, member.closing).catch((error) => {
-      const rest = `its agent will finish or undo the replacement automatically: \`shoal ps ${stack}\` shows which`;
+      const rest = `the agent on that host will finish or undo the replacement automatically: \`shoal ps ${stack}\` shows the result`;
       throw error instanceof Unsure || member.closing.aborted ? withOutcome(error, rest) : error;
     });
   };

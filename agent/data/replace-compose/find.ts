@@ -43,7 +43,7 @@ export async function findProject(
   if (member.loop.read((state) => state.gossip.members.get(host)?.role) === 'worker')
     throw new ApiError(
       'NOT_ALLOWED',
-      `the Compose project ${stack} is running on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: rejoin it as an operator, or stop the project and deploy without --replace-compose, with a constraint to that host for services with anonymous volumes`,
+      `the Compose project ${stack} is running on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: rejoin that host as an operator, or stop the project and deploy without --replace-compose, using a placement constraint to keep services with anonymous volumes on that host`,
     );
   return { host, others: running.filter((one) => one !== host) };
 }

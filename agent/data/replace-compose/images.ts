@@ -103,6 +103,6 @@ function compare(
   );
   if (old && old.imageId !== id)
     report({
-      note: `${name} starts on the data of ${old.name} with a different image than that container has`,
+      note: `${name} takes over the data of container ${old.name}, but uses a different image`,
     });
 }

@@ -64,7 +64,7 @@ export async function undo(
   faults.push(...gone.map(({ name }) => `${name} has been removed`));
   return faults.length === 0
     ? `the stack was removed, and the Compose project ${stack} is running again`
-    : `the stack was removed, but run \`docker compose up -d\`, because not all of the project is back (${faults.join('; ')})`;
+    : `the stack was removed, but not all of the Compose project is running again: run \`docker compose up -d\` (${faults.join('; ')})`;
 }
 
 async function removeStack(member: Replacing, stack: string): Promise<void> {

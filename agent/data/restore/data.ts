@@ -65,5 +65,5 @@ export function keptText(
 
 export function formerNote(member: Restoring, volume: string, former: HostId): string {
   const { name } = peerOf(member, former);
-  return `the copy of ${volume} on ${name} may be newer than the backup. It stays there: if ${name} returns, \`shoal volume use ${volume} ${name}\` goes back to it`;
+  return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`shoal volume use ${volume} ${name}\` switches to that copy`;
 }

@@ -201,11 +201,11 @@ function notesOf({ member, definition, foreign }: Work, steps: readonly Step[]):
       );
   if (stored.mesh !== member.identity.mesh)
     notes.push(
-      `${stack} keeps its schedules, and this mesh now backs it up too: if the old mesh still runs it, give one of them a different backup address`,
+      `${stack} keeps its schedules, and this mesh now backs it up too: if the old mesh still runs the stack, use a different backup address in one of the two meshes`,
     );
   if (foreign)
     notes.push(
-      `another mesh has made earlier backups of ${stack}: --at ${secondOf(foreign.at)} chooses its last one`,
+      `another mesh has made earlier backups of ${stack}: --at ${secondOf(foreign.at)} chooses the latest of those`,
     );
   return notes;
 }

@@ -158,7 +158,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   const { volume, mayReplace } = into;
   if (!isFolder(volume))
     throw new Error(
-      'it is a single file, which cannot be restored into a named volume: specify a path, or mount its folder',
+      'the backup is a single file, which cannot be restored into a named volume: specify a path, or mount the folder that contains the file',
     );
   const real = existsSync(volume) ? realpathSync(volume) : volume;
   const source = freshFolder(real);
@@ -192,7 +192,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
 
 function refuseData(folder: string): void {
   if (!isEmptyFolder(folder, opendirSync))
-    throw new Error('it already has data there, which is left unchanged');
+    throw new Error('the volume already has data on that host, which is left unchanged');
 }
 
 /** A folder without data may still have a README or a `.gitkeep`. */
@@ -225,7 +225,7 @@ async function writeImage({ member, wanted, report, signal }: Writing, image: st
     async onOutput(output) {
       length += output.length;
       show(`restored ${size(length)} of ${image}`);
-      if (archive.destroyed) throw new Error('the engine has stopped reading');
+      if (archive.destroyed) throw new Error('Docker has stopped reading the archive');
       if (!archive.write(output)) await roomIn(archive);
     },
     signal,

@@ -25,7 +25,7 @@ export async function setAside(engine: Volumes, volume: string, as: string): Pro
     if (hasFiles(from)) {
       if (hasFiles(to))
         throw new Error(
-          `${volume} cannot be set aside, because the volume ${as} has other files: move them elsewhere`,
+          `${volume} cannot be set aside, because the volume ${as} already contains files: move those files elsewhere`,
         );
       await moveFolder(from, to).catch((error: NodeJS.ErrnoException) => {
         throw new Error(

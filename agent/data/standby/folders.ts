@@ -23,8 +23,8 @@ export async function guardFolders(member: Keeping, sync: Origin): Promise<strin
     member.standby.orphans.set(volume, { takenAt, newFolder: isEmpty(volume) ? 'empty' : 'filled' });
   await reportHeld(member);
   return isEmpty(first.volume)
-    ? `${first.volume} is a new, empty folder on its primary, so the standby keeps its files: is the disk mounted?`
-    : `${first.volume} is a different folder than before, so its standby is set aside first`;
+    ? `${first.volume} is a new, empty folder on its primary, so it was not synced and the standby keeps its files: is the disk mounted?`
+    : `the folder of ${first.volume} on its primary has been replaced, so the old standby copy is set aside before the next sync`;
 }
 
 /** Throws unless the owner still has the standby's folder. A former keeper gets no sync that would tell it. */

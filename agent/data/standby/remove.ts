@@ -43,7 +43,7 @@ export async function removeStandbys(
   if (wanted)
     throw new ApiError(
       'BUSY',
-      `${services.join(', ')} requires the standby of ${name} on ${wanted.host}: deploy it without \`copies\`, or remove it first`,
+      `${services.join(', ')} requires the standby of ${name} on ${wanted.host}: deploy the service without \`copies\`, or remove the service first`,
     );
   // Just after `shoal rm` the owner still sends, and its next sync would begin a new standby.
   const isSent = (): boolean =>

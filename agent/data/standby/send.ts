@@ -117,7 +117,7 @@ function pauseWatch({ engine }: Keeping, [volume = '']: string[]): () => string 
   return () => {
     const { advice, limitMs = 0 } = lastPauseOf(engine, volume) ?? {};
     if (wasLong === (advice !== undefined))
-      warning = advice && `they take at least half of the ${limitMs / 1_000} s limit: ${advice}`;
+      warning = advice && `the pauses take at least half of the ${limitMs / 1_000} s limit: ${advice}`;
     wasLong = advice !== undefined;
     return warning;
   };

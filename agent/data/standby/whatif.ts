@@ -70,7 +70,7 @@ async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; not
     copies,
     notes: names
       ? [
-          `the images on ${names} are not known, so the answer may be wrong about images that are not in a registry`,
+          `the images on ${names} could not be listed, so the prediction may be wrong for images that are not in a registry`,
         ]
       : [],
   };

@@ -58,7 +58,7 @@ async function holdFiles(
       return await snapshot(over);
     } catch (error) {
       over.throwIfAborted();
-      note = `the tasks with ${volume} were paused for the whole backup, since no snapshot could be taken (${firstLineOf(error)})`;
+      note = `the tasks that use ${volume} were paused for the whole backup, since no snapshot could be taken (${firstLineOf(error)})`;
     }
   const freeze = commands ? await freezeByCommands(engine, commands) : await engine.freezeVolume(volume);
   return { ...freeze, folder, timeoutMs, note };

@@ -58,7 +58,7 @@ function explain(said: string, bytes: number): string {
   if (said.includes('does not look like a tar'))
     return 'the data is not a tar archive, either plain or compressed with gzip or zstd';
   if (said.includes("contains '..'"))
-    return 'the archive has a path with `..`, which could lead out of the volume';
+    return 'the archive has a path with `..`, which could point outside the volume';
   return /Unexpected EOF|Unaligned block|Skipping to next header/.test(said) ? DAMAGED : said;
 }
 

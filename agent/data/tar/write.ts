@@ -166,6 +166,6 @@ function refuseNested(folder: string): void {
   if (!only?.isDirectory() || others.length > 0) return;
   if (readdirSync(folder).length === 0 || existsSync(join(folder, only.name))) return;
   throw new Error(
-    `all files in the archive are in ${only.name}/, which the volume does not have: pack them with \`tar -C FOLDER -cf - .\``,
+    `all files in the archive are in ${only.name}/, but the volume has no such folder: pack them with \`tar -C FOLDER -cf - .\``,
   );
 }

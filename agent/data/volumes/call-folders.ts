@@ -59,7 +59,7 @@ export async function acceptFolder(member: Looking, path: string, only: HostId |
   if (bare && found.length > 1)
     throw new ApiError(
       'BAD_REQUEST',
-      `several hosts have ${path}, and its disk is not mounted on ${nameOf(bare.host)}: choose one with --host`,
+      `several hosts have ${path}, and its disk is not mounted on ${nameOf(bare.host)}: choose a host with --host`,
     );
   const done = await ask(
     found.map(({ host }) => host),
@@ -75,10 +75,10 @@ export async function acceptFolder(member: Looking, path: string, only: HostId |
       `no task has mounted ${path}${only ? ` on ${nameOf(only)}` : ''}: write the path as \`shoal ps\` or the deploy shows it`,
     );
   return [
-    `a task that is waiting for it on ${found
+    `tasks that are waiting for this path on ${found
       .map(({ host }) => nameOf(host))
       .sort()
-      .join(', ')} starts now, and one that is already running gets it with the next deploy`,
+      .join(', ')} start now, and tasks that are already running switch to it at the next deploy`,
     ...faults(asked),
   ];
 }

@@ -48,7 +48,7 @@ export function refuseRemoval(
   if (has(home) === false && services.length > 0 && last.length > 0 && left.length === 0)
     throw new ApiError(
       'BUSY',
-      `${volume.host} has lost ${name}, so this would delete its last data, on ${last.join(' and ')}: ${older}. To delete it anyway, remove ${services.join(', ')} first`,
+      `${volume.host} has lost ${name}, so this would delete the only remaining data, on ${last.join(' and ')}: ${older}. To delete it anyway, remove ${services.join(', ')} first`,
     );
 }
 
@@ -59,7 +59,7 @@ export function goingBackNotes(state: State, volume: VolumeInfo): (next: HostId)
   const notes = new Map(
     others.map(({ host, hostId }) => [
       hostId,
-      `tasks now get the older copy of ${name} on ${host}, which is missing what they have written on ${volume.host} since ${unusedSince(state, name, hostId)}`,
+      `tasks now use the older copy of ${name} on ${host}, which is missing everything written on ${volume.host} since ${unusedSince(state, name, hostId)}`,
     ]),
   );
   return (next) => [notes.get(next) ?? []].flat();

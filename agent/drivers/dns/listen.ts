@@ -70,7 +70,7 @@ async function reasonOf(error: unknown, port: number, instead?: number): Promise
     const taken = `the port is taken by ${await holderText(isUdp ? 'udp' : 'tcp', port)}`;
     if (port !== DNS_PORT) return `${taken}: stop it, or choose another port`;
     const meanwhile = instead === undefined ? '' : `; until then DNS answers on port ${instead}`;
-    return `${taken}: configure it to listen on its own addresses only, then restart the agent${meanwhile}`;
+    return `${taken}: configure that program to listen on specific addresses instead of all, then restart the agent${meanwhile}`;
   }
   const known: Record<string, string> = {
     EADDRNOTAVAIL: 'no interface of this host has this address: add it, or choose another',

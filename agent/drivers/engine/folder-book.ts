@@ -101,7 +101,7 @@ export class FolderBook {
   accept(path: string): void {
     const { id } = this.entries.get(path) ?? {};
     if (isMissing(path) && (id === undefined || id.startsWith('file')))
-      throw new Error(`${path} is missing: put it there first`);
+      throw new Error(`${path} is missing: create or restore it first`);
     if (isMissing(path)) mkdirSync(path, { recursive: true });
     const now = lookAt(path);
     if (now) this.set(path, { point: now.point, id: id && now.id, accepted: now.id });

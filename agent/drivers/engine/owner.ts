@@ -51,7 +51,7 @@ export const isContainerName = (name: string): boolean => /^[a-zA-Z0-9][a-zA-Z0-
 export const FOREIGN_NAME = (name: string): string =>
   `name ${name} is taken by a container that is not shoal's`;
 export const OTHER_CLAIM = (name: string, claim: ClaimId): string =>
-  `container ${name} is still running for another placement (${claim}); it must be stopped first`;
+  `container ${name} is still running for another task (${claim}); it must be stopped first`;
 export const NO_MESH = 'this host is not a member of a mesh: run shoal init or shoal join first';
 export const BAD_NAME = (name: string): string =>
   `"${name}" is not a valid container name: use letters, digits and _ . - and start with a letter or digit`;

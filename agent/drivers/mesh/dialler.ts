@@ -151,7 +151,7 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
     neighbour.failures = 0;
   } catch (error) {
     neighbour.failures += 1;
-    if (neighbour.failures === 1) dialler.log(`the neighbour ${host} does not answer: ${textOf(error)}`);
+    if (neighbour.failures === 1) dialler.log(`host ${host} does not answer: ${textOf(error)}`);
   } finally {
     neighbour.dialling = false;
   }
@@ -168,7 +168,7 @@ const retryDelay = (failures: number): number =>
 
 async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
   const target = dialler.neighbours.get(host)?.target ?? dialler.known.get(host);
-  if (!target) throw new Error(`this host does not know a host ${host}`);
+  if (!target) throw new Error(`host ${host} is not known to this host`);
   if (performance.now() < (dialler.quietUntil.get(host) ?? 0))
     throw new Error('it did not answer a moment ago');
   try {

@@ -36,7 +36,7 @@ export function openMulticast(
     if (error.code === complaint) return;
     complaint = error.code ?? error.name;
     log(
-      `multicast does not work (${complaint}): hosts on this network that all get new addresses need --seed NAME to find each other`,
+      `multicast does not work (${complaint}): if all hosts on this network change their addresses, they need --seed NAME to find each other`,
     );
   };
   const join = (): void => {

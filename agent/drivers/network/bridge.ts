@@ -45,7 +45,7 @@ async function checkOwnKernel(connection: Connection): Promise<void> {
   const device = found.find(({ Name }) => Name === 'bridge')?.Options[BRIDGE_OPTION];
   const devices = await readFile('/proc/net/dev', 'utf8');
   if (device !== undefined && !new RegExp(`^ *${device}:`, 'm').test(devices))
-    throw new Error(`Docker keeps its networks elsewhere: this host has no bridge ${device}`);
+    throw new Error(`Docker's networks are not visible to the agent: this host has no bridge ${device}`);
 }
 
 /** Removes our networks. True: none is left. False: containers still use one. */

@@ -54,7 +54,7 @@ export function openHeldPorts(
         held.delete(name);
       }
       await Promise.all(wanted.filter((port) => !held.has(portName(port))).map(take));
-      if (all.length > MAX_PORTS) faults.set('more', `only the first ${MAX_PORTS} service ports are open`);
+      if (all.length > MAX_PORTS) faults.set('more', `only the first ${MAX_PORTS} published ports are open`);
       return new Set(held.keys());
     },
     faults: () => [...faults.values()],

@@ -86,7 +86,7 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
         if (held.faults().length === 0) done = plan;
         trouble = '';
       } catch (error) {
-        const line = `service ports work only on the hosts that run their tasks: ${textOf(error)}`;
+        const line = `published ports work only on the hosts that run the service's tasks: ${textOf(error)}`;
         if (line !== trouble) log('warn', line);
         trouble = line;
       }

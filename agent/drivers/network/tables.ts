@@ -121,8 +121,8 @@ export function openTables(again: () => void): Tables {
         return false;
       }
       const skipped = skippedChain(chains, range);
-      veto = skipped ? `they would skip the chain ${skipped.table} ${skipped.name}` : null;
-      if (hasLegacyTables()) veto = 'they would skip the rules of iptables-legacy';
+      veto = skipped ? `the fast path would bypass the chain ${skipped.table} ${skipped.name}` : null;
+      if (hasLegacyTables()) veto = 'the fast path would bypass the rules of iptables-legacy';
       const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${TABLE}`);
       const hadShortcut = hasShortcut;
       hasShortcut = has('netdev');

@@ -34,7 +34,7 @@ export function readTarget(given: Given): Target | { why: string } {
   if (why) return { why };
   if (kind === 'watcher') return { kind, url: url.href, everyMs: everyMs ?? WATCHER_MS };
   if (everyMs !== undefined)
-    return { why: `--every is only for a watcher, and this target is of kind ${kind}` };
+    return { why: `--every applies only to --kind watcher, and this target is of kind ${kind}` };
   return kind === 'mail' ? { kind, url: url.href, to: [...new Set(to)], from } : { kind, url: url.href };
 }
 
@@ -76,7 +76,7 @@ export function notesOn({ url: address }: Target): string[] {
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');
   if (isLocal)
     return [
-      'any operator host may send the alerts, and on each of them this address points to the host itself',
+      'this is a loopback address, and any operator host may send the alerts: each host would send them to itself',
     ];
   return isPlain ? ['the messages, and any token or password in the address, travel unencrypted'] : [];
 }

@@ -102,6 +102,6 @@ export async function refusedPorts({ backends }: EntryTargets): Promise<{ name: 
     .filter((_, at) => outcomes[at] === 'refused')
     .map(({ name, service, port }) => ({
       name,
-      fault: `${service} does not listen on 0.0.0.0:${port}: add its port after the name, as in ${name}:3000`,
+      fault: `${service} does not listen on 0.0.0.0:${port}: add the service's port after the domain, as in ${name}:3000`,
     }));
 }

@@ -43,14 +43,14 @@ export function judgeAnswers(
     return untrusted(last, last === https && !domain.isPlain);
   }
   if (isIP(address) === 6 && NO_ROUTE.some((code) => code === answers.http))
-    return { faults: [], notes: ['this host cannot check the IPv6 addresses of the name'] };
+    return { faults: [], notes: ['this host cannot check the IPv6 addresses of the domain'] };
   if (isCloudflare) return fault(cloudflareFault(domain, last));
   const outcome = last
     ? `answers with status ${last.status} instead of forwarding to this mesh`
     : 'does not answer';
   const forward = 'make it forward ports 80 and 443 to the hosts, /.well-known/ included';
   if (isIn(trusted, address) || http?.text === mesh)
-    return fault(`the proxy in front at ${address} ${outcome}: ${forward}`);
+    return fault(`the CDN or load balancer at ${address} ${outcome}: ${forward}`);
   if (last || trusted.length > 0)
     return fault(
       `DNS points to ${address}, which ${outcome}: if that is your CDN or load balancer, ${forward}; otherwise correct the record`,
@@ -66,11 +66,11 @@ function untrusted({ headers }: Answer, needsTls: boolean): Findings {
   if (isIP(sender) === 0) return { faults: [], notes: [] };
   const [who, entry] = isIn(CLOUDFLARE, sender)
     ? ['Cloudflare', 'cloudflare']
-    : [`the proxy in front at ${sender}`, sender];
+    : [`the CDN or load balancer at ${sender}`, sender];
   const fix = `add ${entry} to \`shoal domain set --trusted-proxies\``;
   return needsTls && scheme === 'http'
     ? fault(`${who} terminates TLS and is not trusted, so its clients get status 403: ${fix}`)
-    : { faults: [], notes: [`tasks see the address of ${who}, not that of their clients: ${fix}`] };
+    : { faults: [], notes: [`tasks see the address of ${who} instead of the client's address: ${fix}`] };
 }
 
 function cloudflareFault({ isPlain, orderedBy }: Visited, answer: Answer | null): string {
@@ -81,6 +81,6 @@ function cloudflareFault({ isPlain, orderedBy }: Visited, answer: Answer | null)
   if (isPlain)
     return 'Cloudflare connects over HTTPS, but the domain has only HTTP: set its SSL mode to Flexible, or add the domain without http://';
   const mode =
-    orderedBy === null ? '' : 'set its SSL mode to Full, not strict, until the CA has issued one, or ';
+    orderedBy === null ? '' : 'set its SSL mode to Full instead of Full (strict) until the CA has issued a certificate, or ';
   return `Cloudflare does not accept the certificate of the hosts (status ${answer.status}): ${mode}store an origin certificate with \`shoal domain cert\``;
 }

@@ -152,7 +152,7 @@ export class Patcher {
 export function blocksWithData(blocks: readonly Block[], data: Buffer): Block[] {
   const filled = blocks.filter(({ sum }) => sum !== HOLE);
   if (filled.reduce((sum, { length }) => sum + length, 0) === data.length) return filled;
-  throw new Error('the data of a change does not match the copy');
+  throw new Error('the received data does not match the copy on this host');
 }
 
 /** Joins neighbouring blocks, so that each run takes one write. */

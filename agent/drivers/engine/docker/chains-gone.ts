@@ -31,7 +31,7 @@ async function remedyOf(connection: Connection): Promise<string> {
   const cost = field(info, 'LiveRestoreEnabled')
     ? 'containers keep running during the restart'
     : "this restarts all of the host's containers";
-  return `systemctl restart docker brings them back (${cost})`;
+  return `\`systemctl restart docker\` recreates the chains (${cost})`;
 }
 
 /** Says why nothing new can be set up. */
@@ -48,7 +48,7 @@ export async function chainsGoneText(connection: Connection, isDropping: boolean
   const harm =
     affected?.length === 0
       ? 'no running container needs them, so the restart can wait until Docker has to create a network or publish a port itself'
-      : `${affected ? fewOf(affected) : 'containers outside the overlay network'} may not reach other machines or be reachable on the ports that Docker publishes, while the overlay network and its ports do not need these chains`;
+      : `${affected ? fewOf(affected) : 'containers outside the overlay network'} may not reach other machines or be reachable on the ports that Docker publishes (the overlay network and its ports are not affected)`;
   return `${GONE}; ${harm}: ${await remedyOf(connection)}`;
 }
 

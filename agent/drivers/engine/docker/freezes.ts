@@ -187,8 +187,8 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
         ? users.length === 0
         : still.size === users.length && [...own].every((id) => still.has(id));
     if (own.size > 0 && list.lapses() > lapses)
-      throw new CallFailed(`the agent was stalled, so the tasks with ${volume} were resumed: try again`);
-    if (!isStill) throw new CallFailed(`a task with ${volume} was changed in the meantime: try again`);
+      throw new CallFailed(`the agent was stalled, so the tasks that use ${volume} were resumed: try again`);
+    if (!isStill) throw new CallFailed(`a task that uses ${volume} was changed in the meantime: try again`);
   };
   try {
     await startsWith(freezer, [volume]);
@@ -197,7 +197,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
       ({ Id, State }) => freezer.fenced.has(Id) && (means === 'stop' || State !== 'paused'),
     );
     if (still)
-      throw new CallFailed(`${nameOf(still)} is paused, because this host has no lease on ${volume}`);
+      throw new CallFailed(`${nameOf(still)} is paused, because ${volume} is fenced on this host`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
@@ -242,7 +242,7 @@ async function freezeWriters(
     if (execMs > 0) await delay(execMs);
     const users = await usersOf(freezer, volumes, 'pause');
     if (users.some(({ Id, State }) => freezer.fenced.has(Id) && State !== 'paused'))
-      throw new CallFailed(`a task with ${volumes.join(', ')} is being paused`);
+      throw new CallFailed(`a task that uses ${volumes.join(', ')} is being paused`);
     const found = await Promise.all(
       users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),
     );
@@ -265,7 +265,7 @@ async function freezeWriters(
         users.find((user) => user.Id === Id)?.State === State ||
         (isOurs(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
       if (!wasStill || !after.every(isKnown))
-        throw new CallFailed(`a task with ${volumes.join(', ')} was changed in the meantime: try again`);
+        throw new CallFailed(`a task that uses ${volumes.join(', ')} was changed in the meantime: try again`);
     };
     return { sinceMs: groups.sinceMs, thaw, check };
   } catch (error) {

@@ -69,8 +69,8 @@ async function unreadable(connection: Connection, id: string, callMs: number): P
   const shown = await connection.call<Logged>('show the container', callMs, { path }).catch(() => null);
   const driver = text(shown?.HostConfig.LogConfig, 'Type') ?? 'unknown';
   return new CallFailed(
-    `Docker's log driver "${driver}" keeps no logs that can be read here. If the service sets it under logging, use json-file ` +
-      'there; otherwise set "log-driver" to "local" or "json-file" in /etc/docker/daemon.json of that host, restart Docker, and ' +
+    `Docker's log driver "${driver}" keeps no logs that shoal can read. If the service sets this driver under \`logging\`, use json-file ` +
+      'instead; otherwise set "log-driver" to "local" or "json-file" in /etc/docker/daemon.json of that host, restart Docker, and ' +
       'update the service with --force',
     NOT_READABLE,
   );

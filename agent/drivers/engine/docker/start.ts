@@ -90,7 +90,7 @@ export async function startContainer(
 }
 
 function refuse(unwanted: () => boolean): void {
-  if (unwanted()) throw new CallFailed('it was stopped before it had started');
+  if (unwanted()) throw new CallFailed('the task was stopped before it had started');
 }
 
 function checkedLabels(owner: Owner, plan: ContainerPlan): Labels {

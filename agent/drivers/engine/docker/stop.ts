@@ -29,7 +29,7 @@ export async function stopContainer(
   await removeContainer(connection, container, timing.removeMs);
   const left = await observer.find(name);
   if (left.kind === 'ours' && left.container.id === container.id) {
-    throw new CallFailed(`container ${name} is still there after its removal`);
+    throw new CallFailed(`container ${name} still exists after it was removed`);
   }
 }
 

@@ -200,6 +200,6 @@ async function ofCompose(
   if (!mayWait) return [];
   const name = found.Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1);
   throw new StartBlocked(
-    `waiting for container ${name}, which has the files of ${first.path}: it belongs to the Compose project ${project}, so stop that first, or use \`shoal deploy --replace-compose\``,
+    `waiting for container ${name}, which has the files of ${first.path}: it belongs to the Compose project ${project}, so stop that project first, or use \`shoal deploy --replace-compose\``,
   );
 }

@@ -53,7 +53,7 @@ export function processFreezes(host: ProcessHost): Freezes {
     const check = async (): Promise<void> => {
       const now = usersOf(folder);
       if (now.length !== resumes.length || now.some((user) => !paused.includes(user)))
-        throw new Error(`a task with ${volume} was changed in the meantime: try again`);
+        throw new Error(`a task that uses ${volume} was changed in the meantime: try again`);
     };
     try {
       if (means === 'stop') await Promise.all(users.map(stop));

@@ -72,7 +72,7 @@ export async function startProcess(
   const mesh = owner.mesh();
   if (mesh === null) throw new Error(NO_MESH);
   if (!isContainerName(plan.name)) throw new Error(BAD_NAME(plan.name));
-  if (unwanted()) throw new Error('it was stopped before it had started');
+  if (unwanted()) throw new Error('the task was stopped before it had started');
   const running = await clearName(host, plan);
   if (running) return running;
   makeVolumes(root, plan);

@@ -45,7 +45,7 @@ export function commandOf(plan: ContainerPlan, env: Record<string, string>, work
   const [program, ...rest] = [...(plan.command ?? []), ...(plan.args ?? [])];
   if (program === undefined) {
     throw new Error(
-      `image ${plan.image} has no command here: the process engine runs commands, not images; give the service one`,
+      `no command is set for image ${plan.image}, and the process engine cannot run images: give the service a command`,
     );
   }
   const folders = program.includes('/') ? [workingDir] : (env.PATH ?? '').split(delimiter).filter(isAbsolute);

@@ -118,7 +118,7 @@ async function storeSafely(orderer: Orderer, write: (at: number) => Command): Pr
     const { others, of } = await carryOut(orderer, write(Date.now()));
     if (others > 0 || of === 0) return;
   }
-  throw new Error('no other host has confirmed that it stored the order');
+  throw new Error('no other host has confirmed that it stored the certificate order');
 }
 
 /** Returns the key of the mesh's account, which is made with the first order, and again if a removed host has it. */
@@ -225,7 +225,7 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
     if (way instanceof Error) throw way;
     if (way === 'hidden')
       throw new Error(
-        `a DNS challenge would hide the names that a wildcard record further up covers: ${name} needs a record of its own`,
+        `a DNS challenge record would stop a wildcard record in a parent domain from matching: add a DNS record for ${name} itself`,
       );
     const publish = async (value: string): Promise<void> => {
       await publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);

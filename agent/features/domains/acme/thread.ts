@@ -37,7 +37,7 @@ export async function obtainInThread(
           : steps[message.kind](message.value));
       worker.postMessage('go on');
     }
-    throw new Error('its thread has exited');
+    throw new Error('the thread that orders certificates has exited');
   } finally {
     await worker.on('error', () => undefined).terminate();
   }
