@@ -101,7 +101,7 @@ const explain = (io: Io, error: CommandError | UsageError, globals: GlobalOption
 const unknownCommand = (name: string): UsageError => {
   const known = Object.keys(COMMANDS).filter((command) => !command.startsWith('_'));
   const here = Object.hasOwn(OTHER_WORDS, name)
-    ? `; here it is \`${OTHER_WORDS[name]}\``
+    ? `; in shoal, use \`${OTHER_WORDS[name]}\``
     : wordHint(name, known);
   return new UsageError(`no such command: ${name}${here || '; `shoal --help` lists them'}`);
 };

@@ -36,7 +36,7 @@ export function projectNode() {
   if (existsSync(installed)) return installed;
   if (major(process.versions.node) >= NEEDED_NODE) return process.execPath;
   throw new SetupError(
-    `Node.js ${NEEDED_NODE} is needed, this is ${process.versions.node}, and no package brings one for ` +
+    `Node.js ${NEEDED_NODE} is needed, this is ${process.versions.node}, and no npm package provides it for ` +
       `${process.platform} ${process.arch}: install Node.js ${NEEDED_NODE} and run this again`,
   );
 }

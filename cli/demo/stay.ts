@@ -16,7 +16,7 @@ export const stay = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const [host] = run.hosts;
-  if (!host) throw new Error('there is no host to play with');
+  if (!host) throw new Error('the demo has no running host');
   const url = await until('a task answers over HTTP', SERVE_MS, signal, () => firstUrl(host, SERVICE));
   const counter = await until('the counter answers over HTTP', SERVE_MS, signal, () =>
     firstUrl(host, COUNTER),

@@ -28,7 +28,7 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
   let lostAt = 0;
   await step('resolve', async () => {
     await Promise.all(run.hosts.map((host) => resolvesAll(host, signal)));
-    return `${SERVICE}: each of ${run.hosts.length} agents' DNS lists all ${REPLICAS} tasks`;
+    return `${SERVICE}: DNS lists all ${REPLICAS} tasks on each of the ${run.hosts.length} hosts`;
   });
   await step('fetch', async () => {
     served = await until('every task answers over HTTP', SERVE_MS, signal, () => fetchAll(run.hosts[0]));
@@ -46,11 +46,11 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
   const left = run.hosts.filter((host) => host !== lost);
   let cleanAt = lostAt;
   await step('heal', async () => {
-    await until(`${REPLICAS} of ${REPLICAS} tasks serve again`, HEAL_MS, signal, async () => {
+    await until(`${REPLICAS} of ${REPLICAS} tasks are serving again`, HEAL_MS, signal, async () => {
       if (await anyNamesDead(left)) cleanAt = performance.now();
       return isHealed(left);
     });
-    return `${REPLICAS} of ${REPLICAS} serve again on ${left.map(({ name }) => name).join(' and ')}, ${span(performance.now() - lostAt)} after the loss`;
+    return `${REPLICAS} of ${REPLICAS} tasks are serving again on ${left.map(({ name }) => name).join(' and ')}, ${span(performance.now() - lostAt)} after the loss`;
   });
   await step('names', async () => {
     const told = await Promise.all(left.map((host) => checkNames(host, left)));

@@ -28,5 +28,5 @@ export const until = async <T>(
     }
     await sleep(LOOK_EVERY_MS, undefined, { signal });
   }
-  throw new Error(`still not true after ${deadlineMs / 1000} s: ${what}${reason}`);
+  throw new Error(`timed out after ${deadlineMs / 1000} s waiting until ${what}${reason}`);
 };

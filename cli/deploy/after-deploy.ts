@@ -5,7 +5,7 @@ import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 
 const UNWRITTEN =
-  '`shoal stack config` cannot show these files, since no single file gives the same services';
+  '`shoal stack config` cannot show this stack, since its files cannot be merged into one compose file with the same services';
 
 /** Returns notes. The deploy is made, so nothing here may fail it. */
 export async function storeFile(context: Context, stack: string, text: string | null): Promise<string[]> {
@@ -14,7 +14,7 @@ export async function storeFile(context: Context, stack: string, text: string | 
     return text === null ? [UNWRITTEN] : data.notes;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    return [`the file for \`shoal stack config\` was not stored: ${error.message}`];
+    return [`the compose file was not stored for \`shoal stack config\`: ${error.message}`];
   }
 }
 
@@ -37,7 +37,7 @@ export async function wayBack(
     );
     const parts = [
       took && `${took} got the new version`,
-      waiting && `it is still pending in ${waiting}`,
+      waiting && `the update is still pending for ${waiting}`,
     ].filter(Boolean);
     return parts.length > 0
       ? { name, line: `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back` }

@@ -18,7 +18,7 @@ const VARIABLES = {
 const unreadable = (file: string, why: string): CommandError =>
   new CommandError({
     code: 'BAD_SPEC',
-    message: `cannot read the proxies in ${file}: ${why}; fix the file, or set DOCKER_CONFIG to another folder`,
+    message: `cannot read the proxy settings in ${file}: ${why}; fix the file, or set DOCKER_CONFIG to another folder`,
   });
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
@@ -37,7 +37,7 @@ const readProxies = (file: string, tell: Context['tell']): unknown => {
     if (!(error instanceof TextFileError)) throw error;
     if (error.line > 0) throw unreadable(file, `line ${error.line}: ${error.message}`);
     if (!error.isMissing && !error.message.includes('ENOTDIR'))
-      tell(`note: containers get no proxies from ${file}: ${error.message}`);
+      tell(`note: containers get no proxy settings from ${file}: ${error.message}`);
     return undefined;
   }
   if (!/proxies/i.test(text)) return undefined;
@@ -64,7 +64,7 @@ const variablesOf = (file: string, proxies: unknown, daemons: readonly string[])
   const entry = Object(key === undefined ? {} : proxies[key]);
   return Object.entries(VARIABLES).flatMap(([name, variable]): [string, string][] => {
     const value = setting(entry, name) ?? '';
-    if (typeof value !== 'string') throw unreadable(file, `expected a string as ${name} of ${key}`);
+    if (typeof value !== 'string') throw unreadable(file, `expected a string for ${name} in the entry ${key}`);
     return value === '' ? [] : [variable, variable.toLowerCase()].map((one) => [one, value]);
   });
 };
@@ -122,7 +122,7 @@ export const withClientProxies = (
   const services = given.map((spec) => withVariables(spec, variables));
   if (services.every((spec, at) => spec === given[at])) return services;
   const names = variables.map(([name]) => name).filter((name) => name === name.toUpperCase());
-  context.tell(`note: containers get ${names.join(', ')} from the proxies in ${file}`);
+  context.tell(`note: containers get ${names.join(', ')} from the proxy settings in ${file}`);
   const proxied = proxiedNames(stack, services);
   if (proxied.length > 0)
     context.tell(

@@ -31,6 +31,6 @@ export async function checkExternalNetworks(
     const fault = `no other stack has the external network ${name}${near ? `; did you mean ${near}?` : ''}`;
     if (isNew && near)
       throw badRequest(`${fault} For a new network, write \`name: ${name}\` in place of \`external\``);
-    context.tell(`note: ${fault}${near ? '' : ', so its services reach only each other there'}`);
+    context.tell(`note: ${fault}${near ? '' : ", so only this stack's services are on that network"}`);
   }
 }

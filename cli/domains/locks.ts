@@ -15,7 +15,7 @@ export async function untilLocked(context: Context, isOwn: (lock: LockInfo) => b
   const faults = locks.flatMap((lock) => {
     if (lock.fault !== null) return `${lock.name}: ${lock.fault}`;
     return lock.unconfirmed.length > 0
-      ? `${unconfirmedText(lock)}, where visitors may get in as before; \`shoal access ls\` shows when the rule is in effect`
+      ? `${unconfirmedText(lock)}, where visitors may still have their previous access; \`shoal access ls\` shows when the rule is in effect`
       : [];
   });
   for (const fault of faults) context.tell(`shoal: ${oneLine(fault)}`);

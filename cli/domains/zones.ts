@@ -76,7 +76,7 @@ function zoneTable(zones: readonly ZoneInfo[], style: Style): string {
   ]);
   const lines = zones.flatMap(({ name, names, hosts, faults, notes }) => [
     ...(names.length > 0 ? hosts : []).flatMap((host) =>
-      host.whyOut ? oneLine(`${name} omits ${host.name}: ${host.whyOut}`) : [],
+      host.whyOut ? oneLine(`the DNS records in ${name} omit ${host.name}: ${host.whyOut}`) : [],
     ),
     ...faults.map((fault) => style.bad(oneLine(fault))),
     ...notes.map((note) => `note: ${oneLine(note)}`),
@@ -125,14 +125,14 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     .option('--rfc2136 <server>', 'HOST[:PORT] of the primary name server: BIND, Knot or PowerDNS')
     .option('--key <file>', 'file with the TSIG key for that server; - for standard input')
     .option('--ttl <seconds>', 'TTL of the records (default: 60)')
-    .option('--certificates-only', "write only the CA's challenges")
+    .option('--certificates-only', 'write only the DNS challenge records for certificates')
     .option('--private', 'do not check that public name servers have the zone')
-    .option('--api-url <url>', "another address of Cloudflare's API")
+    .option('--api-url <url>', "alternative URL of Cloudflare's API")
     .action((name: string, flags: Flags) => act((context) => add(context, cleanName(name), flags)));
   zone
     .command('take')
     .description("replace a domain's existing DNS records with records that shoal manages")
-    .argument('<domain>', 'a domain that a service has')
+    .argument('<domain>', 'a domain that is assigned to a service')
     .option('-y, --yes', 'do not ask for confirmation')
     .action((name: string, { yes = false }: { yes?: boolean }) =>
       act((context) => take(context, cleanName(name), yes)),

@@ -24,7 +24,7 @@ const EMPTY = 'nothing was changed; check whether the command before the pipe ha
 export const tellIfExposed = (context: Context, { exposedTo }: StoredFile): void => {
   if (exposedTo)
     context.tell(
-      `warning: this is the value that ${exposedTo.join(', ')} could read before the removal: choose a new one`,
+      `warning: the removed host${exposedTo.length > 1 ? 's' : ''} ${exposedTo.join(', ')} had access to this same value: choose a new one`,
     );
 };
 
@@ -40,7 +40,7 @@ const set = async (
   const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
   // `echo` adds a line break, which would become part of the password.
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
-    context.tell(`note: ${name} ends with a line break, since the input does; \`printf %s\` writes none`);
+    context.tell(`note: ${name} ends with a line break, since the input does; use \`printf %s\` instead of \`echo\` to avoid that`);
   tellIfDeclared(context, envelope.data);
   tellIfExposed(context, envelope.data);
   const { updated } = envelope.data;
@@ -90,8 +90,8 @@ async function get(context: Context, name: string): Promise<void> {
 export const fileCommands = (kind: Kind): CommandModule => ({
   examples: [
     kind === 'config'
-      ? ['shoal config set nginx.conf ./nginx.conf', 'store a file, or its new content']
-      : ['shoal secret set db_password', 'ask for the value, and store it or change it'],
+      ? ['shoal config set nginx.conf ./nginx.conf', 'create or update a config from a file']
+      : ['shoal secret set db_password', 'create or update a secret, prompting for its value'],
     [`openssl rand -hex 16 | shoal ${kind} set api_key -`, 'read it from standard input'],
     [`shoal ${kind} ls`, 'list them, and the services that use them'],
   ],

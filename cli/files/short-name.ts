@@ -41,7 +41,7 @@ export const meantName = async (context: Context, kind: Kind, name: string): Pro
       `several stacks have a ${kind} ${name}: use ${ofStacks.map((file) => file.name).join(' or ')}, or add --standalone for a new one outside any stack`,
     );
   context.tell(
-    `note: ${name} means ${meant.name} of the stack ${stackOf(meant)}; --standalone stores a ${kind} outside any stack instead`,
+    `note: ${name} refers to ${meant.name} of the stack ${stackOf(meant)}; --standalone stores a ${kind} outside any stack instead`,
   );
   return meant.name;
 };

@@ -45,14 +45,14 @@ export function drawHistory(history: HistoryInfo, style: Style): string {
   const services = history.services.map(({ service, usage }) => ({ name: service, usage }));
   const silence = ({ host, reason }: HistoryInfo['silent'][number]): string => {
     const by = history.hosts.find((one) => one.host === host)?.seenBy;
-    const seen = by ? `, and its own line is what ${by} saw` : '';
-    return `no metrics from ${host}: ${oneLine(reason)}; the services are missing its tasks${seen}`;
+    const seen = by ? `, and the host's own figures are those that ${by} recorded` : '';
+    return `no metrics from ${host}: ${oneLine(reason)}; the figures for services do not include its tasks${seen}`;
   };
   const from = new Date(history.fromMs).toISOString().replace(/\.\d+/, '');
   const notes = [
     ...history.silent.map((one) => style.bad(silence(one))),
     ...history.faults.map(({ host, reason }) => style.bad(`${host}: ${oneLine(reason)}`)),
-    style.dim(`averages since ${from}, in steps of ${span(history.stepMs)}; a peak is the highest step`),
+    style.dim(`averages since ${from}, in intervals of ${span(history.stepMs)}; a peak is the highest average of one interval`),
   ];
   return [
     ...(hosts.length > 0 ? [tableOf('host', hosts, style)] : []),

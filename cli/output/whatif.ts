@@ -88,7 +88,7 @@ export function summaryText(answer: WhatIf, style: Style): string {
 function summaryOf({ cases, fits, today }: WhatIf): string {
   const unfit = cases.filter((one) => !one.fits).flatMap(({ lose }) => lose);
   if (unfit.length > 0)
-    return `A task would find no host without ${unfit.join(' or ')}: \`shoal whatif --lose ${unfit[0]}\` shows more.`;
+    return `A task would have no host to run on if ${unfit.join(' or ')} failed: \`shoal whatif --lose ${unfit[0]}\` shows more.`;
   if (!fits) return `Even now, no host can run ${count(having(today.tasks, 'no-host').length, 'task')}.`;
   const hasData = cases.some(({ tasks }) => having(tasks, 'data').length > 0);
   return `After the loss of any one host, every task${hasData ? ' that does not wait for its data' : ''} would find a host.`;

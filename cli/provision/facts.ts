@@ -94,7 +94,7 @@ export async function readFacts(shell: Shell): Promise<Facts> {
   const ran = await shell.run(SCRIPT);
   const pairs = [...String(ran.out).matchAll(/^(\w+)=(.*)$/gm)];
   const values = new Map(pairs.map(([, key, value = '']) => [key, oneLine(value)]));
-  if (!values.has('version')) throw badRequest(`${shell.name} cannot be examined: ${reasonOf(ran)}`);
+  if (!values.has('version')) throw badRequest(`cannot inspect ${shell.name}: ${reasonOf(ran)}`);
   const text = (key: string): string => values.get(key) ?? '';
   const list = (key: string): string[] => text(key).split(' ').filter(Boolean);
   const [docker = '', dockerRoot = ''] = list('docker');

@@ -48,7 +48,7 @@ export async function withJob<T>(
   // The path of a socket has about 100 characters at most, and ssh expands `%` in it.
   const work = mkdtempSync(join(/^[\w/.-]{1,55}$/.test(tmpdir()) ? tmpdir() : '/tmp', 'shoal-'));
   const job: Job = { context, work, endings: [], password, isPasswordGiven, ...showProgress(context.tell) };
-  job.doing('asking the mesh');
+  job.doing('querying the mesh');
   const end = (): void => {
     job.doing(null);
     for (const ending of job.endings) ending();

@@ -96,7 +96,7 @@ export async function reachMembers(job: Job, mesh: Mesh, names: string[], user?:
       );
     if (!direct && host.state !== 'alive')
       throw badRequest(
-        `${host.name} is not alive but ${host.state}: bring it back, remove it, or specify the other hosts`,
+        `${host.name} is not alive (its state is ${host.state}): bring it back, remove it, or specify the other hosts`,
       );
     const reached =
       direct ??

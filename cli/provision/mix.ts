@@ -40,7 +40,7 @@ export function checkMix(hosts: readonly Host[], installations: readonly Install
 function oldPackageText(newer: Host, { name, version }: Installation): string {
   const oldest = oldestPartnerOf(newer.version);
   return (
-    `${newer.name} runs ${newer.version}, which works in one mesh only with ${oldest} or later, and ${name} would run ${version}: ` +
+    `${newer.name} runs ${newer.version}, which can share a mesh only with ${oldest} or later, and ${name} would run ${version}: ` +
     `use a package of ${oldest} or later`
   );
 }
@@ -52,7 +52,7 @@ function oldHostsText(hosts: readonly Host[], { version, processor = 'x64' }: In
   const versions = [...new Set(old.map(versionText))].join(' and ');
   const command = `shoal host upgrade ${names.map(shellWord).join(' ')} --package shoal-${oldest}.0-linux-${processor}.tgz`;
   return (
-    `${names.join(', ')} ${old.length > 1 ? 'run' : 'runs'} ${versions}, and ${version} works in one mesh only with ${oldest} or later: ` +
+    `${names.join(', ')} ${old.length > 1 ? 'run' : 'runs'} ${versions}, and ${version} can share a mesh only with ${oldest} or later: ` +
     `install ${oldest} first, with \`${command}\``
   );
 }

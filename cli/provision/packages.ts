@@ -51,10 +51,10 @@ async function readGiven({ context, work, doing }: Job, source: string, index: n
 }
 
 async function copyFrom(member: Shell, processor: Processor, { context, work }: Job): Promise<Package> {
-  context.tell(`copying the program of ${member.name}`);
-  member.doing('sending its program');
+  context.tell(`copying shoal from ${member.name}`);
+  member.doing('sending its copy of shoal');
   const ran = await member.run('tar -czf - -C /opt/shoal/current/ --exclude=.cache .');
-  if (ran.code !== 0) throw badRequest(`the program of ${member.name} cannot be copied: ${reasonOf(ran)}`);
+  if (ran.code !== 0) throw badRequest(`cannot copy shoal from ${member.name}: ${reasonOf(ran)}`);
   const archive = join(work, 'member.tgz');
   writeFileSync(archive, ran.out);
   return readPackage(await makePackage(await unpack(archive, work), processor, work));
@@ -88,7 +88,7 @@ export async function openPackages(
   for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
   const versions = new Set(known.map(versionText));
   if (versions.size > 1)
-    throw badRequest(`--package has the versions ${[...versions].join(' and ')}: use only one version`);
+    throw badRequest(`the packages given with --package have different versions (${[...versions].join(' and ')}): use only one version`);
   return {
     version: (known[0] ?? OWN).version,
     async get(processor, name) {

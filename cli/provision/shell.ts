@@ -137,7 +137,7 @@ export async function openShell(job: Job, address: SshAddress | null): Promise<S
   job.doing(job.context.io.stdin?.isTTY ? null : `${name}: logging in`);
   const login = await send(shellCommand('id -un; id -u; [ $(id -u) = 0 ] || LC_ALL=C sudo -k -n sh -c true'));
   const [user = '', id] = String(login.out).split('\n');
-  if (id === undefined) throw badRequest(`${name} cannot get a shell: ${reasonOf(login)}`);
+  if (id === undefined) throw badRequest(`cannot open a shell on ${name}: ${reasonOf(login)}`);
   const shellBy = (sudo: string, first = ''): Shell => ({
     name,
     address,

@@ -148,7 +148,7 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
     results.push({ host: host.name, version, build, changed: found !== null });
     const text = versionText(wanted);
     if (!context.json)
-      context.say(found ? `${host.name} is back with ${text}` : `${host.name} already runs ${text}`);
+      context.say(found ? `${host.name} now runs ${text}` : `${host.name} already runs ${text}`);
   }
   if (context.json) sayJson(context, { data: results });
 }

@@ -17,15 +17,15 @@ export interface ChoiceOptions {
 
 export const withChoiceOptions = (command: Command): Command =>
   command
-    .option('--from <address>', "address of the backups, as in `to` (default: this mesh's backup settings)")
+    .option('--from <address>', "address of the backups, like the backup setting `to` (default: this mesh's backup settings)")
     .option(
       '--at <time>',
       'the newest backup with data up to this time, such as 2h, 2026-01-31T12:00 or latest',
       (text) => (text === 'latest' ? text : parseMoment(text)),
     )
-    .option('--password-file <file>', 'password of --from; - is standard input (default: ask)')
-    .option('--credentials-file <file>', 'S3 keys or SSH key of --from, as in the secret `credentials`')
-    .option('--restic-image <image>', 'read --from with this restic image');
+    .option('--password-file <file>', 'file with the password for --from; - is standard input (default: ask)')
+    .option('--credentials-file <file>', 'file with the S3 keys or SSH key for --from, like the secret that `credentials` names')
+    .option('--restic-image <image>', 'restic image to use with --from');
 
 async function readText(context: Context, flag: string, file: string): Promise<string> {
   return Buffer.from(await readContent(context, { kind: 'secret', name: flag, file })).toString();

@@ -17,8 +17,8 @@ export interface RestoreOptions extends ChoiceOptions, WaitOptions {
 
 export const withBackupOptions = (command: Command): Command =>
   withChoiceOptions(command)
-    .option('--as <volume>', 'fill this volume from the backup, and leave the original alone')
-    .option('--overwrite', "let a scheduled backup replace the volume's current files, which are set aside");
+    .option('--as <volume>', 'restore into this volume, and leave the original unchanged')
+    .option('--overwrite', "replace the volume's current files with a scheduled backup, and set the current files aside");
 
 /** Reads a tar from standard input unless a flag chooses a backup. */
 export async function restoreAnyVolume(

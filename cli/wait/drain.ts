@@ -53,7 +53,7 @@ export async function drain(
   else if (converged) context.say(context.style.good(`${name} has no tasks left`));
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
-    context.tell(`shoal: after ${span(waitedMs)} ${name}: ${leftText(data)}${more}`);
+    context.tell(`shoal: ${name} is not empty after ${span(waitedMs)}: ${leftText(data)}${more}`);
   }
   return converged && isOut !== false ? EXIT.done : EXIT.failed;
 }

@@ -25,7 +25,7 @@ export function endNotes(wanted: readonly Wanted[], standings: readonly Standing
     if (desired === 0 && (spec.Mode?.Global ?? spec.Mode?.GlobalJob))
       return `${name} is not running anywhere: it is global, and no active host meets its constraints`;
     return arrived.some(({ state }) => state === 'running') && isLikeJob(spec, standing)
-      ? `${name} has not finished, and no service waits for it: \`shoal ps ${name}\` will show if it fails`
+      ? `${name} has not finished, and no service waits for it: check with \`shoal ps ${name}\` that it succeeds`
       : [];
   });
 }

@@ -22,16 +22,16 @@ export const EVENT_KINDS = {
   },
   'host.suspect': {
     when: 'Heartbeats of a host are missing, but it is not yet considered failed.',
-    words: (it) => `${it.host} may be down. DNS omits it while other tasks are available.`,
+    words: (it) => `${it.host} may be down. Service names do not resolve to its tasks while other hosts have tasks of those services.`,
   },
   'host.stalled': {
     when: 'The machine answers, but its agent hangs or cannot write.',
     words: (it) =>
-      `the agent of ${it.host} hangs or cannot write to its disk. Tasks there stay where they are while they answer.`,
+      `the agent of ${it.host} hangs or cannot write to its disk. Its tasks are not moved as long as they respond.`,
   },
   'host.agent-down': {
     when: 'The machine answers, but no agent is running there.',
-    words: (it) => `the agent of ${it.host} is down. Tasks there stay where they are while they answer.`,
+    words: (it) => `the agent of ${it.host} is down. Its tasks are not moved as long as they respond.`,
   },
   'host.failed': {
     when: 'A host cannot be reached. Other hosts replace its tasks, except those whose data is there.',
@@ -50,7 +50,7 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} was removed from the mesh`,
   },
   'host.changes-dropped': {
-    when: 'A host had changes from a removed host that the removing host had not received. They were discarded.',
+    when: 'A removed host had made changes that had not reached the host on which it was removed. They were discarded.',
     words: (it) => `changes by ${it.host} were dropped: the host that removed it had not received them`,
   },
   'invite.made': {
@@ -99,7 +99,7 @@ export const EVENT_KINDS = {
   },
   'mesh.overwritten': {
     when: 'Two hosts changed the same setting of the mesh at the same time, and the earlier change is lost.',
-    words: (it) => overwritten(`the swarm's settings (${it.detail})`, it),
+    words: (it) => overwritten(`the mesh's settings (${it.detail})`, it),
   },
   'agent.started': {
     when: 'The agent of a member has started. `detail` is `reboot`, `power-cut`, `killed`, `upgrade` or `restart`.',
@@ -139,7 +139,7 @@ export const EVENT_KINDS = {
   },
   'service.conflict': {
     when: 'Two services with the same name were created at the same time, for example on two sides of a partition.',
-    words: (it) => `service ${it.service} has the name of an older service. Both run until one is removed.`,
+    words: (it) => `service ${it.service} has the same name as an older service. Both run until one is removed.`,
   },
   'service.overwritten': {
     when: 'Two hosts changed the same part of a service at the same time, and the earlier change is lost.',
@@ -162,7 +162,7 @@ export const EVENT_KINDS = {
     words: (it) => `files were copied ${it.detail} ${it.task}`,
   },
   'task.restarted': {
-    when: 'A user has asked for a new container of a task.',
+    when: 'A user has asked to restart a task in a new container.',
     words: (it) => `${it.task} was restarted`,
   },
   'task.claimed': {
@@ -195,7 +195,7 @@ export const EVENT_KINDS = {
   },
   'task.quarantined': {
     when: 'A task cannot start on a host or keeps failing there, so other hosts may try.',
-    words: (it) => `${it.host} leaves ${it.task} to other hosts`,
+    words: (it) => `${it.host} gave up on ${it.task}, so that other hosts can try to run it`,
   },
   'task.released': {
     when: 'A host stops a task, for example after scaling down, an update or a move.',
@@ -287,12 +287,12 @@ export const EVENT_KINDS = {
     words: (it) => `old backups of ${it.detail} were deleted`,
   },
   'volume.frozen': {
-    when: 'A host has no lease on volumes with `failover: fenced`, and has paused a task that uses them.',
-    words: (it) => `${it.host} has no lease on ${it.detail}, and pauses its task`,
+    when: 'A host has lost contact with the other hosts, and has paused a task that uses volumes with `failover: fenced`.',
+    words: (it) => `${it.host} has fenced ${it.detail}, and pauses the task that uses it`,
   },
   'volume.thawed': {
-    when: 'A paused task resumes, since its host has a lease again, or an operator has chosen that host.',
-    words: (it) => `the task with ${it.detail} resumes on ${it.host}`,
+    when: 'A task that was paused by fencing resumes, since its host is in contact with the others again, or an operator has chosen that host.',
+    words: (it) => `the task that uses ${it.detail} resumes on ${it.host}`,
   },
   'volume.set-aside': {
     when: 'A host has kept data that tasks no longer use, for example after a failover. `cause` shows the volume that has it.',

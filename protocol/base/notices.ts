@@ -5,20 +5,20 @@
 import { log, type State } from './state.ts';
 
 export const NOTICES = {
-  'accusation-refuted': ['info', 'answered other hosts that this host is alive'],
+  'accusation-refuted': ['info', 'other hosts suspected that this host was down: told them that it is alive'],
   'life-lost': [
     'warn',
-    'other hosts have rows of this host that its store has lost: publishing all rows again',
+    'other hosts have records from this host that are missing from its own store: publishing all records again',
   ],
   'removal-ignored': [
     'warn',
     'this host ignores its removal by the other side of a partition: if that side is still running there are two meshes, so run `shoal leave --force` and `shoal join` on the hosts of one side',
   ],
-  'row-aside': ['warn', 'a row is kept aside: the clock of the host that wrote it is too far ahead'],
+  'row-aside': ['warn', 'a change from another host is held back: the clock of that host is too far ahead'],
   'store-failed': ['error', 'the store cannot be written: this host is read-only. Check its disk.'],
   'engine-gone': ['warn', 'the container engine does not answer'],
-  'tombstones-collected': ['info', 'forgot removed services that all hosts have confirmed'],
-  'step-failed': ['error', 'an internal error: the input that caused it is dropped'],
+  'tombstones-collected': ['info', 'deleted the records of removed services, since all hosts have confirmed their removal'],
+  'step-failed': ['error', 'internal error: the input that caused it was dropped'],
 } as const;
 
 export type Notice = keyof typeof NOTICES;

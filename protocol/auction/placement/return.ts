@@ -66,7 +66,7 @@ function missingHosts(state: State, { id }: Service): Obstacle[] {
     .filter((host) => !isRemovedHost(state.table, host) && MISSING.has(hostState(state, host)));
   return [...new Set(hosts)]
     .map((host) => ({
-      why: `${hostName(state, host)} is missing, and the new version may need it`,
+      why: `${hostName(state, host)} is unreachable, and the new version may need it`,
       until: (state.membership.peers.get(host)?.stateSince ?? 0) + state.config.tunables.returnWaitMs,
     }))
     .filter(({ until }) => state.now < until);

@@ -87,6 +87,6 @@ function whyNotYet(
     return `${hostName(state, owner)} has not confirmed that it will pause its tasks, and may still be writing`;
   // An owner that has not heard of a change of `failover` still counts on its lease.
   if (fence?.heirs.includes(self) && !isClear(state, volume))
-    return `the lease of ${hostName(state, owner)} may not have expired yet`;
+    return `${hostName(state, owner)} may not have paused its tasks yet`;
   return seesImages(state, volume) ? null : `${here} is checking the images`;
 }

@@ -99,6 +99,6 @@ export function whyTooFew(
   const what =
     keepers.length === 0
       ? 'no host can keep a standby'
-      : `only ${keepers.length} of ${copies} standbys have a host`;
+      : `only ${keepers.length} of ${copies} standby copies could be placed on a host`;
   return `${what}: ${reasons.join('; ') || 'add a host to the mesh'}`;
 }

@@ -94,7 +94,7 @@ export function whyNoLease(state: State, volumes: readonly string[]): string | n
   if (volume === undefined) return null;
   const heirs = heirsOf(state, volume).map((host) => hostName(state, host));
   const use = `\`shoal volume use ${volume} ${hostWord(state, state.self)}\``;
-  return `${hostName(state, state.self)} has no lease on ${volume}, since it can reach neither a majority nor ${heirs.join(' and ')}, which may take over: if the others are off, ${use} resumes it`;
+  return `${hostName(state, state.self)} has fenced ${volume}, since it can reach neither a majority of the hosts nor ${heirs.join(' and ')}, which may take over: if the other hosts are off, ${use} resumes its tasks`;
 }
 
 export const whyFrozen = (state: State, container: ObservedContainer): string =>
@@ -107,7 +107,7 @@ export function choiceWarning(state: State, volume: string, host: HostId): strin
   const here = hostName(state, host);
   const there = away.map((one) => hostName(state, one)).join(' or ');
   return [
-    `${here} now runs the tasks without a lease. If ${there} is only disconnected and takes over, both hosts write, and the writes on ${here} are set aside when the hosts reconnect`,
+    `${here} now runs the tasks without fencing. If ${there} is only disconnected and takes over, both hosts accept writes, and the writes on ${here} are set aside when the hosts reconnect`,
   ];
 }
 

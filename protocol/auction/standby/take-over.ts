@@ -143,7 +143,7 @@ export function whyNotThere(state: State, set: VolumeSet, volume: string, host: 
   for (const one of [...set.volumes, ...set.fixed]) {
     const home = homeOf(state, one);
     if (home === null || home === host || !isCreated(state, one) || hasStandby(state, one, host)) continue;
-    return `the tasks of ${volume} also need ${one}, of which ${hostName(state, host)} has no standby copy: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that one start empty`;
+    return `the tasks that use ${volume} also need ${one}, and ${hostName(state, host)} has no standby copy of it: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that volume start empty`;
   }
   const [database] = set.users
     .flatMap(({ slot }) => databasesOf(state, slot))

@@ -26,7 +26,7 @@ export function faultLines(all: readonly { name: string; faults: readonly string
 }
 
 export const unconfirmedText = ({ name, unconfirmed }: Pick<LockInfo, 'name' | 'unconfirmed'>): string =>
-  `the access rule of ${name} is not confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
+  `the access rule of ${name} has not been confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
 
 export const NO_PORT = -1;
 

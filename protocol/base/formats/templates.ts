@@ -65,5 +65,5 @@ export const withSlot = (text: string, slot: string): string => text.replace(SLO
 /** Names of volumes must not change while the task lives, or the task would lose its data. */
 export const mountFault = (source: string): string | undefined =>
   hasTemplate(withSlot(source, '1'))
-    ? 'the name of a volume or bind mount can have {{.Task.Slot}} and no other template: its data would be lost with a new name'
+    ? 'the name of a volume or bind mount can have {{.Task.Slot}} and no other template: the task would lose its data whenever the name changed'
     : undefined;

@@ -31,9 +31,9 @@ export const isNoSpace = (why: string): boolean => /no space/i.test(why);
 
 export const leftText = ({ tasks, containers }: Left): string =>
   tasks.length > 0
-    ? `${tasks.length} to move, ${tasks.map(({ name }) => name).join(', ')}`
+    ? `${tasks.length} still to move (${tasks.map(({ name }) => name).join(', ')})`
     : containers === null
-      ? 'its containers are not counted yet'
+      ? 'the number of its remaining containers is not known yet'
       : `${containers} container${containers === 1 ? ' is still stopping' : 's are still stopping'}`;
 
 export const isEmpty = ({ tasks, containers }: Left): boolean => tasks.length === 0 && containers === 0;
@@ -80,7 +80,7 @@ export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }:
   const staying = used.filter(({ unnamed }) => !unnamed);
   const lines = staying.map(({ name, usedBy }) => {
     const advice = isFolder(name)
-      ? 'a bind mount stays with its host, a named volume could move'
+      ? 'a bind mount cannot be moved to another host, unlike a named volume'
       : `\`shoal volume move ${name} --to HOST\` moves it`;
     return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
   });

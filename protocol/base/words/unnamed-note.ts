@@ -1,14 +1,14 @@
 /** The note of a deploy about a volume without a name. The agent gives it if its host has the image, and the command otherwise. */
 
 const fact = (service: string, path: string): string =>
-  `${service} keeps ${path} in a volume without a name, which stays behind if the task moves to another host`;
+  `${service} keeps ${path} in an anonymous volume, which stays behind if the task moves to another host`;
 
 const keyOf = (service: string, path: string): string =>
   `${service.replace(/^[^_]*_/, '')}-${path.split('/').at(-1)}`.replace(/[^\w.-]/g, '-');
 
 export function unnamedNote(service: string, path: string): string {
   const key = keyOf(service, path);
-  return `${fact(service, path)}. For a new, empty named volume write \`${key}:${path}\` under its volumes, and \`${key}:\` under volumes of the file`;
+  return `${fact(service, path)}. For a new, empty named volume, add \`${key}:${path}\` to the service's volumes, and \`${key}:\` to the top-level volumes`;
 }
 
 /** A database whose image brings seed data looks like a folder of code, so only the operator can tell. */

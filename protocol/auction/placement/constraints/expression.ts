@@ -33,5 +33,5 @@ export function unmetEverywhere(
     .map(parseConstraint)
     .find((parsed) => !('why' in parsed) && unmetText(parsed) === reason);
   if (!unmet || 'why' in unmet) return undefined;
-  return `${unmet.operator === '==' ? 'no' : 'every'} host ${isAll ? '' : 'that is alive '}has ${unmet.words}`;
+  return `${unmet.operator === '==' ? 'no' : 'every'} ${isAll ? '' : 'reachable '}host has ${unmet.words}`;
 }

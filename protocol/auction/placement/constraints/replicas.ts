@@ -9,6 +9,6 @@ export const replicas: Filter = {
     const others = othersOn(candidate, item);
     return others < item.maxReplicas
       ? null
-      : `already runs ${others} of its tasks, and max_replicas_per_node is ${item.maxReplicas}`;
+      : `already runs ${others} of this service's tasks, and max_replicas_per_node is ${item.maxReplicas}`;
   },
 };

@@ -20,7 +20,7 @@ function inWords(requirement: Requirement): string {
   if (kind === 'path') return name;
   if (kind === 'mount') return `the mounted shared folder ${partsOfMount(name).path}`;
   if (kind === 'gpu') return 'a GPU';
-  return kind === 'platform' ? `a processor for ${name}` : `the ${kind} ${name}`;
+  return kind === 'platform' ? `support for the platform ${name}` : `the ${kind} ${name}`;
 }
 
 /**
@@ -33,5 +33,5 @@ export function missingEverywhere(
   isAll: boolean,
 ): string | undefined {
   const missing = needed.find((requirement) => reason === refusalOf(requirement));
-  return missing && `no host ${isAll ? '' : 'that is alive '}has ${inWords(missing)}`;
+  return missing && `no ${isAll ? '' : 'reachable '}host has ${inWords(missing)}`;
 }

@@ -33,6 +33,6 @@ export function refusedNotes(state: State, held: Service | undefined, spec: Serv
   if (!refusal) return [];
   const fate = refusal.hasFailed ? 'has failed before' : 'was rolled back before';
   return [
-    `${spec.Name} gets ${pinnedText(image)}, which ${fate}: a deploy with \`--pull missing\` keeps the current image`,
+    `${spec.Name} will run ${pinnedText(image)}, which ${fate}: a deploy with \`--pull missing\` keeps the current image`,
   ];
 }

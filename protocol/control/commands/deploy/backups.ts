@@ -38,15 +38,15 @@ const isAskedOnlyBy = (state: State, name: string, deployed: readonly Deployed[]
     ?.members.every(({ service }) => deployed.some(({ held }) => held === service)) ?? true;
 
 const newNotes = (state: State, name: string, { to, password, volume }: BackupSettings): string[] => [
-  `\`shoal backups run ${name}\` tries the backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
+  `run \`shoal backups run ${name}\` to test the backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
   ...(kindOfAddress(to) === 'folder'
     ? [
-        `the backups of ${name} go to ${to} on the host of the data: unless that is a mounted share, they are lost with it`,
+        `the backups of ${name} go to ${to} on the same host as the data: unless that folder is a mounted share, they are lost if that host is lost`,
       ]
     : []),
   ...(volume === undefined && presentHosts(state).some((host) => !isOperator(state, host))
     ? [
-        `a worker that has a volume of ${name}, or its standby, gets the password of its backups, which contain all secrets of the stack`,
+        `a worker that has a volume of ${name}, or a standby copy of one, gets the password for the stack's backups, which contain all secrets of the stack`,
       ]
     : []),
 ];

@@ -34,7 +34,7 @@ export function formerNameNotes(state: State, command: Command): Map<string, str
     const lines = fresh.flatMap(([target, source]) => {
       const former = formerNames(state, { spec, stack, target, source }, specs, volumes);
       if (former.length === 0) return [];
-      return `${spec.Name}: ${source} is new and starts empty, while there is data in ${listed(former)}. After a rename, ${howToKeep(former[0]!.name)}`;
+      return `${spec.Name}: ${source} is new and starts empty, while there is data in ${listed(former)}. If you renamed something, ${howToKeep(former[0]!.name)}`;
     });
     const swaps = held ? swapNotes(state, held.spec, spec, new Set(fresh.map(([target]) => target))) : [];
     notes.set(spec.Name, [...lines, ...swaps]);
@@ -126,7 +126,7 @@ function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindin
     if (home === null || others.length === 0) return [];
     const names = sortedNames(state, others);
     const own = filledHosts(findings, folder).includes(home) ? 'uses' : 'starts empty in';
-    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` chooses those`;
+    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` switches to those files`;
   });
 }
 

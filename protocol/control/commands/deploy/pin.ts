@@ -57,7 +57,7 @@ function noteOf(
 ): string | null {
   const tag = familiarImage(withoutDigest(image));
   if (isFixed(image)) return `${Name} keeps its current version of ${tag} (${why})`;
-  return isLocal ? null : `${Name}: each host runs the ${tag} that it has or can pull (${why})`;
+  return isLocal ? null : `${Name}: each host runs whichever version of ${tag} it has or can pull (${why})`;
 }
 
 /** True if all containers of the service run this digest; null if some hosts do not report their image. */

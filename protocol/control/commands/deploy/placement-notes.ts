@@ -54,7 +54,7 @@ function workerNotes(state: State, spec: ServiceSpec): string[] {
     const secret = !isOperator(state, host) && secrets.find(({ id }) => !hasKey(state, id, host));
     const missing = (secret && unconfirmed(state, host, constraints)) || [];
     if (!secret || missing.every(({ subject }) => hasManager && subject === 'node.role')) return [];
-    return `${spec.Name}: the worker ${hostName(state, host)} gets no key for secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
+    return `${spec.Name}: the worker ${hostName(state, host)} cannot decrypt secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
   });
   const rest = notes.length - MAX_WORKERS;
   return rest > 0

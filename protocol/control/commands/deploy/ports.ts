@@ -34,7 +34,7 @@ export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
   if (hosts.length === 0) return [];
   const names = sortedNames(state, hosts);
   return [
-    `${spec.Name}: IPv6 clients of ${firstOf(names)} get no answer at ${firstOf(ports)}, since ports on every host are IPv4 only; for IPv6 use mode: host, or a domain`,
+    `${spec.Name}: IPv6 clients of ${firstOf(names)} get no answer at ${firstOf(ports)}, since ports that are published on every host are IPv4 only; for IPv6 use \`mode: host\` or a domain`,
   ];
 }
 

@@ -75,7 +75,7 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
   if (fault) return failure('BAD_SPEC', fault);
   const notes = containers
     .filter((container) => container.isRunning && !pairs.some((pair) => pair.container === container))
-    .map(({ name }) => `container ${name} stops, and the file has no task to replace it; its data is kept`);
+    .map(({ name }) => `container ${name} stops, and the compose file has no task to replace it; its data is kept`);
   const ordered = containers.map((container) => withNeeds(given.stack, container, specs));
   return {
     command,
@@ -92,7 +92,7 @@ const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly
       .filter(({ source, target }) => scratch.includes(source) && !isScratchPath(target))
       .map(
         ({ source, target }) =>
-          `${target} of ${name} starts over, since its image has files there; the current files are kept in volume ${source}`,
+          `${target} of ${name} is reset to the files that its image has there; the current files are kept in volume ${source}`,
       ),
   );
 
@@ -166,9 +166,9 @@ function otherData(pair: Pair, pairs: readonly Pair[], realPaths: Project['realP
     if (mount?.Type === 'tmpfs') continue;
     if (mount?.Source ? real(mount.Source) === real(source) : isUnnamed(source)) continue;
     const advice = isFolder(source)
-      ? "deploy from the project's folder, or write that path"
+      ? "deploy from the project's folder, or use that path in the compose file"
       : `mount a volume with \`external: true\` and \`name: ${source}\` there`;
-    return `container ${pair.container.name} has its ${target} in ${source}, but ${pair.spec.Name} would start on ${mount?.Source || 'an empty folder'}: ${advice}`;
+    return `container ${pair.container.name} keeps ${target} in ${source}, but ${pair.spec.Name} would start with ${mount?.Source || 'an empty folder'}: ${advice}`;
   }
   return null;
 }
@@ -180,7 +180,7 @@ function splitData(state: State, { container, spec }: Pair, specs: ServiceSpec[]
     ({ source }) => sourcesOf(spec).includes(source) && !decideSharing(state, source, specs),
   );
   return split
-    ? `only the first replica of ${spec.Name} would start on the data in ${split.source}: write \`x-shoal: {same_host: true}\` at that volume`
+    ? `only the first replica of ${spec.Name} would start with the data in ${split.source}: add \`x-shoal: {same_host: true}\` to that volume`
     : null;
 }
 
@@ -204,7 +204,7 @@ function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: Han
     const data = pair?.container.data.find(({ source }) => sources.includes(source));
     const unnamed = handovers.find(({ service, replica }) => task === `${service}.${replica}`);
     if (unnamed && to !== here)
-      return `${task} would run on ${to}, but Compose has its ${unnamed.path} on ${here}: let it run there`;
+      return `${task} would run on ${to}, but Compose has its ${unnamed.path} on ${here}: change its constraints so that it runs on ${here}`;
     if (data && to !== here)
       return `${task} would run on ${to}, but Compose has ${data.source} on ${here}: check its constraints, or run \`shoal volume use ${data.source} ${here}\``;
   }
