@@ -84,7 +84,7 @@ const restore = async (context: Context, file: string, options: Options): Promis
       context.tell('`--overwrite` also undoes changes that were made after the backup');
     if (missing.length > 0)
       context.tell(
-        `${missing.length} of ${shown.length} not restored yet: do what the table says, then run this command again`,
+        `${missing.length} of ${shown.length} not restored yet: follow the advice in the table, then run this command again`,
       );
     tellFreshness(context, answer.freshness);
   }
@@ -100,9 +100,9 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<file>', 'a file that `shoal backup` wrote; - is standard input')
+    .argument('<file>', 'a file that `shoal backup` wrote, or "-" for standard input')
     .option('--dry-run', 'show what would change, but change nothing')
-    .option('--overwrite', 'also undo changes that were made after the backup, except moves of volumes')
+    .option('--overwrite', 'also undo changes that were made after the backup, but do not move volumes back')
     .option(
       '--host <old=new>',
       'give a new host the settings, volumes and constraints of a lost one; repeatable',

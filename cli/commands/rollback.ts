@@ -39,7 +39,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params });
   for (const { service, to } of plan.returns) if (to !== null) await refuseGoneImage(context, service, to);
   if (plan.asks.length > 0 && !options.yes) {
-    const what = `gives ${plan.asks.join(', ')} a different image or different mounts, while the data stays as the new version left it`;
+    const what = `gives ${plan.asks.join(', ')} a different image or different mounts, but does not roll back the data`;
     if (!(await ask(context, what, `This ${what}. Continue?`))) return EXIT.failed;
   }
   const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
@@ -53,7 +53,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service} stays: ${oneLine(why)}`);
   if (services.length > 0) return followAll(context, services, options, envelope);
-  const message = `deploy ${plan.deploy.number} of ${stack} has no containers left to roll back: \`shoal history ${stack}\` lists what it changed`;
+  const message = `deploy ${plan.deploy.number} of ${stack} has no container changes left to roll back: \`shoal history ${stack}\` lists what it changed`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 
@@ -71,7 +71,7 @@ export const define: CommandModule['define'] = (command, act) => {
       'for a service: version number from `shoal history` (default: the version before the last change)',
       parseNumber,
     )
-    .option('--yes', 'for a stack: do not ask before a service with data gets another image')
+    .option('--yes', 'for a stack: do not ask before changing the image of a service that has data')
     .action((service: string, options: Options) =>
       act(async (context) => {
         const stack = await stackNamed(context, service);

@@ -16,7 +16,7 @@ type Options = Pick<RunRequest, 'env' | 'workdir' | 'user' | 'host'>;
 const commandIn = ([first = '', ...rest]: string[]): string[] => {
   if (first === '--') return rest;
   if (first.startsWith('-'))
-    throw new UsageError(`put ${first} before the service, or -- before the command`);
+    throw new UsageError(`put ${first} before the service name, or put "--" before the command`);
   return first === '' ? [] : [first, ...rest];
 };
 

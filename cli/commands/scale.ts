@@ -24,7 +24,7 @@ const text = (services: readonly ServiceInfo[]): string =>
   services
     .map(({ name, desired, nextRun }) => {
       if (nextRun === undefined) return `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted`;
-      return `${name}: ${nextRun === null ? 'its schedule is paused' : 'scaled for its next runs'}`;
+      return `${name}: ${nextRun === null ? 'its schedule is paused' : 'the new replica count applies from its next run'}`;
     })
     .join('\n');
 

@@ -50,7 +50,7 @@ async function restore(context: Context, stack: string, options: Options): Promi
     context.say(textOf(context, data, dryRun));
     for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
     if (missing > 0)
-      context.tell(`${missing} of ${data.items.length} not restored yet: do what the table says`);
+      context.tell(`${missing} of ${data.items.length} not restored yet: follow the advice in the table`);
     tellFreshness(context, answer.freshness);
   }
   if (missing === 0 && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
@@ -124,7 +124,7 @@ export const define: CommandModule['define'] = (command, act) => {
     );
   const restoring = ofStack(command, 'restore', 'restore a stack and its data from a scheduled backup');
   withScaleOptions(withChoiceOptions(restoring))
-    .option('--keep-data', 'use the volumes that have data as they are, and restore the rest')
+    .option('--keep-data', 'keep the volumes that still have data, and restore only the others')
     .option(
       '--host <old=new>',
       'give a new host the volumes and constraints of an old one; repeatable',

@@ -29,7 +29,7 @@ async function stop(context: Context, names: string[], { timeout, detach }: Rele
   if (context.json) sayJson(context, { ...envelope, converged: late.length === 0, mayRunOn });
   else if (late.length === 0) context.say(endedText(mayRunOn));
   if (late.length === 0) return EXIT.done;
-  const why = isOver(last) ? 'another command has started them' : 'shoal keeps trying';
+  const why = isOver(last) ? 'another command started them again' : 'shoal keeps trying';
   context.tell(`shoal: tasks of ${late.join(', ')} have not stopped: ${why}`);
   return EXIT.failed;
 }

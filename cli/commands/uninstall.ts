@@ -18,7 +18,7 @@ const INSTALLED = '/opt/shoal/';
 const isWanted = (context: Context, keep: boolean): Promise<boolean> => {
   const containers = keep ? 'keep running, but cannot resolve names' : 'will be stopped';
   const question =
-    `Take this host out of its mesh (its containers ${containers}) and delete the program, ` +
+    `Remove this host from its mesh (its containers ${containers}) and delete the program, ` +
     'its state and the keys in /var/lib/shoal?';
   return confirm(context, 'all of shoal on this host', question);
 };
@@ -37,7 +37,7 @@ const uninstall = async (context: Context, { keep = false, yes = false }: Option
     return EXIT.failed;
   }
   if (!process.execve)
-    throw new CommandError({ code: 'INTERNAL', message: 'this system cannot replace a process' });
+    throw new CommandError({ code: 'INTERNAL', message: 'cannot run the uninstall script: this platform does not support execve' });
   const args = ['sh', INSTALLER, '--uninstall', ...(keep ? ['--keep'] : [])];
   return process.execve('/bin/sh', args, context.io.env);
 };
@@ -51,7 +51,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .option(
       '--keep',
-      'keep the containers running; they cannot resolve names until they get another resolver',
+      'keep the containers running; they cannot resolve names until they get another DNS server',
     )
     .option('--yes', 'do not ask')
     .action((options: Options) => act((context) => uninstall(context, options)));

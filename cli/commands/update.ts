@@ -79,7 +79,7 @@ const replaceAll = async (context: Context, services: readonly string[], waitOpt
     if (last) context.tell(resultTable(context, results));
     throw error;
   }
-  if (!last) throw new UsageError('no service is running there');
+  if (!last) throw new UsageError('no service is running in the specified stacks or on the specified hosts');
   const envelope = { ...last, data: results };
   if (!context.json || waitOptions.detach) show(context, envelope, (all) => resultTable(context, all));
   return waitOptions.detach ? EXIT.done : settleAll(context, results, waitOptions, envelope);
@@ -104,7 +104,7 @@ const update = async (context: Context, names: readonly string[], options: Optio
   const envAdd = options.envAdd ? [...(env ?? []), ...options.envAdd] : env;
   const body = { image, pull, envAdd, envRemove, replicas, force };
   if (pull && image === undefined)
-    throw new UsageError('--pull needs --image: only a new image is looked up');
+    throw new UsageError('--pull applies only to the image that you specify with --image: add --image, or omit --pull');
   const given = Object.values(body).filter((value) => value !== undefined);
   if (given.length === 0)
     throw new UsageError(
@@ -144,7 +144,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
-    .argument('<names...>', 'name of the service; with --force alone also several names, a STACK or a HOST')
+    .argument('<names...>', 'name of the service; if --force is the only change, also several services, a STACK or a HOST')
     .option('--image <image>', 'run this image')
     .addOption(pullOption())
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)

@@ -57,13 +57,13 @@ async function list(context: Context): Promise<void> {
 function keysIn(context: Context, file: string): string[] {
   const name = file === '-' ? 'standard input' : file;
   if (/^(?:ssh|ecdsa|sk)-\S+ AAAA/.test(file))
-    throw badRequest('specify the key file, or - to read the key from standard input');
+    throw badRequest('specify the key file, or "-" to read the key from standard input');
   try {
     const text = readTextFile(file === '-' ? STDIN : resolve(context.io.cwd, file), MAX_BYTES);
     const keys = readKeys(text);
     if ('why' in keys) throw badRequest(`${name}: ${keys.why}`);
     if (/^[^#\n]*\b(?:from|expiry-time)=|^[^#\n]*\b(?:cert-authority|verify-required)\b/im.test(text))
-      context.tell(`note: ${name}: options such as from= do not apply, since only the key is stored`);
+      context.tell(`note: ${name}: SSH key options such as from= are ignored, since only the key itself is stored`);
     return keys;
   } catch (error) {
     throw error instanceof TextFileError ? badRequest(`${name}: ${error.message}`) : error;
@@ -74,7 +74,7 @@ function keysIn(context: Context, file: string): string[] {
 function confirmed(context: Context, { name, unconfirmed }: UserChange): number {
   if (unconfirmed.length === 0) return EXIT.done;
   context.tell(
-    `shoal: ${unconfirmed.join(', ')} may still give ${name} the previous access, until the change gets there: \`shoal user ls\` shows which hosts answer`,
+    `shoal: ${name} may keep their previous access on ${unconfirmed.join(', ')} until the change arrives there: \`shoal user ls\` shows which hosts are responding`,
   );
   return EXIT.failed;
 }
@@ -89,7 +89,7 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
   show(
     context,
     envelope,
-    () => `${isNew ? 'added' : 'replaced the keys and rights of'} the user ${name}${way}`,
+    () => `${isNew ? 'added' : 'replaced the keys and permissions of'} the user ${name}${way}`,
   );
   tellNotes(context, [
     ...notes,
@@ -98,7 +98,7 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
       : []),
   ]);
   if (hosts.length > 0) return isNew ? EXIT.done : confirmed(context, envelope.data);
-  context.tell(`shoal: no host lets ${name} log in yet`);
+  context.tell(`shoal: ${name} cannot log in to any host yet`);
   return EXIT.failed;
 }
 
@@ -119,7 +119,7 @@ export const examples: CommandModule['examples'] = [
     'shoal user add support support.pub --role read --stack shop',
     'let somebody see the mesh, and the logs of a stack',
   ],
-  ['shoal user rm ci', 'revoke its access on all hosts'],
+  ['shoal user rm ci', "revoke the user's access on all hosts"],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -130,27 +130,27 @@ export const define: CommandModule['define'] = (command, act) => {
     .action(() => act(list));
   command
     .command('add')
-    .description('add a user, or replace all the keys and rights of an existing one')
+    .description('add a user, or replace all the keys and permissions of an existing one')
     .argument('<name>', 'name of the user, as shown in events')
-    .argument('<file>', 'its public ssh keys, one per line; - is standard input')
+    .argument('<file>', 'file with public SSH keys, one per line, or "-" for standard input')
     .addOption(
-      new Option('--role <role>', 'what it may do; an admin is root on all hosts')
+      new Option('--role <role>', 'what the user may do; an admin is root on all hosts')
         .choices(RIGHTS)
         .makeOptionMandatory(),
     )
     .option(
       '--stack <stack>',
-      "a stack that it may use; 'pr-*' matches all that start with pr- (repeatable)",
+      "a stack that the user may use; 'pr-*' matches all that start with pr- (repeatable)",
       collect,
     )
     .option(
       '--domain <domain>',
-      "a domain that it may give to services; '*.example.com' for any subdomain (repeatable)",
+      "a domain that the user's services may use; '*.example.com' for any subdomain (repeatable)",
       collect,
     )
-    .option('--access <rule>', 'the access rule that each such domain gets')
-    .option('--mount <folder>', 'a folder on the hosts that it may mount (repeatable)', collect)
-    .option('--expires <duration>', 'how long its access lasts, such as 180d', parseExpiry)
+    .option('--access <rule>', 'the access rule that protects those domains')
+    .option('--mount <folder>', 'a folder on the hosts that the user may mount (repeatable)', collect)
+    .option('--expires <duration>', "how long the user's access lasts, such as 180d", parseExpiry)
     .action((name: string, file: string, flags: Flags) => act((context) => add(context, name, file, flags)));
   command
     .command('rm')

@@ -44,12 +44,12 @@ const meshLine = (hosts: readonly HostVersion[], { style }: Context): string => 
   if (parts.length > 1) return style.bad(`agents differ in version: ${parts.join('; ')}`);
   const same = `all ${hosts.length} hosts run the same version`;
   const isSure = hosts.length < 2 || hosts[0]?.build !== undefined;
-  return style.dim(isSure ? same : `${same} number, but this agent does not know their commits`);
+  return style.dim(isSure ? same : `${same} number, but this agent cannot tell whether they run the same build`);
 };
 
 const agentLine = (agent: Ping | CommandError): string => {
   if (agent instanceof CommandError) return `agent: ${agent.message}`;
-  const level = agent.meshLevel === undefined ? '' : ` at level ${agent.meshLevel}`;
+  const level = agent.meshLevel === undefined ? '' : ` at protocol level ${agent.meshLevel}`;
   return `agent ${versionText(agent)} on ${agent.host}, ${agent.mesh === null ? 'in no mesh yet' : `mesh ${agent.mesh}${level}`}`;
 };
 

@@ -43,7 +43,7 @@ const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context
 
 const partialRows = ({ name, services, partialMoves = [] }: VolumeInfo, isMeasured: boolean): Cell[][] =>
   partialMoves.map(({ host, until }) => {
-    const state = `unfinished move, kept for ${span(Date.parse(until) - Date.now())}`;
+    const state = `partial copy from an unfinished move, kept for ${span(Date.parse(until) - Date.now())}`;
     return [name, host, services.join(', '), '', ...(isMeasured ? [''] : []), state];
   });
 
@@ -172,7 +172,7 @@ const forget = async (context: Context, volume: string, host: string | undefined
   });
   show(context, answer, ({ name, copies }) => {
     if (host === undefined)
-      return `tasks no longer wait for ${name}: they start empty where it was not restored`;
+      return `tasks no longer wait for ${name}: wherever it was not restored, they start with an empty volume`;
     const next = copies.find(({ isUsed }) => isUsed);
     const then = next ? `tasks use the copy on ${next.host}` : 'the next task starts with an empty volume';
     return `the copy of ${name} on ${host} is abandoned: ${then}`;
@@ -186,7 +186,7 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
     query: host === undefined ? {} : { host },
   });
   show(context, answer, () =>
-    isFolder(volume) ? `tasks may use the current ${volume}` : `${volume} is no longer reported as a problem`,
+    isFolder(volume) ? `tasks may now use the folder that is currently at ${volume}` : `${volume} is no longer reported as a problem`,
   );
   if (!context.json) tellResults(context, [answer.data]);
 };
@@ -213,7 +213,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal volume move shop_data --to h3', 'move a volume, and the tasks that need it, to another host'],
   ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume with saved ones'],
   ['shoal volume restore shop_data --at 2h --as before', 'restore a scheduled backup into a separate volume'],
-  ['shoal volume forget shop_data --host h4', 'start over, because h4 is permanently lost'],
+  ['shoal volume forget shop_data --host h4', 'start with an empty volume, because h4 is permanently lost'],
 ];
 
 const onVolume = (command: Command, name: string, summary: string): Command =>
@@ -237,16 +237,16 @@ const defineDeletion = (command: Command, act: Act): void => {
 
 const defineSaving = (command: Command, act: Act): void => {
   onVolume(command, 'backup', 'write the files of a volume to standard output, as a tar')
-    .option('--host <host>', 'the copy on this host')
-    .option('--before <command>', 'run this in a task with the volume first, and do not pause the tasks')
-    .option('--after <command>', 'run this in that task at the end, even if the copy failed')
+    .option('--host <host>', 'back up the copy on this host')
+    .option('--before <command>', 'first run this command in a task that mounts the volume, instead of pausing the tasks')
+    .option('--after <command>', 'afterwards run this command in the same task, even if the backup failed')
     .action((volume: string, options: { host?: string; before?: string; after?: string }) =>
       act((context) => backupVolume(context, volume, options)),
     );
   const summary =
     'replace the files of a volume with those from a tar (plain, gzip or zstd) or a scheduled backup';
   withBackupOptions(withWaitOptions(onVolume(command, 'restore', summary)))
-    .option('--host <host>', 'write them on this host, where its tasks then run')
+    .option('--host <host>', "restore onto this host; the volume's tasks then run there")
     .action((volume: string, options: RestoreOptions) =>
       act((context) => restoreAnyVolume(context, volume, options)),
     );
@@ -271,7 +271,7 @@ export const define: CommandModule['define'] = (command, act) => {
   defineDeletion(command, act);
   defineSaving(command, act);
   onVolume(command, 'use', 'choose which copy of a volume to use, or fail over to a standby copy')
-    .argument('<host>', 'host that has it')
+    .argument('<host>', 'host that has the copy')
     .action((volume: string, host: string) => act((context) => use(context, volume, host)));
   onVolume(
     command,

@@ -22,7 +22,7 @@ function addHosts(text: string, earlier: string[] = []): string[] {
 export const define: CommandModule['define'] = (command, act) => {
   command
     .option('--lose <hosts...>', 'hosts that fail, by name or id (repeatable)', addHosts)
-    .option('--drain <hosts...>', 'hosts that are drained, without their data (repeatable)', addHosts)
+    .option('--drain <hosts...>', 'hosts that are drained, without moving their data (repeatable)', addHosts)
     .action(({ lose = [], drain = [] }: { lose?: string[]; drain?: string[] }) =>
       act(async (context) => {
         const envelope = await context.call('POST /whatif', {

@@ -15,7 +15,7 @@ export const SUBPROTOCOL = 'shoal-console';
 export const WRONG_TOKEN = 4401;
 
 /** This sentence follows the reason when the answer to a change is lost. */
-export const IN_DOUBT = 'The change may or may not have been made: check that before you repeat it.';
+export const IN_DOUBT = 'The change may or may not have been made: check before you try again.';
 
 export type CallRoute = RouteWith<{ inConsole: true; kind: 'json' }>;
 /** Routes that answer in lines. Those that change something are operations, which end with a `result`. */

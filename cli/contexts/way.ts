@@ -41,7 +41,7 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         hosts.push(hosts.shift() ?? address);
       }
     }
-    const why = faults.join('; ') || 'it has none: run `shoal host add`';
+    const why = faults.join('; ') || 'the context has no hosts: run `shoal host add`';
     throw unreachable(`no host of the context ${context.name} answers: ${why}`);
   };
 

@@ -70,7 +70,7 @@ export const moveVolume = async (
     ...watchMoves(context),
   });
   show(context, answer, ({ services }) => {
-    const tasks = services.length > 0 ? `, where ${services.join(', ')} starts now` : '';
+    const tasks = services.length > 0 ? `; starting ${services.join(', ')} there` : '';
     return `moved ${volume} to ${to}${tasks}`;
   });
 };

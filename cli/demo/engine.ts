@@ -50,7 +50,7 @@ const obstacleOf = async (docker: Docker): Promise<string | null> => {
     if (status !== 200) return `it answered ${status}`;
     const { Os, Arch }: { Os?: string; Arch?: string } = JSON.parse(text);
     const isSame = Os === 'linux' && Arch === DOCKER_ARCH[process.arch];
-    return isSame ? null : `it runs on ${Os} ${Arch}, but this Node on linux ${process.arch}`;
+    return isSame ? null : `it runs on ${Os} ${Arch}, but this Node is built for linux ${process.arch}`;
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     if (code === 'ENOENT') return 'there is no such socket';

@@ -3,9 +3,9 @@ import { parseArgs } from 'node:util';
 
 export const HELP = `Usage: npm start [-- flags]
 
-Starts three agents on this machine, each a host, deploys a sample service, prints the link of the console, and stays until Ctrl-C.
+Starts three agents on this machine, each acting as a host, deploys a sample service, prints the link to the console, and runs until Ctrl-C.
 
-  --once        play a story instead: deploy, resolve, fetch, restart, lose a host, heal; fails if a step fails
+  --once        run a scripted demo and exit: deploy, resolve, fetch, restart, lose a host, heal; fails if a step fails
   --engine URL  unix:///path/to/docker.sock, tcp://127.0.0.1:PORT, or process: for the built-in process engine
                 (else DOCKER_HOST, else /var/run/docker.sock if a Docker engine answers there, else process:)
   --help        show this`;

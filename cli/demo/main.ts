@@ -56,7 +56,7 @@ const demo = async (flags: Flags, signal: AbortSignal): Promise<number> => {
     );
   }
   if (flags.once)
-    say(code === EXIT.done ? `every step passed, ${span(performance.now() - started)}` : 'the story failed');
+    say(code === EXIT.done ? `every step passed, ${span(performance.now() - started)}` : 'the demo failed');
   return code;
 };
 

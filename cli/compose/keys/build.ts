@@ -44,7 +44,7 @@ const pairs = (flag: string): Key<BuildDraft> =>
 
 const readPlatforms = (value: Value, scope: Scope): string[] | undefined => {
   const [first, ...others] = readList(value, scope, 'platforms', readText) ?? [];
-  if (others.length > 0) return reject(value, scope, "expected one platform, the hosts' own");
+  if (others.length > 0) return reject(value, scope, 'expected only one platform, the one that your hosts run on');
   return first === undefined ? [] : ['--platform', first];
 };
 
@@ -80,7 +80,7 @@ export const BUILD_KEYS: Keys<BuildDraft> = {
     const bytes = readBytes(value, scope);
     return bytes === undefined ? [] : ['--shm-size', String(bytes)];
   }),
-  ssh: each('--ssh', 'keys, such as default'),
+  ssh: each('--ssh', 'SSH agent sockets or keys, such as default'),
   tags: each('--tag', 'image names'),
   target: one('--target'),
   ulimits: flags((value, scope) =>

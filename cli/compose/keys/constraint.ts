@@ -45,7 +45,7 @@ export const readPreference = (value: Value, scope: Scope): string | undefined =
       scope.report,
       spread.value.at,
       scope.key,
-      `no host has '${attribute}', so this has no effect, as in Docker`,
+      `hosts have no attribute '${attribute}', so this preference has no effect, as in Docker`,
     );
   return attribute;
 };

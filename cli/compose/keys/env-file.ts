@@ -13,7 +13,7 @@ interface LongEnvFile {
 
 export const ENV_FILE_KEYS: Keys<LongEnvFile> = {
   format: field('format', (value, scope) =>
-    readParsed(value, scope, 'raw, or no format for the syntax of .env', (text) =>
+    readParsed(value, scope, 'raw (omit format to use the .env syntax)', (text) =>
       text === 'raw' ? text : undefined,
     ),
   ),

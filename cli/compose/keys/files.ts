@@ -65,7 +65,7 @@ export const serviceFiles = (kind: Kind): Key<ServiceDraft> =>
     draft.files = [...(draft.files ?? []).filter((use) => use.kind !== kind), ...uses];
   });
 
-const OWN_DRIVER = 'remove it: the hosts of the mesh store it themselves';
+const OWN_DRIVER = 'remove it: shoal stores secrets and configs on the hosts itself';
 
 export const FILE_KEYS: Keys<FileDraft> = {
   content: field('content', readText),
@@ -74,7 +74,7 @@ export const FILE_KEYS: Keys<FileDraft> = {
   environment: field('environment', readText),
   external: readExternal,
   file: field('file', readText),
-  labels: needless('nothing reads them'),
+  labels: needless('shoal does not use these labels'),
   name: field('name', readText),
   template_driver: refused('remove it, and write the values directly'),
 };

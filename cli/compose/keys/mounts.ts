@@ -19,7 +19,7 @@ import {
 } from '../read/values.ts';
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, refused } from './key.ts';
 
-const NOTHING_TO_READ = 'an anonymous volume has nothing to read: name it, or remove read_only and subpath';
+const NOTHING_TO_READ = 'an anonymous volume starts empty: name it, or remove read_only and subpath';
 const RELABELS = ['z', 'Z'] as const;
 
 /** Words that say the default, matter only on other systems, or are no options of Docker's mounts. */
@@ -52,7 +52,7 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
   const words = last === '' ? [] : last.split(',');
   const options = shortOptions(type, words);
   if (typeof options === 'string')
-    return reject(value, scope, `'${options}' is not an option of a ${NOUNS[type]}; use ro or nothing`);
+    return reject(value, scope, `'${options}' is not an option of a ${NOUNS[type]}; use ro, or remove the option`);
   return {
     at: value.at,
     folder: scope.folder,
@@ -75,7 +75,7 @@ export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> =
 
 export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: Relabel }> = {
   create_host_path: noEffect(
-    'if the service writes to the folder, the first host to run it creates the folder',
+    'a writable folder is always created on the first host that runs the service',
   ),
   propagation: field('Propagation', (value, scope) => readChoice(value, scope, PROPAGATIONS)),
   recursive: refused('remove it: mounts inside the folder are always included'),
@@ -118,7 +118,7 @@ export const LONG_MOUNT_KEYS: Keys<Long> = {
   bind: optionsOf('bind', MOUNTED_FOLDER_KEYS),
   tmpfs: optionsOf('tmpfs', MEMORY_KEYS),
   image: refused('use a named volume'),
-  consistency: needless('every volume is consistent'),
+  consistency: needless('mounts are always fully consistent'),
   'x-shoal': honoured((value, draft, scope) => readKeys(OWN_KEYS, value, draft, scope)),
 };
 
@@ -177,7 +177,7 @@ export const SERVICE_VOLUMES: Key<ServiceDraft> = field('volumes', (value, scope
   return readList(value, scope, 'volumes', (item, inner) => {
     const mount = item.kind === 'map' ? readLong(item, inner) : readShort(item, inner);
     if (mount && targets.has(mount.target))
-      return reject(item, inner, `${mount.target} has two volumes; keep one`);
+      return reject(item, inner, `two volumes are mounted at ${mount.target}; keep one`);
     if (mount) targets.add(mount.target);
     return mount;
   });

@@ -76,7 +76,7 @@ export const NETWORK_KEYS: Keys<NetworkDraft> = {
   external: readExternal,
   internal: field('internal', readFlag),
   ipam: noEffect('addresses come from the range of the mesh'),
-  labels: needless('a network is only a name that services share'),
+  labels: needless('a network only groups services, and has no labels'),
   name: field('name', readText),
 };
 

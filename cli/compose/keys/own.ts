@@ -141,9 +141,9 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
-const NO_ACCESS = `this would leave the service unprotected: put the label ${ACCESS_LABEL} under deploy.labels`;
+const NO_ACCESS = `the service would not be protected by an access rule here: put the label ${ACCESS_LABEL} under deploy.labels`;
 const NO_BACKUP =
-  'a service has no backup of its own: move it to x-shoal of a volume, or to the top of the file';
+  'backup cannot be set on a service: move it under x-shoal of a volume, or under the top-level x-shoal';
 
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
   if (value.kind === 'scalar' && value.text === SOCKET) return setEngineSocket(draft, true);

@@ -52,7 +52,7 @@ const refuseRange = (value: Value, scope: Scope, single: string): undefined =>
   refuse(
     value,
     scope,
-    `a range of host ports for one container port is not supported: ${single} serves all replicas`,
+    `a range of host ports for one container port is not supported: use ${single}, which serves all replicas`,
   );
 
 const readPublished = (value: Value, scope: Scope): number | undefined => {

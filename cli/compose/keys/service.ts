@@ -153,9 +153,9 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   pids_limit: option('Resources.Limits.Pids', readPidsLimit),
   platform: created('platform', readPlatform),
   ports: field('ports', readPorts),
-  post_start: refused('do it in the entrypoint'),
+  post_start: refused("run the command in the container's entrypoint instead"),
   pre_start: refused('run it with `shoal run` before the deploy, or as a service that depends_on waits for'),
-  pre_stop: refused('do it in the program, on its stop signal'),
+  pre_stop: refused('handle the stop signal in your program instead'),
   privileged: option(`ContainerSpec.Labels.${PRIVILEGED_LABEL}`, (value, scope) =>
     readFlag(value, scope) ? 'true' : undefined,
   ),

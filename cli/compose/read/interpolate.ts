@@ -49,7 +49,7 @@ const closingBrace = (text: string, from: number, pairs: Pairs): number => {
   if (partner !== undefined) return partner;
   const first = text.indexOf('}', from);
   if (first >= 0) return first;
-  throw new InterpolationError(`'${shown(text, from - 2)}' has a \${ without its }`);
+  throw new InterpolationError(`'${shown(text, from - 2)}' has a \${ without a closing }`);
 };
 
 const shown = (text: string, from: number): string => {
@@ -131,7 +131,7 @@ const fill = (text: string, lookup: Lookup, depth: number): Filled => {
     const variable = isEscaped ? undefined : fillOne(text, dollar, pairs, lookup, depth);
     filled.text += variable?.text ?? '$';
     if (filled.text.length > MAX_CHARACTERS)
-      throw new InterpolationError('its variables make this text larger than 4 MB; repeat less');
+      throw new InterpolationError('this value is larger than 4 MB once its variables are substituted; shorten it');
     for (const name of variable?.missing ?? []) filled.missing.push(name);
     index = variable?.end ?? dollar + (isEscaped ? 2 : 1);
   }

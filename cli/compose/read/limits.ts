@@ -15,7 +15,7 @@ const MAX_CHARACTERS = 16 * MB;
 
 export const TOO_DEEP = `nested more than ${MAX_LEVELS} levels deep; look for a wrong indent or an open bracket`;
 export const TOO_MANY = 'more than 100,000 keys and list items';
-const WRITTEN_OUT = 'once aliases, extends and include are expanded; repeat less, or split the stack';
+const WRITTEN_OUT = 'once aliases, extends and include are expanded; use fewer of them, or split the stack';
 
 /** Ends the reading at once, with this one mistake. */
 export function refuseProject(at: Position, message: string): never {

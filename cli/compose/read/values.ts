@@ -202,11 +202,11 @@ const pairOf = (item: Value, scope: Scope): { name: string; text: string | null 
 /** Docker's text for an unquoted number or time. If it differs from what was written, there is a note. */
 const mappedText = (value: Value, scope: Scope): string | null | undefined => {
   if (isNull(value)) return null;
-  const text = readAnyText(value, scope, 'text, a number, true, false or nothing');
+  const text = readAnyText(value, scope, 'text, a number, true, false or an empty value');
   if (text === undefined || value.kind !== 'scalar' || value.quoted || text !== value.text) return text;
   const typed = typedText(text) ?? text;
   if (typed !== text)
-    note(scope.report, value.at, scope.key, `YAML reads ${text} as ${typed}; quote it to keep it`);
+    note(scope.report, value.at, scope.key, `YAML reads ${text} as ${typed}; quote it to keep it as written`);
   return typed;
 };
 

@@ -29,7 +29,7 @@ function commandsOf(
     refuse(
       key,
       writers.length === 0
-        ? 'no service writes to a volume of this backup: remove it'
+        ? 'this backup covers no volume that a service writes to: remove the backup'
         : `specify the service that runs it, as in ${key}: {${only}: COMMAND}`,
     );
     return new Map();
@@ -38,7 +38,7 @@ function commandsOf(
     if (!writers.includes(name))
       refuse(
         key,
-        `'${name}' does not write to a volume of this backup${writers.length > 0 ? `: use ${writers.join(' or ')}` : ''}`,
+        `'${name}' does not write to any volume that this backup covers${writers.length > 0 ? `: use ${writers.join(' or ')}` : ''}`,
       );
   return given;
 }
@@ -66,7 +66,7 @@ function sharedOf(
   };
   for (const [key, fault] of Object.entries(faults)) if (fault) refuse(key, fault);
   if (kindOfAddress(to) !== 'folder' && draft.credentials === undefined)
-    refuse('credentials', 'S3 and SFTP need credentials, the name of a secret');
+    refuse('credentials', 'S3 and SFTP need credentials: set this key to the name of a secret');
   const rules = keep && Object.fromEntries(KEEP_RULES.map((rule) => [rule, keep[rule]]));
   return {
     to,

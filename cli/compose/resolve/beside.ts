@@ -67,7 +67,7 @@ const pack = (path: string, most: number, { at, source }: MountDraft, report: Re
     return packed;
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error;
-    const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB in total can be copied with their services, and private ones up to ${MOST_OF_KIND.secret / 1024} KB`;
+    const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB in total can be copied with their services, and only ${MOST_OF_KIND.secret / 1024} KB if a file is not world-readable`;
     note(
       report,
       at,

@@ -38,7 +38,7 @@ const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, repo
 const noteHiddenTmpfs = ({ tmpfs = [], volumes = [] }: ServiceDraft, key: string, report: Report): void => {
   const taken = new Set(volumes.map(({ target }) => target));
   for (const { at, target } of tmpfs)
-    if (taken.has(target)) note(report, at, `${key}.tmpfs`, `no effect, since volumes mounts ${target} too`);
+    if (taken.has(target)) note(report, at, `${key}.tmpfs`, `no effect, since ${target} is also mounted under volumes`);
 };
 
 /** Returns the image of the service; undefined, with a problem, if it has none. */
@@ -61,7 +61,7 @@ export const checkService = (
       report,
       at,
       `${key}.pull_policy`,
-      'the policy build needs a build section; add one, or use always, missing or never',
+      'pull_policy: build needs a build section; add one, or use always, missing or never',
     );
   checkCount(draft, key, report);
   checkUses(draft, key, project, report);

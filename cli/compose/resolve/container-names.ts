@@ -32,7 +32,7 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     owners.set(name, service);
     if (name === service) continue;
     if (isReserved(name)) note(report, at, key, `no effect here: the name ${name} is reserved in DNS`);
-    else if (services.has(name)) note(report, at, key, `no effect here: ${name} is another service`);
+    else if (services.has(name)) note(report, at, key, `no effect here: ${name} is already the name of another service`);
     else {
       addAliases(draft, [name]);
       note(report, at, key, ONLY_IN_DNS);
@@ -45,7 +45,7 @@ const linkFault = ({ service, alias }: LinkDraft, project: ProjectDraft): string
   const { services } = project;
   if (!services.has(service)) return missingService(project, service);
   return alias !== service && services.has(alias)
-    ? `${alias} is a service itself; use another alias for ${service}`
+    ? `${alias} is already the name of a service; use another alias for ${service}`
     : undefined;
 };
 

@@ -32,7 +32,7 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   const checks = typeof check === 'string' ? [] : [...check];
   for (const [name] of checks)
     if (!services.has(name) || without.includes(name))
-      refuse('check', `'${name}' is not a service of the drill`);
+      refuse('check', `'${name}' is not one of the services that the drill starts`);
   if (schedule && checks.length === 0)
     note(
       report,
@@ -42,12 +42,12 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
     );
   for (const name of without)
     if (!services.has(name) && !project.unchosen?.has(name))
-      refuse('without', `'${name}' is not a service of the file`);
+      refuse('without', `'${name}' is not a service in this file`);
   for (const name of empty ?? [])
     if (!volumes?.has(name) && !name.includes('/'))
       refuse(
         'empty',
-        `'${name}' is not a volume of the file, the absolute path of a bind mount, or SERVICE:PATH`,
+        `'${name}' is not a volume in this file, the absolute path of a bind mount, or SERVICE:PATH`,
       );
   const settings: DrillSettings = {
     schedule,
@@ -60,7 +60,7 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   };
   const label = JSON.stringify(settings);
   if (label.length > MAX_CHARACTERS)
-    refuse('check', `over ${MAX_CHARACTERS} characters: move it into a script`);
+    refuse('check', `the drill's settings are longer than ${MAX_CHARACTERS} characters: move the check into a script`);
   for (const service of services.values())
     service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(DRILL_LABEL, label) };
 }

@@ -17,7 +17,7 @@ export const dropFixedResolvers = ({ services }: ProjectDraft, report: Report): 
     if (fixed === undefined) continue;
     const others = wanted.filter((address) => !owners.has(address));
     draft.options = new Map([...(draft.options ?? []), [RESOLVERS, others]]);
-    const message = `${owners.get(fixed)} gets a different address in shoal, so the host's DNS resolvers are used instead`;
+    const message = `${owners.get(fixed)} does not keep its fixed IP address in shoal, so the host's DNS resolvers are used instead`;
     note(report, draft.at, `services.${name}.dns`, message);
   }
 };

@@ -93,13 +93,13 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
   const own = uses.filter(({ mount }) => !isSystemPath(mount.source) && !mount.isShared);
   const written = own.filter(({ mount }) => !mount.readOnly);
   const sharing = written.some(({ hasReplicas }) => hasReplicas)
-    ? '. If all hosts share the folder, write `x-shoal: {shared: true}` at its mount'
+    ? '. If all hosts share the folder, add `x-shoal: {shared: true}` to its mount'
     : '';
   const relative = listed(written.filter(isRelative).map((use) => use.written));
   add(
     written,
     (services) =>
-      `bind mounts that ${services} may write to stay on the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones are copied with the service`}${sharing}`,
+      `writable bind mounts of ${services} stay on the first host that uses them, whereas a named volume can be moved${relative && `. Files in ${relative} must be on that host; if you add :ro, small files are copied with the service`}${sharing}`,
     relative === '' && sharing === '' ? inform : note,
   );
   add(

@@ -72,7 +72,7 @@ export const resolveSchedules = (project: ProjectDraft, report: Report): void =>
     if (!isScheduled(draft)) {
       for (const name of SETTINGS)
         if (draft[name])
-          refuse(draft[name].at, `x-shoal.${name}`, 'only for a scheduled job: add schedule, or remove this');
+          refuse(draft[name].at, `x-shoal.${name}`, 'this key applies only to a scheduled job: add schedule, or remove the key');
       continue;
     }
     const { at } = draft.schedule ?? draft;

@@ -22,7 +22,7 @@ const shareFault = (
   const other = services.get(service);
   if (!other) return `there is no service '${service}' in the file`;
   if (circle.get(name) === service)
-    return `${service} and ${name} wait for each other; remove one of the two keys`;
+    return `${service} and ${name} each need the other's container to start first; remove the reference from one of them`;
   const draft = services.get(name)!;
   return isGlobal(draft) && !isGlobal(other) ? `${service} has to be mode: global too` : undefined;
 };
@@ -68,7 +68,7 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
     ...OF_NETWORK.flatMap(([place, one]) => (options?.has(place) ? one : [])),
   ];
   for (const one of moved)
-    problem(report, share.at, `${key}.${one}`, `move it to ${share.service}, whose network ${name} uses`);
+    problem(report, share.at, `${key}.${one}`, `move it to ${share.service}, since ${name} uses that service's network`);
 };
 
 /**

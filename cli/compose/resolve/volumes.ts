@@ -38,7 +38,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   const [first] = made;
   if (!first) return;
   const names = made.map(([name]) => name).join(', ');
-  const message = `tasks with ${names} stay on the host that uses them first`;
+  const message = `tasks that mount ${names} stay on the host where the data is first created`;
   inform(report, first[1].at, 'volumes', message);
 };
 
@@ -58,7 +58,7 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
       report,
       at,
       key,
-      'after and max_age have no effect, and there is no automatic failover: add failover: fenced',
+      'after and max_age have no effect without automatic failover: add failover: fenced',
     );
 }
 

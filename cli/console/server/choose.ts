@@ -76,9 +76,9 @@ export async function checkOthers(
   );
   const hosts = checks.flatMap((check) => ('value' in check ? check.value.line.freshness.host : []));
   const ready = [...new Set(hosts)].filter((other) => other !== host);
-  const rest = others.length > MAX_CHECKED ? ` (${others.length - MAX_CHECKED} more are not checked)` : '';
+  const rest = others.length > MAX_CHECKED ? ` (${others.length - MAX_CHECKED} more hosts were not checked)` : '';
   if (ready.length > 0)
-    return [...warnings, `If ${host} fails, it switches to ${ready.join(' or ')}${rest}.`];
+    return [...warnings, `If ${host} fails, the console switches to ${ready.join(' or ')}${rest}.`];
   const advice =
     members > 1 ? ': specify several, as in `shoal console -H ssh://USER@HOST1 -H ssh://USER@HOST2`' : '';
   return [...warnings, `note: the console has no other host to switch to if ${host} fails${rest}${advice}`];

@@ -16,7 +16,7 @@ export const isGlobal = ({ mode }: ServiceInfo): boolean => mode.startsWith('glo
 const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
   data: 'both would write the same data',
   job: 'a job must not run twice at once',
-  order: 'the service asks for stop-first',
+  order: 'the service is set to stop-first',
   port: 'both need the same port of the host',
 };
 
@@ -33,7 +33,7 @@ export function orderText(
 ): string {
   const each = reason
     ? `The old container stops before the new one starts, since ${REASONS[reason]}.`
-    : 'The new container starts first, and the old one stops once it is ready.';
+    : 'The new container starts first, and the old one stops once the new one is ready.';
   if (tasks < 2) return each;
   if (parallelism === null || parallelism >= tasks) return `All ${tasks} tasks at once. ${each}`;
   const pause = delayMs >= 1000 ? `, with a pause of ${duration(delayMs)}` : '';
@@ -51,7 +51,7 @@ function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: Replace
     return { subject, text, hurts: true };
   }
   const checked = tasks.some(({ hasHealthCheck }) => hasHealthCheck);
-  const unchecked = 'Without a health check, new tasks get requests before they listen.';
+  const unchecked = 'Without a health check, new tasks may get requests before they are ready.';
   if (how.stopsFirst.length === 0)
     return { subject, text: checked ? 'None expected.' : `Possible. ${unchecked}` };
   return {
@@ -69,7 +69,7 @@ function data({ volumes, unnamed }: ReplacementInfo): Effect {
       subject: 'Data',
       text: `${named}${unnamed ? 'Anonymous volumes keep their files. ' : ''}${OUTSIDE}`,
     };
-  const text = `${named}Anonymous volumes start empty, since the service asks for start-first. The old ones are kept until they are pruned.`;
+  const text = `${named}Anonymous volumes start empty, since the service is set to start-first. The old ones are kept until they are pruned.`;
   return { subject: 'Data', text, hurts: true };
 }
 
@@ -78,7 +78,7 @@ function dependants({ name }: ServiceInfo, all: readonly ServiceInfo[]): Effect[
     .filter(({ dependsOn }) => dependsOn?.some(({ service, restart }) => restart && service === name))
     .map((other) => other.name);
   if (names.length === 0) return [];
-  return [{ subject: 'Dependants', text: `${listed(names)} will restart afterwards, as depends_on asks.` }];
+  return [{ subject: 'Dependants', text: `${listed(names)} will restart afterwards, as set in depends_on.` }];
 }
 
 export interface Subject {
@@ -91,7 +91,7 @@ export interface Subject {
 export function releaseEffects({ service, tasks, all }: Subject, how: ReplacementInfo): Effect[] {
   const others = dependants(service, all);
   if (service.desired === 0)
-    return [{ subject: 'Order', text: 'The service has no tasks. Later ones get this version.' }, ...others];
+    return [{ subject: 'Order', text: 'The service has no tasks. Tasks that start later will use this version.' }, ...others];
   if (isJob(service)) {
     const text = 'The job starts over. A run that is in progress is stopped first.';
     return [{ subject: 'Order', text }, data(how), ...others];
@@ -114,7 +114,7 @@ export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: Rep
       : '';
   const hasData = how.volumes.length > 0 || how.unnamed === 'kept';
   const unrestored = hasData
-    ? ' A rollback does not restore data: the previous version finds what the current one wrote.'
+    ? ' A rollback does not restore data: the previous version runs with the data that the current one wrote.'
     : '';
   return releaseEffects(subject, how).map((effect) =>
     effect.subject === 'Data'
@@ -137,7 +137,7 @@ export function restartEffects(
     delayMs: 0,
     unnamed: update.unnamed && 'kept',
   };
-  const stay = amount > 1 ? ' Keep this tab open until the last one has started.' : '';
+  const stay = amount > 1 ? ' Keep this tab open until the last task has restarted.' : '';
   return [
     { subject: 'Order', text: orderText(how, amount) + stay },
     downtime(service, tasks, how),
@@ -153,9 +153,9 @@ export function scaleEffects(
   const { name, desired } = service;
   const hasData = volumes.length > 0 || unnamed !== null;
   if (replicas > desired) {
-    const text = `${count(replicas - desired, 'new task')} will start on the best hosts. The others are left alone.`;
+    const text = `${count(replicas - desired, 'new task')} will start on the most suitable hosts. Existing tasks are not affected.`;
     const empty =
-      'A new task starts with an empty volume of its own, unless it had one before or all share one.';
+      'Each new task starts with its own empty volume, unless that replica already has one or all replicas share one.';
     return [{ subject: 'Order', text }, ...(hasData ? [{ subject: 'Data' as const, text: empty }] : [])];
   }
   const ending =

@@ -35,7 +35,7 @@ export function Scale({ service, onClose }: ActionProps) {
         hint={
           replicas === null
             ? 'Enter a whole number, 0 or more.'
-            : `Currently ${desired}. The next deploy of a compose file may set its own number.`
+            : `Currently ${desired}. The next deploy may reset it to the number in the compose file.`
         }
       >
         <input

@@ -29,7 +29,7 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
         <>
           <p>
             Deploy {plan.deploy.number} was made <Age at={plan.deploy.at} />.{' '}
-            {plan.returns.length === 0 && 'It has no containers left to roll back.'}
+            {plan.returns.length === 0 && 'It has no container changes left to roll back.'}
           </p>
           <Facts
             facts={[
@@ -47,8 +47,8 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
           />
           {isRisky && (
             <Notice tone="warn">
-              {listed(plan.asks)} would get another image or other mounts, while the data stays as the new
-              version left it.
+              {listed(plan.asks)} would get a different image or different mounts, but the data is not
+              rolled back.
             </Notice>
           )}
         </>

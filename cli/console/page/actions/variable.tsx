@@ -45,7 +45,7 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
           <input {...text} value={key} onInput={(event) => setKey(event.currentTarget.value.trim())} />
         </Field>
       )}
-      <Field label="Value" hint="The next deploy of a compose file sets its own variables.">
+      <Field label="Value" hint="The next deploy resets the variables to those in the compose file.">
         <input
           {...text}
           value={value}

@@ -73,7 +73,7 @@ export function inWords(figure: Figure, usage: Series, range: string): string {
     const known = values.filter((value) => value !== null);
     const [mean, peak, last] = [summary.mean, summary.peak, known.at(-1) ?? 0].map(figure.text);
     const amounts = figure.isCount ? `${summary.sum} in total` : `mean ${mean}, peak ${peak}, last ${last}`;
-    return `${name}: ${amounts}; ${known.length} of ${values.length} steps were measured.`;
+    return `${name}: ${amounts}; ${known.length} of ${values.length} intervals were measured.`;
   });
   return `Last ${range}. ${lines.join(' ')}`;
 }

@@ -64,7 +64,7 @@ function Charts({ host, service }: Subject) {
   return (
     <>
       <span class="usage-note">
-        {host === undefined ? 'All tasks together, in' : 'In'} steps of {duration(stepMs)}
+        {host === undefined ? 'All tasks together, in' : 'In'} intervals of {duration(stepMs)}
       </span>
       <Gaps history={data} isHost={host !== undefined} />
       {isMeasured ? (
@@ -108,7 +108,7 @@ function Gaps({ history: { silent, faults, hosts }, isHost }: { history: History
   const by = hosts[0]?.seenBy;
   const effect = isHost
     ? by
-      ? ` The charts show what ${by} saw of it.`
+      ? ` The charts show the CPU and memory usage that it reported to ${by}.`
       : ''
     : ' The charts are missing the tasks that ran there.';
   const lines = [

@@ -65,7 +65,7 @@ export function LinkNotice() {
         <Empty
           title={
             status === 'refused'
-              ? 'The console has refused this tab'
+              ? 'This tab is not authorized to use the console'
               : 'No host is responding. This page retries automatically.'
           }
         >

@@ -98,7 +98,7 @@ const Matches = ({
       ))}
     </div>
     {at < 0 && (
-      <p role="status">No host, stack, service, task, volume, domain, secret or config has such a name.</p>
+      <p role="status">No host, stack, service, task, volume, domain, secret or config matches this name.</p>
     )}
   </>
 );

@@ -70,7 +70,7 @@ export function Screen({ name }: ScreenProps) {
       <DrainProgress host={host.name} />
       <Section
         title="Load"
-        note={host.load && (isSilent ? 'as last reported' : 'a mark shows what tasks have reserved')}
+        note={host.load && (isSilent ? 'as last reported' : 'the marker shows how much the tasks have reserved')}
       >
         <div class="loads">
           <LoadBars host={host} />
@@ -115,7 +115,7 @@ function whyEmpty({ state, availability }: HostInfo): string {
 
 const TRAFFIC = {
   encrypted: 'encrypted',
-  mixed: 'switching over',
+  mixed: 'switching encryption on or off',
   plain: 'not encrypted',
   'cut-off': 'cut off, since the host cannot encrypt',
 };
@@ -178,7 +178,7 @@ const TASK_COLUMNS: Column<Keyed<TaskInfo>>[] = [
 ];
 
 const Observers = ({ host }: { host: HostInfo }) => (
-  <Section title="Observers" note="these hosts decide together whether it has failed">
+  <Section title="Observers" note="these hosts monitor this one, and decide together whether it has failed">
     <Table
       label="Observers"
       rows={host.observers}
@@ -188,7 +188,7 @@ const Observers = ({ host }: { host: HostInfo }) => (
         { title: 'Reports', cell: ({ says }) => says },
       ]}
       empty={
-        <Empty title="No other host observes this one" command={['shoal', 'host', 'add', 'USER@ADDRESS']}>
+        <Empty title="No other host monitors this one" command={['shoal', 'host', 'add', 'USER@ADDRESS']}>
           With a second host, tasks survive the loss of this one.
         </Empty>
       }

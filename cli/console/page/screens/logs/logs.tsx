@@ -82,7 +82,7 @@ function summaryOf(kept: Kept, shown: readonly Line[], { search, since, isDeep }
   if (kept.dropped > 0) return `${found} · ${count(kept.dropped, 'older line')} dropped`;
   if (isDeep) return `${found} so far`;
   const tail = periodMs(since) === null ? FIRST_LINES : MAX_LINES;
-  return kept.lines.length < tail ? found : `${found} · started with the last ${tail} of each task`;
+  return kept.lines.length < tail ? found : `${found} · initially loaded the last ${tail} lines of each task`;
 }
 
 const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (

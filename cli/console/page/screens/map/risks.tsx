@@ -15,7 +15,7 @@ export function Risks() {
   const dismiss = (name: string) =>
     call('POST /status/dismiss', { body: { name, isDismissed: true } }).then(reload);
   return (
-    <Section title="Risks" note="what could hurt you if something fails">
+    <Section title="Risks" note="what could cause downtime or data loss if something fails">
       {risks.map((risk) => (
         <div key={risk.kind} class="risk tone-idle">
           <Icon name="warn" />

@@ -30,7 +30,7 @@ interface Row {
 function RouteState({ domain, route, checked }: Row) {
   if (domain.isStuck) return <State tone="bad">no certificate</State>;
   if (route.redirect === null && route.tasks === 0 && route.port !== NO_PORT)
-    return <State tone="bad">no task</State>;
+    return <State tone="bad">no running task</State>;
   if (checked?.state === 'failed') return <State tone="bad">failed</State>;
   if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
   if (!domain.isPlain && !domain.certificate) return <State tone="busy">waiting for its certificate</State>;
@@ -43,7 +43,7 @@ function RouteState({ domain, route, checked }: Row) {
 function Certificate({ domain: { isPlain, certificate, orderedBy } }: Row) {
   if (!certificate)
     return (
-      <span class="muted">{isPlain ? 'plain HTTP' : orderedBy ? `${orderedBy} is ordering it` : 'none'}</span>
+      <span class="muted">{isPlain ? 'plain HTTP' : orderedBy ? `being requested by ${orderedBy}` : 'none'}</span>
     );
   const { issuer, until, isOwn } = certificate;
   const leftMs = Date.parse(until) - now.value;

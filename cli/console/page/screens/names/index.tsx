@@ -51,7 +51,7 @@ const EXPOSED: Column<StoredFile> = {
   title: 'Exposed',
   cell: ({ exposedTo }) =>
     exposedTo && (
-      <State tone="bad">{`${exposedTo.join(', ')} could read it before being removed: set a new value`}</State>
+      <State tone="bad">{`${exposedTo.join(', ')} could read the value before being removed from the mesh: set a new value`}</State>
     ),
 };
 
@@ -87,7 +87,7 @@ export function Screen({ query }: ScreenProps) {
   return (
     <Page title={TITLES[screen] ?? 'Domains, secrets and configs'}>
       <OnlyNamed name={name} all={`#/${screen}`} />
-      {name !== null && domains.length + files.length === 0 && <Empty title="Nothing has this name" />}
+      {name !== null && domains.length + files.length === 0 && <Empty title="Nothing matches this name" />}
       {hasDomains && (name === null || domains.length > 0) && <Domains domains={domains} />}
       {(['secret', 'config'] as const).map((kind) => {
         const own = files.filter((file) => file.kind === kind);

@@ -106,7 +106,7 @@ function Why({ why }: { why: WhyInfo }) {
       ))}
       {bids.length > 0 && quiet.length > 0 && (
         <p class="muted bid-detail">
-          {listed(quiet, 6)} made no offer: a host waits for those that rank better.
+          {listed(quiet, 6)} did not offer to run it, since hosts let better-ranked hosts go first.
         </p>
       )}
     </Section>

@@ -105,7 +105,7 @@ function Missing({ reading, events, silent, isCut }: Read) {
       )}
       {isCut && (
         <Notice tone="idle">
-          Only the newest {count(MAX_EVENTS, 'event')} are shown. Older ones are in shoal events.
+          Only the newest {count(MAX_EVENTS, 'event')} are shown. Run shoal events to see older ones.
         </Notice>
       )}
     </>

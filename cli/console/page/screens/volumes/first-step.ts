@@ -14,7 +14,7 @@ export const untilFirstStep = (open: (listener: Listener) => void, onEnd?: () =>
         if ('step' in line) begun();
         else if ('error' in line) refused(new Error(line.error.message));
       },
-      end(error = new Error('the host has sent no answer')) {
+      end(error = new Error('the host did not respond')) {
         onEnd?.();
         refused(error);
       },
