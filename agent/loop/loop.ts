@@ -297,7 +297,7 @@ function answerFailed(
   error: string,
   code: 'READ_ONLY' | 'INTERNAL' = 'READ_ONLY',
 ): void {
-  const cause = code === 'READ_ONLY' ? 'this host could not store it' : 'this is a bug in shoal';
+  const cause = code === 'READ_ONLY' ? 'this host could not save the change' : 'this is a bug in shoal';
   const message = `nothing was done: ${cause} (${error.split('\n')[0]})`;
   for (const event of events) {
     if (event.kind !== 'command') continue;
@@ -341,7 +341,7 @@ function toldAgain({ peers, engine, network, refusal }: Runner): Event[] {
 function answerUnconfirmed(runner: Runner): void {
   const waiting = new Set(runner.queue.flatMap((event) => (event.kind === 'command' ? [event.request] : [])));
   const message =
-    'the command was stored, but this host had to reload its state: check the result before you repeat it';
+    'the change was saved, but this host had to reload its state: check the result before you repeat the command';
   for (const request of [...runner.callers.keys()]) {
     if (!waiting.has(request)) answer(runner, request, { ok: false, failure: failure('TIMED_OUT', message) });
   }

@@ -60,18 +60,18 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
       throw new Error(
         `cannot open ${path}: ${causeText(error)} (check that the folder is writable and the disk has free space)`,
       );
-    log('error', 'the store is damaged and is being repaired', { path, reason: causeText(error) });
+    log('error', "the agent's database is damaged and is being repaired", { path, reason: causeText(error) });
   }
   try {
     // Only the Level of Node.js can repair, so the types of the package leave the method out.
     await (Level as unknown as { repair(path: string): Promise<void> }).repair(path);
     const level = await openChecked(path);
-    log('warn', 'the store was repaired; other hosts will send the rows that it lost', { path });
+    log('warn', "the agent's database was repaired; any lost records will be copied from other hosts", { path });
     return level;
   } catch (error) {
     const aside = freeName(`${path}.damaged`);
     renameSync(path, aside);
-    log('error', 'the store cannot be repaired: it was set aside, and other hosts will refill an empty one', {
+    log('error', "the agent's database cannot be repaired: it was moved aside, and a new one will be filled from other hosts", {
       aside,
       reason: causeText(error),
     });
@@ -132,7 +132,7 @@ async function readHeld(level: Database, log: Log): Promise<Held> {
     try {
       rows.push(decodeRow(value, MAX_BODY_BYTES));
     } catch (error) {
-      log('error', 'a stored row is damaged and was skipped: other hosts will send it again', {
+      log('error', "a record in the agent's database is damaged and was skipped: other hosts will send it again", {
         key,
         reason: causeText(error),
       });

@@ -57,7 +57,7 @@ export const actFor =
   (memberNow: () => Parts | undefined): Drivers['duty'] =>
   ({ type, action, timeoutMs }, done) => {
     const [act, member] = [ACTS[type], memberNow()];
-    if (!act || !member) return done({ ok: false, error: 'this agent cannot do it now' });
+    if (!act || !member) return done({ ok: false, error: 'the agent cannot perform this action right now' });
     const late = new AbortController();
     const giveUp = (): Error => {
       late.abort();

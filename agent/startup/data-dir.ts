@@ -9,8 +9,8 @@ const REASONS: Readonly<Record<string, string>> = {
   EPERM: 'this user may not write there',
   EROFS: 'its file system is read-only',
   ENOSPC: 'its disk is full',
-  EEXIST: 'a file is in its place',
-  ENOTDIR: 'a file is in its place',
+  EEXIST: 'a file is in the way',
+  ENOTDIR: 'a file is in the way',
 };
 
 export function checkWritable(flag: string, dir: string, mode: number): void {
@@ -44,7 +44,7 @@ export function makePrivate(dir: string): string | null {
   if ((mode & 0o777) === 0o700) return null;
   const open = `other users can access --data-dir ${dir}`;
   if (mode & STICKY || SHARED.test(realpathSync(dir)))
-    return `${open}, which other programs need too: give the agent a folder of its own`;
+    return `${open}, and other programs need that folder too: give the agent a folder of its own`;
   try {
     chmodSync(dir, 0o700);
     return null;

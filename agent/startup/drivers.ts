@@ -57,7 +57,7 @@ export function createDrivers(parts: {
       store.held().then(done, (error) => {
         log(
           'error',
-          'the store cannot be read: the agent is stopping, and will repair it at its next start',
+          "the agent's database cannot be read: the agent is stopping, and will repair it at its next start",
           {
             reason: String(error),
           },

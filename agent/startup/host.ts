@@ -293,7 +293,7 @@ function setStoreAside(dataDir: string, log: Log): void {
   if (hasIdentity(dataDir) || !existsSync(store)) return;
   const aside = `${store}.left-${Date.now()}`;
   renameSync(store, aside);
-  log('warn', 'set aside the store of an earlier membership', { aside });
+  log('warn', 'moved aside the database from a mesh that this host belonged to earlier', { aside });
 }
 
 /** Renames the identity file instead of deleting it, so that an operator can still inspect it. */

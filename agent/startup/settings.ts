@@ -31,7 +31,7 @@ export const FLAGS = {
   'run-dir': { type: 'string', help: 'folder for run-time files; a reboot empties it', value: 'DIR' },
   'users-dir': {
     type: 'string',
-    help: `home of the SSH account for users; with the default --run-dir, ${USERS_DIR}`,
+    help: `home folder of the SSH account for user logins (default: ${USERS_DIR}, unless --run-dir is changed)`,
     value: 'DIR',
   },
   name: { type: 'string', help: "this host's name", value: 'NAME' },
@@ -41,24 +41,24 @@ export const FLAGS = {
   seed: {
     type: 'string',
     multiple: true,
-    help: 'DNS name of members, to find them when all have new addresses, repeatable',
+    help: 'DNS name of other hosts, used to find them if all their addresses change, repeatable',
     value: 'NAME[:PORT]',
   },
   engine: {
     type: 'string',
-    help: 'container engine: unix:///path, tcp://host:port, process: or none',
+    help: 'container engine: unix:///path, tcp://host:port, `process:` or `none`',
     value: 'URL',
   },
   socket: { type: 'string', help: 'unix socket for the command line', value: 'PATH' },
   http: {
     type: 'string',
-    help: 'address of /healthz and /metrics; none switches it off',
+    help: 'address to serve /healthz and /metrics on; `none` disables them',
     value: 'HOST:PORT',
   },
   dns: {
     type: 'string',
     multiple: true,
-    help: `more addresses for DNS besides ${LINK_LOCAL}:53 and ${HOST_ONLY}:53, repeatable; none disables these two`,
+    help: `extra address to serve DNS on, besides ${LINK_LOCAL}:53 and ${HOST_ONLY}:53, repeatable; \`none\` disables those two`,
     value: 'HOST:PORT',
   },
   domain: { type: 'string', help: 'DNS domain of services and hosts', value: 'NAME' },
@@ -71,17 +71,17 @@ export const FLAGS = {
   mtu: { type: 'string', help: 'MTU of the network between the hosts', value: 'BYTES' },
   rebalance: {
     type: 'string',
-    help: 'whether tasks move from and to this host to balance the hosts',
+    help: 'whether tasks may move to and from this host to balance the load',
     value: 'on|off',
   },
   monitor: {
     type: 'string',
-    help: 'default monitoring period of new tasks, instead of 10 s for the first and 5 s for the others',
+    help: 'how long new tasks are monitored by default, instead of 10 s for the first task and 5 s for the others',
     value: 'SECONDS',
   },
   'challenge-delay': {
     type: 'string',
-    help: 'delay before the CA checks a DNS challenge, once the name servers serve it',
+    help: 'extra wait between the name servers serving a DNS challenge and the CA checking it',
     value: 'SECONDS',
   },
   'log-level': { type: 'string', help: 'lowest level to log: debug, info, warn or error', value: 'LEVEL' },
@@ -281,7 +281,7 @@ function listenAddress(text: string): Address {
   const listen = address('--listen', text);
   if (OTHER_PORTS.includes(listen.port))
     throw new SettingsError(
-      `--listen ${text}: agents use UDP ${listen.port} for something else; choose another port, such as 0.0.0.0:7950`,
+      `--listen ${text}: UDP port ${listen.port} is reserved by shoal; choose another port, such as 0.0.0.0:7950`,
     );
   if (isIP(listen.address) !== 0 && listen.port > 0) return listen;
   throw new SettingsError(

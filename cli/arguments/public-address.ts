@@ -11,5 +11,5 @@ const parseAddress = (text: string): string => {
 export const publicAddressOption = (): Option =>
   new Option(
     '--public-address <address>',
-    "this host's address outside of its NAT; used if the other hosts have public addresses",
+    "this host's public address, if it is behind NAT; used when the other hosts have public addresses",
   ).argParser(parseAddress);

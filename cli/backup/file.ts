@@ -47,7 +47,7 @@ export const readForRestore = (path: string): BackupDocument => {
   const document = documentOf({ ...readBackup(path), rows: [], keys: null }, sha256);
   if (Buffer.byteLength(JSON.stringify(document)) < MAX_RESTORE_BYTES) return document;
   throw badRequest(
-    `${path} has over ${MAX_RESTORE_BYTES / 2 ** 20} MiB of services and files, more than one host may write: deploy the stacks from several hosts`,
+    `${path} has over ${MAX_RESTORE_BYTES / 2 ** 20} MiB of services and files, which is more than one host can restore: deploy the stacks instead, spread over several hosts`,
   );
 };
 

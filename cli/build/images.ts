@@ -80,7 +80,7 @@ const build = async (context: Context, wanted: ImageBuild, users: ServiceSpec[])
   const args = ['build', '--tag', image, '--label', `${BUILT_LABEL}=${image}`, ...flags];
   if (platform) args.push('--platform', platform);
   args.push(...[file].flat().flatMap((path) => ['--file', path]), wanted.context);
-  const how = ` for ${platform}, which needs base images for it, and QEMU or a machine with that processor`;
+  const how = ` for ${platform} (this needs base images for that platform, and QEMU or a machine with that CPU architecture)`;
   const options = { args, input: inline, env: { ...env, ...SAME_ID }, isShown: true };
   await mustDocker(context.io, options, `${image} was not built${platform ? how : ''}`);
 };
@@ -197,10 +197,10 @@ export const buildImages = async (
       if (mode === 'never' || mode === 'dry') return null;
       const names = builds.map((one) => one.image).join(', ');
       const advice =
-        'deploy where Docker runs, use --no-build to keep the current image, or push it and refer to it with `image`';
+        'deploy from a machine with Docker, use --no-build to keep the current image, or push the image to a registry and refer to it with `image`';
       throw unbuilt(
         names,
-        `must be built, but no Docker answers on this machine (${oneLine(error.message)}): ${advice}`,
+        `must be built, but Docker is not reachable on this machine (${oneLine(error.message)}): ${advice}`,
       );
     });
     if (found?.isPublic) continue;

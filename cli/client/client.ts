@@ -118,7 +118,7 @@ const codeOf = (error: unknown): string =>
 /** Explains in one line why the agent cannot be connected to. */
 export const connectionFault = (error: unknown, name: string): CommandError => {
   if (FORBIDDEN.includes(codeOf(error))) {
-    const message = `this user may not use the agent's socket ${name}: run the command with sudo, or join the group docker`;
+    const message = `this user may not use the agent's socket ${name}: run the command with sudo, or join the docker group`;
     return new CommandError({ code: 'NOT_ALLOWED', message });
   }
   const reason = reasonsAt(name)[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));

@@ -46,7 +46,7 @@ const wordsIn = (values: string[] | undefined) => values?.flatMap((one) => one.m
 async function set(context: Context, name: string, flags: Flags): Promise<number> {
   const [login, ...more] = flags.user ?? [];
   if (more.length > 0 || (flags.passwordStdin && login === undefined))
-    throw new UsageError('a password is for one user: use --user only once');
+    throw new UsageError('only one password can be set at a time: use --user only once');
   const user =
     login === undefined
       ? undefined
@@ -95,10 +95,10 @@ export const define: CommandModule['define'] = (command, act) => {
       collect,
     )
     .option('--user <name>', 'add a user, or change its password', collect)
-    .option('--password-stdin', 'read that password from standard input')
+    .option('--password-stdin', "read the user's password from standard input")
     .option('--rm-user <name>', 'remove a user (repeatable)', collect)
-    .option('--ask <service>', "SERVICE:PORT[/PATH] that must answer each request with 2xx; '' for none")
-    .option('--header <name>', 'a header of that answer to pass on to tasks (repeatable)', collect)
+    .option('--ask <service>', "SERVICE:PORT[/PATH] of an auth service that allows a request by answering 2xx; '' for none")
+    .option('--header <name>', "a header of the auth service's response to pass on to tasks (repeatable)", collect)
     .action((name: string, flags: Flags) => act((context) => set(context, name, flags)));
   command
     .command('rm')

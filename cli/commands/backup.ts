@@ -22,7 +22,7 @@ const defaultName = ({ host, at }: Backup): string =>
 const backup = async (context: Context, [file, ...more]: readonly string[], keys: boolean): Promise<void> => {
   if (file !== undefined && WORDS_OF_BACKUPS.includes(file))
     throw new UsageError(
-      `did you mean \`shoal backups ${file}\`? \`shoal backup\` writes a file without the data of volumes: name it ./${file} if you want that`,
+      `did you mean \`shoal backups ${file}\`? \`shoal backup\` saves the mesh's configuration to a file, without volume data: write ./${file} if you meant a file name`,
     );
   if (more.length > 0) throw new UsageError('too many arguments: specify one file');
   const { backupText, writeBackup } = await import('../backup/file.ts');
@@ -63,7 +63,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
     ),
   ];
   if (missing.length > 0 && !data.keys)
-    context.tell(`note: ${missing.join(', ')} can be read only from a backup with --keys`);
+    context.tell(`note: to include ${missing.join(', ')} in the backup, add --keys`);
   tellFreshness(context, freshness);
 };
 
@@ -80,7 +80,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .allowExcessArguments()
     .option(
       '--keys',
-      "include secrets and this host's private keys, and the root key of an older mesh if it is here",
+      "include secrets and this host's private keys, and the mesh's root key if this host has one",
     )
     .action((_: string | undefined, { keys = false }: { keys?: boolean }) =>
       act((context) => backup(context, command.args, keys)),

@@ -94,8 +94,8 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('run')
     .description('run a backup now and wait for it, without deleting older backups')
-    .argument('<stack|volume>', 'a stack or volume with backup in its compose file')
-    .option('--init', 'create the repository again if it is gone')
+    .argument('<stack|volume>', 'a stack or volume that has `backup` in its compose file')
+    .option('--init', 'create the backup repository again if it no longer exists')
     .action((name: string, { init = false }: { init?: boolean }) =>
       act((context) => run(context, name, init)),
     );

@@ -21,7 +21,7 @@ async function clone(context: Context, stack: string, as: string, options: Optio
   if (!context.json) {
     tellClone(context, data);
     context.say(
-      `${as} is a clone of ${stack}: it can reach only itself and DNS. \`shoal stack rm ${as}\` removes it`,
+      `${as} is a clone of ${stack}: its services can reach only each other and DNS. Remove it with \`shoal stack rm ${as}\``,
     );
     tellFreshness(context, answer.freshness);
   }

@@ -17,7 +17,7 @@ async function greet(socket: Socket, key: string): Promise<void> {
     answer += chunk;
     if (answer.endsWith('\r\n\r\n')) return;
   }
-  throw unreachable('this key has too many open connections: close some logs or shells');
+  throw unreachable('this SSH key has too many open connections: close some log streams or shells');
 }
 
 /** `key`: set by `authorized_keys` of the account for users, whose clients cannot choose the command. */

@@ -33,8 +33,8 @@ async function serve(context: Context, named: Named, { port, readOnly = false }:
   else context.say(url);
   const user = limited(choice.user);
   const mighty = user ? `has the rights of the user ${user.name}` : 'has the rights of root on every host';
-  const rights = readOnly ? 'can read the mesh and its logs' : mighty;
-  tell(`Open this link in a browser on this machine. Anyone here who has it ${rights}.`);
+  const rights = readOnly ? 'can view the mesh and its logs' : mighty;
+  tell(`Open this link in a browser on this machine. Anyone on this machine who has the link ${rights}.`);
   tell(`The console uses ${choice.host}, and runs until Ctrl-C.`);
   void checkOthers(choice, stop.signal).then((lines) => stop.signal.aborted || tell(lines.join('\n')));
   await ended;
@@ -50,7 +50,7 @@ async function publish(
   const answer = await context.call('POST /console', { body: { domain: name, rule: options.access } });
   const { domain, rule } = answer.data;
   context.tell(
-    `note: everybody whom the rule ${rule} allows can read the mesh, and the logs of all services`,
+    `note: everyone allowed by the access rule ${rule} can view the mesh, including the logs of all services`,
   );
   const text = `the console is at https://${domain}, read-only`;
   const served = await untilServed(context, { answer, text }, [domain], options);
@@ -80,10 +80,10 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .option(
       '--port <port>',
-      `port on 127.0.0.1 (default: ${USUAL_PORT}, or any if that is in use)`,
+      `port on 127.0.0.1 (default: ${USUAL_PORT}, or any free port if that one is in use)`,
       parsePort,
     )
-    .option('--read-only', 'refuse changes and shells, and hide the values of all variables')
+    .option('--read-only', 'refuse changes and shells, and hide the values of all environment variables')
     .action((options: Options) => act((context) => serve(context, named, options)));
   withWaitOptions(
     command.command('publish').description('let the operator hosts serve the console, read-only'),

@@ -42,7 +42,7 @@ const copyOut = async (context: Context, { target, path }: InTask, to: string): 
   const { io } = context;
   const source = await lookThere(context, target, pathThere(path));
   if (!source)
-    throw new CommandError({ code: 'NOT_FOUND', message: `${target} does not have ${pathThere(path)}` });
+    throw new CommandError({ code: 'NOT_FOUND', message: `${pathThere(path)} does not exist in ${target}` });
   const request = { target, path: pathThere(path), action: 'read' } as const;
   if (to === '-') {
     if (io.stdout.isTTY)
@@ -106,6 +106,6 @@ export const define: CommandModule['define'] = (command, act) => {
       '<from>',
       'a path on this machine, or SERVICE.REPLICA:/PATH in a task; - reads a tar from standard input',
     )
-    .argument('<to>', 'the same for the target; - writes a tar to standard output')
+    .argument('<to>', 'the destination, in the same form; - writes a tar to standard output')
     .action((from: string, to: string) => act((context) => copy(context, from, to)));
 };

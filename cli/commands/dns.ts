@@ -25,7 +25,7 @@ const meant = async (context: Context, name: string): Promise<string> => {
 /** Says what tasks of other services get for the name, which differs from what this host gets. */
 function addressLines({ name, addresses }: ServiceAddresses, { style }: Context): string {
   if (addresses.length === 0)
-    return `Tasks get the addresses of ${name}'s containers, which change when the containers are replaced; \`deploy: {endpoint_mode: vip}\` gives the service a stable virtual IP.`;
+    return `For tasks, ${name} resolves to the addresses of its containers, which change when the containers are replaced; \`deploy: {endpoint_mode: vip}\` gives the service a stable virtual IP.`;
   const rows = addresses.map(({ address, replica, tasks }) => [
     address,
     replica === null ? name : `${name}.${replica}`,
@@ -33,7 +33,7 @@ function addressLines({ name, addresses }: ServiceAddresses, { style }: Context)
       .map((task) => `${task.name} on ${task.host} (${task.address}${task.isStarting ? ', starting' : ''})`)
       .join(', ') || { text: 'no task: connections are refused', paint: style.bad },
   ]);
-  return `Virtual IPs that tasks of other services get, and that stay the same when containers are replaced:\n${table(['address', 'of', 'leads to'], rows, style)}`;
+  return `For tasks of other services, the name resolves to these virtual IPs, which stay the same when containers are replaced:\n${table(['address', 'of', 'leads to'], rows, style)}`;
 }
 
 const text = (answer: DnsAnswer, context: Context, guess: string): string =>
@@ -49,10 +49,10 @@ const recordLines = ({ name, type, status, answers }: DnsAnswer, context: Contex
 
 export const examples: CommandModule['examples'] = [
   ['shoal dns web', 'addresses of a service, and the tasks behind them'],
-  ['shoal dns 245.17.3.2', 'the service and the task behind an address, such as one in the log of nginx'],
+  ['shoal dns 245.17.3.2', 'the service and the task behind an address, such as one from an nginx log'],
   ['shoal dns _80._tcp.web --type SRV', 'addresses and ports of a service'],
   ['shoal dns h1.hosts', 'address of a host'],
-  ['shoal dns setup', "let this host's own programs use such names"],
+  ['shoal dns setup', "let programs on this host resolve the mesh's names"],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

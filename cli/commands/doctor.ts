@@ -99,7 +99,7 @@ const doctor = async (context: Context, isNetworkOnly: boolean): Promise<number>
 
 export const examples: CommandModule['examples'] = [
   ['shoal doctor', 'check the network, then try each port and domain from each host'],
-  ['shoal doctor --network', 'try every pair of hosts, over their own network and over the overlay network'],
+  ['shoal doctor --network', 'test every pair of hosts, both directly and over the overlay network'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -69,7 +69,7 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
     ? context.call('POST /domain-settings', { body })
     : context.call('GET /domain-settings', {}));
   show(context, answer, (now) =>
-    tree({ ...now, root: now.root ? 'your own' : 'the usual ones', email: now.email ?? 'none' }),
+    tree({ ...now, root: now.root ? 'your own' : 'the default root certificates', email: now.email ?? 'none' }),
   );
   if (email && EXAMPLE_ADDRESS.test(email))
     context.tell(`note: Let's Encrypt rejects the address ${email}: use one of your own, or --email ''`);
@@ -114,7 +114,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal domain cert example.com chain.pem key.pem', 'use a certificate of your own'],
   ['shoal domain retry example.com', 'order or renew the certificate now'],
   ['shoal domain zone add example.com --cloudflare token.txt', 'let shoal manage the DNS records'],
-  ['shoal domain set --trusted-proxies cloudflare', "give tasks the client's address behind Cloudflare"],
+  ['shoal domain set --trusted-proxies cloudflare', "pass the client's real IP address to tasks when behind Cloudflare"],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -128,7 +128,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('set')
     .description('change the settings for all domains; without flags, show them')
     .option('--authority <url>', 'the CA: letsencrypt, staging, or the URL of an ACME directory')
-    .option('--root <file>', "root certificate for the HTTPS of that CA's server")
+    .option('--root <file>', "root certificate for verifying the HTTPS connection to the CA")
     .option(
       '--email <address>',
       "contact address, for a CA that needs one; Let's Encrypt sends no expiry mails",
@@ -136,7 +136,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--image <image>', 'image of the proxy, with Caddy 2.6 or newer')
     .option(
       '--trusted-proxies <list>',
-      "the CDN or load balancer in front: addresses, CIDR ranges, cloudflare or private, comma-separated; '' for none",
+      "the CDN or load balancer in front of the hosts: addresses, CIDR ranges, `cloudflare` or `private`, comma-separated; '' for none",
     )
     .option(
       '--keep-headers <list>',
@@ -147,7 +147,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('cert')
     .description('store a certificate of your own, or remove the certificate of a domain')
     .argument('<domain>', "a domain, or '*.example.com' for a wildcard certificate")
-    .argument('[chain]', 'file with the certificate and those of its issuers, in PEM')
+    .argument('[chain]', 'PEM file with the certificate and its chain')
     .argument('[key]', 'file with its private key (default: the same file)')
     .option('--rm', 'remove the certificate; shoal then orders a new one')
     .action(

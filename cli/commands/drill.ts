@@ -56,19 +56,19 @@ function addCheck(text: string, earlier: Record<string, string> = {}): Record<st
 
 export const examples: CommandModule['examples'] = [
   ['shoal drill shop', 'recover shop in a clone, check it, and remove the clone'],
-  ["shoal drill shop --from standby --check db='./verify'", 'test the standby with this command'],
+  ["shoal drill shop --from standby --check db='./verify'", 'test the standby copy, using ./verify as the check for db'],
   ['shoal drill', 'list the last drill of each stack'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[stack]', 'the stack to drill; without it, list the last drills')
-    .option('--check <service=command>', 'run this in each task of the service; repeatable', addCheck)
-    .addOption(new Option('--from <source>', 'source to prefer (default: backup)').choices(SAVED_SOURCES));
+    .option('--check <service=command>', 'a command to run as a check in each task of the service; repeatable', addCheck)
+    .addOption(new Option('--from <source>', 'preferred source of the data (default: backup)').choices(SAVED_SOURCES));
   withCloneOptions(command)
     .option(
       '--timeout <duration>',
-      'timeout for becoming healthy, and for each check (default: 5m)',
+      'timeout for the clone to become healthy, and for each check (default: 5m)',
       parseTimeout,
     )
     .action((stack: string | undefined, options: Options) =>

@@ -33,7 +33,7 @@ const withFlags = (route: Route, { port, path = '', http = false, www }: Options
   if (!www) return [own];
   if (isWildcard(own.name) || own.name.startsWith('www.'))
     throw new UsageError(
-      `--www puts www. before a domain, which does not work for ${own.name}: use 'FROM -> TO' for other redirects`,
+      `--www cannot be used with ${own.name}, which is a wildcard or already starts with www: use 'FROM -> TO' for other redirects`,
     );
   return [own, { name: `www.${own.name}`, path: '', port: null, isPlain, redirect: own.name }];
 };
@@ -87,13 +87,13 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('[domains...]', "[http://]NAME[:PORT][/PATH], or 'FROM -> TO' for a redirect")
     .option(
       '--port <port>',
-      'port of the containers (default: the first one in `ports`, else that of `expose`, else 80)',
+      'port of the containers (default: the first one in `ports`, else the first one in `expose`, else 80)',
     )
     .option('--path <path>', 'only requests for this path and those below it')
     .option('--www', 'redirect www.NAME to NAME')
     .option('--http', 'no HTTPS, and no certificate')
-    .option('--access <rule>', 'the access rule for all domains of the service; public for none')
-    .option('--except <path>', 'leave this path open; /hooks/* for all below it (repeatable)', collect)
+    .option('--access <rule>', 'the access rule for all domains of the service; `public` for none')
+    .option('--except <path>', 'exempt this path from the access rule; /hooks/* covers all paths below /hooks (repeatable)', collect)
     .option('--sticky', 'keep each visitor on the same replica, using a cookie')
     .option('--strip-path', 'remove the path before passing the request to a task')
     .option('--https-task', 'connect to the tasks over HTTPS, without verifying their certificate')

@@ -20,7 +20,7 @@ const row = ({ number, at, by, image, changes, current, failed, isImageGone: isG
   current ? `${number} (now)` : String(number),
   at === null ? '' : `${since(at)} ago`,
   by ?? '',
-  pinnedText(image) + (isGone ? ' (no host has it)' : ''),
+  pinnedText(image) + (isGone ? ' (no longer on any host)' : ''),
   [...changes, ...(failed === undefined ? [] : [`failed: ${failed}`])].join('; '),
 ];
 

@@ -43,7 +43,7 @@ const remove = async (context: Context, [host = '', ...others]: string[], force:
   if (!context.json) tellResults(context, [answer.data]);
   if (secrets.length > 0 && !context.json)
     context.tell(
-      `note: ${removed} had access to ${secrets.join(', ')}: change them if someone else may have its disk`,
+      `note: ${removed} had access to ${secrets.join(', ')}: change them if someone else may have access to that host's disk`,
     );
 };
 
@@ -90,13 +90,13 @@ const defineLabel = (command: Command, act: Act): void => {
 };
 
 const SUDO = ['--sudo-password-stdin', 'read the password for sudo from standard input'] as const;
-const USER = ['--user <name>', 'user for ssh on hosts that this machine does not remember'] as const;
+const USER = ['--user <name>', 'ssh user for hosts whose login is not saved on this machine'] as const;
 
 const withInstallOptions = (command: Command): Command =>
   command
     .option(
       '--package <file|url>',
-      'the package to install; repeat it for a second architecture (default: made from this program)',
+      'the shoal package to install; repeat it for a second CPU architecture (default: built from this program)',
       collect,
     )
     .option(...SUDO);
@@ -114,15 +114,15 @@ const defineAdd = (command: Command, act: Act): void => {
     )
     .option('--name <name>', 'name of the host (default: its hostname)')
     .option('--label <key=value>', 'label of the host (repeatable)', collect)
-    .option('--advertise <address>', 'address at which the other hosts reach it')
-    .addOption(new Option('--role <role>', 'what the new host may do').choices(['operator', 'worker']))
+    .option('--advertise <address>', 'address at which the other hosts reach the new host')
+    .addOption(new Option('--role <role>', 'role of the new host: an operator can change the mesh, a worker only runs tasks').choices(['operator', 'worker']))
     .option(
       '--volumes <size|disk>',
-      "keep Docker's volumes on xfs, in a file of this size or on this empty disk",
+      "store Docker's volumes on an XFS file system, in a file of this size or on this empty disk",
     )
-    .option('--yes', 'do not ask before --volumes restarts containers')
+    .option('--yes', 'do not ask for confirmation before --volumes restarts containers')
     .option('--new-mesh', 'create a new mesh instead of joining the one in use')
-    .option('--encrypt', 'encrypt the network of a new mesh (default: if the host has a public address)')
+    .option('--encrypt', 'encrypt the network of a new mesh (the default if the host has a public address)')
     .option('--no-encrypt', 'leave the network of a new mesh unencrypted')
     .action((address: string, flags: string[], options: AddOptions) =>
       act(async (context) => (await import('../provision/add.ts')).addHost(context, address, flags, options)),
@@ -145,12 +145,12 @@ const defineVolumes = (command: Command, act: Act): void => {
   command
     .command('volumes')
     .description(
-      "move a host's Docker volumes to xfs, so that copying them barely pauses their tasks, or give them more disk space",
+      "move a host's Docker volumes to XFS, which shortens the pause of tasks during a copy, or give the volumes more disk space",
     )
     .argument('<host>', 'name of the host, or USER@HOST')
-    .argument('<size|disk>', 'size of a file for them, such as 50G, or an empty disk, such as /dev/sdb')
+    .argument('<size|disk>', 'size of a file to hold the volumes, such as 50G, or an empty disk, such as /dev/sdb')
     .option('--install-packages', "install xfsprogs and rsync, with the system's package manager")
-    .option('--yes', 'do not ask before Docker restarts')
+    .option('--yes', 'do not ask for confirmation before restarting Docker')
     .option(...USER)
     .option(...SUDO)
     .action((name: string, room: string, options: VolumesOptions) =>
@@ -163,7 +163,7 @@ const defineVolumes = (command: Command, act: Act): void => {
 export const examples: CommandModule['examples'] = [
   ['shoal host add ubuntu@203.0.113.7', 'install shoal there, and create or join the mesh'],
   ['shoal host upgrade --all', 'upgrade all hosts to the version of this program'],
-  ['shoal host volumes h2 50G', 'keep its volumes on xfs, so that large ones can have a standby'],
+  ['shoal host volumes h2 50G', 'store its volumes on XFS, so that large ones can have a standby copy'],
   ['shoal host inspect h2', 'show all details of a host'],
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
@@ -198,7 +198,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('rm')
     .description('remove hosts from the mesh permanently, and revoke their keys')
     .argument('<hosts...>', 'names or ids of the hosts')
-    .option('--force', 'also remove a live host')
+    .option('--force', 'remove the host even if it is still running')
     .action((names: string[], { force = false }: { force?: boolean }) =>
       act((context) => remove(context, names, force)),
     );

@@ -87,7 +87,7 @@ const listUpdates = async (context: Context): Promise<void> => {
 
 export const examples: CommandModule['examples'] = [
   ['shoal image ls', 'list the images of all hosts, and what needs them'],
-  ['shoal image prune', 'remove now what shoal would remove within minutes'],
+  ['shoal image prune', 'remove unneeded images now, instead of waiting for the automatic cleanup'],
   ['shoal image updates', 'show when tags were checked, and which digests are pending or were rejected'],
 ];
 
@@ -100,7 +100,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('prune')
     .description(
-      'remove the images that shoal pulled or copied and that no version needs any more, on all hosts',
+      'on all hosts, remove the images that shoal pulled or copied and that no version of a service needs any more',
     )
     // This command never asks. Scripts may give the flag of `volume prune` all the same.
     .addOption(new Option('--yes').hideHelp())

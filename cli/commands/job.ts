@@ -95,7 +95,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('run')
     .description('run a scheduled job now, show its output, and exit with its exit code')
-    .argument('<service>', 'the job; it must not be running already')
+    .argument('<service>', 'name of the job, which must not be running already')
     .option('-d, --detach', 'do not wait')
     .action((service: string, { detach = false }: { detach?: boolean }) =>
       act((context) => run(context, service, detach)),

@@ -34,7 +34,7 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
   await awaitAgent(context);
   if (context.io.stderr.isTTY) context.tell('joining ...');
   const late = setTimeout(
-    () => context.tell('still joining: waiting up to 3 minutes for busy members'),
+    () => context.tell('still joining: waiting up to 3 minutes for busy hosts to answer'),
     LONG_MS,
   );
   const envelope = await context
@@ -51,8 +51,8 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<invite>', 'the invite that `shoal invite` printed on a member, or - for standard input')
+    .argument('<invite>', 'the invite that `shoal invite` printed on a host of the mesh, or - for standard input')
     .addOption(publicAddressOption())
-    .option('--force', 'join even if a live member cannot be reached, or heartbeats do not get through')
+    .option('--force', 'join even if a running host of the mesh cannot be reached, or UDP heartbeats do not get through')
     .action((given: string, options: Options) => act((context) => join(context, given, options)));
 };

@@ -8,7 +8,7 @@ const DEADLINE_MS = 140_000;
 export const examples: CommandModule['examples'] = [
   ['shoal leave', 'stop the containers, each within its stop_grace_period (at most 100 s), then leave'],
   ['shoal leave --keep', 'leave, but keep the containers running'],
-  ['shoal leave --force', 'leave even as the last host, which dissolves the mesh'],
+  ['shoal leave --force', 'leave even if this is the last host, which deletes the mesh'],
 ];
 
 /** Tells the user how to give kept containers another resolver. Their resolver was the agent, which is now gone. */
@@ -26,7 +26,7 @@ export const define: CommandModule['define'] = (command, act) => {
       '--keep',
       'keep the containers running; they cannot resolve names until they get another resolver',
     )
-    .option('--force', 'leave even as the last host, which dissolves the mesh')
+    .option('--force', 'leave even if this is the last host, which deletes the mesh')
     .action(({ keep, force }: Options) =>
       act(async (context) => {
         if (context.io.stderr.isTTY && !keep) context.tell('stopping the containers ...');

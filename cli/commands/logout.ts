@@ -12,7 +12,7 @@ export const define: CommandModule['define'] = (command, act) => {
     act(async (context) => {
       const name = registryName(registry);
       const envelope = await context.call('DELETE /files/:kind/:name', { params: { kind: 'login', name } });
-      show(context, envelope, () => `no host logs in to ${name} any more, unless it has a login of its own`);
+      show(context, envelope, () => `logged all hosts out of ${name}; a host's own \`docker login\` still applies`);
     }),
   );
 };

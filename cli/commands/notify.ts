@@ -75,7 +75,7 @@ function rowOf(target: ListedTarget, style: Style): Cell[] {
   const notes = [
     error,
     waiting > 0 && `${waiting} ${waiting === 1 ? 'message queued' : 'messages queued'}`,
-    exposedTo.length > 0 && `${exposedTo.join(', ')} (now removed) had access to its address: replace it`,
+    exposedTo.length > 0 && `${exposedTo.join(', ')} (now removed) had access to this target's address: replace the address`,
   ];
   return [
     name,
@@ -125,7 +125,7 @@ async function pause(context: Context, names: string[], forMs: number): Promise<
     if (forMs === 0) return all ? `resumed ${all}` : 'nothing was paused';
     return all
       ? `paused ${all} for ${span(forMs)}; run \`shoal notify resume\` to resume sooner`
-      : 'nothing to pause: watchers are never paused';
+      : 'nothing to pause: targets of the kind `watcher` are never paused';
   });
 }
 
@@ -133,7 +133,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal notify add https://ntfy.sh/TOPIC', 'notify a phone when something is wrong'],
   ['shoal notify add --name team - < slack-url', "keep the address out of the shell's history"],
   ['shoal notify add smtp://USER:PASSWORD@SERVER --to ops@example.com', 'send mail'],
-  ['shoal notify add --kind watcher https://hc-ping.com/ID', 'let a watcher notice the loss of all hosts'],
+  ['shoal notify add --kind watcher https://hc-ping.com/ID', 'ping an outside service that alerts you if all hosts go down'],
   ['shoal notify test', 'send a test message to each target'],
   ['shoal notify pause --for 2h', 'send no alerts during maintenance'],
 ];
@@ -144,7 +144,7 @@ function defineAdd(command: Command, act: Act): void {
     .description('add a target for alerts: a webhook, ntfy, Slack, Discord, email or a watcher')
     .argument('[url]', 'the address; - reads it from standard input; shoal prompts for it if omitted')
     .allowExcessArguments()
-    .option('--name <label>', 'its name, by default its kind; replaces the target of that name')
+    .option('--name <label>', 'name of the target (default: its kind); replaces an existing target with that name')
     .addOption(
       new Option('--kind <kind>', 'the format of its messages; by default detected from the address').choices(
         TARGET_KINDS,
@@ -154,7 +154,7 @@ function defineAdd(command: Command, act: Act): void {
     .option('--from <address>', 'the sender of mail; by default the first recipient')
     .option(
       '--every <duration>',
-      'the interval between calls to a watcher; by default 1m',
+      'how often to ping a target of the kind `watcher`; by default 1m',
       duration(86_400_000, '1d'),
     )
     .action((_url: string, options: AddOptions, { args }: Command) =>
@@ -178,7 +178,7 @@ export const define: CommandModule['define'] = (command, act) => {
       .command(name)
       .description(description)
       .argument('[label...]', 'names from `shoal notify ls`; by default all');
-  ofSome('test', 'send a test message from the host that answers').action((names: string[]) =>
+  ofSome('test', 'send a test message from the host that you are connected to').action((names: string[]) =>
     act((context) => test(context, names)),
   );
   ofSome('pause', 'send no alerts for a while')

@@ -97,7 +97,7 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
   const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
   const meant = tasks.filter(({ name }) => isMeant(name));
   const why = service.schedule
-    ? `it runs on a schedule; \`shoal run ${service.name} -- COMMAND\` runs a command with its settings`
+    ? `it is a scheduled job; use \`shoal run ${service.name} -- COMMAND\` to run a command with its settings`
     : 'it is scaled to 0';
   if (meant.length === 0 && isAtStop(service)) return failure('NOT_RUNNING', stoppedText(service.name));
   if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);

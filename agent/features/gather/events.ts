@@ -142,6 +142,6 @@ function gapOf(silent: ReadonlyMap<string, string>): EventGap | null {
   return {
     kind: 'gap',
     silent: hosts,
-    text: `no events from ${names}: events that only they recorded are missing`,
+    text: `cannot get events from ${names}, so events that were recorded only there are missing`,
   };
 }

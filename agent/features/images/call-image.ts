@@ -53,7 +53,7 @@ const byCarrier =
   (session: ExecSession, startCarrier: StartCarrier, image: string): Load =>
   async ({ engine, images }, count) => {
     const target = engine.docker?.target;
-    if (!target) throw new Error('the engine of this host does not support images');
+    if (!target) throw new Error('the container engine of this host does not support images');
     const carrier = startCarrier<ImageCarrier>(PROGRAM, { count });
     const taken = images.watch(image, 'built', () => carrier.remote.take(target, image));
     // The source's output is empty, and throws the reason if the archive breaks off.

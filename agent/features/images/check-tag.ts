@@ -5,7 +5,7 @@ import type { Engine } from '../../drivers/engine/contract.ts';
 
 export async function checkTag(engine: Engine, { query }: CheckAction): Promise<Outcome<CheckResult>> {
   const answer = await engine.readTag(query);
-  if (!answer) return { ok: false, error: 'the engine of this host cannot pull images' };
+  if (!answer) return { ok: false, error: 'the container engine of this host cannot pull images' };
   if ('why' in answer) return { ok: false, error: answer.why };
   const { digest, platforms } = answer;
   return { ok: true, result: { digest, ...(platforms && { platforms }) } };

@@ -213,6 +213,6 @@ async function removeIfDue(
       'warn',
       `disk space is low: removed image ${name} of an older version of ${info.services.join(', ')}`,
     );
-  else log('info', `removed image ${name}, which no version needs`);
+  else log('info', `removed image ${name}, which no version of any service needs`);
   return info;
 }

@@ -21,7 +21,7 @@ export function takeImage(
   const failure = engine
     .loadImage(image, layers)
     .then(
-      async () => ((await engine.hasImage(image)) ? null : `the data has no image ${image}`),
+      async () => ((await engine.hasImage(image)) ? null : `the received archive does not contain image ${image}`),
       (error) => firstLineOf(layers.errored ?? error),
     )
     .catch(firstLineOf);

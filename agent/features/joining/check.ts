@@ -112,9 +112,9 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
     const [closed, silent, busy] = [named('closed'), named('silent'), named('busy')];
     return [
       closed &&
-        `this host cannot reach ${closed}: all hosts must reach each other, so open the port, put them on one network or VPN, or start agents behind NAT with --advertise PUBLIC_ADDRESS`,
+        `this host cannot reach ${closed}: all hosts must reach each other, so open the port, put the hosts on one network or VPN, or start agents behind NAT with --advertise PUBLIC_ADDRESS`,
       silent &&
-        `heartbeats do not get through between this host at ${own}:${port} and ${silent}, though TCP does: allow UDP to these ports in both directions, or start the agent with --advertise ADDRESS if its address is wrong`,
+        `UDP heartbeats do not get through between this host at ${own}:${port} and ${silent}, although TCP works: allow UDP to these ports in both directions, or start the agent with --advertise ADDRESS if its address is wrong`,
       busy && `no answer came from ${busy}, whose agent is too busy or hung`,
     ].filter((line) => line !== '');
   };

@@ -70,7 +70,7 @@ export async function meetMembers(member: Joining, addresses: string[], deadline
     if (patience.isOver() || performance.now() > deadline) {
       const seconds = (patience.isOver() ? FAULT_MS : JOIN_MS) / 1000;
       throw new Error(
-        `no member answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}`,
+        `no host of the mesh answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}`,
       );
     }
     if (!isLinked(member, doors)) {

@@ -53,7 +53,7 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
   const wanted = readBody(runBody, request.body);
   const original = member.loop.read((state) => namedService(state, wanted.service));
   return {
-    title: `run a command of ${original.name}`,
+    title: `run a one-off command for ${original.name}`,
     isCancellable: true,
     shortfall,
     async run(report, cancelled, followers) {

@@ -23,7 +23,7 @@ async function endOf(routes: OwnRoutes, tasks: readonly TaskInfo[]): Promise<num
     const { data: hosts } = await routes.call('GET /hosts');
     if (GONE.has(hosts.find(({ id }) => id === hostId)?.state ?? 'left'))
       throw failed(
-        `${host} was lost while the command was running there: it may have done only a part of its work`,
+        `${host} went down or became unreachable while the command was running there: the command may have done only part of its work`,
       );
   }
   return undefined;
@@ -34,7 +34,7 @@ async function tasksOf(routes: OwnRoutes, service: string): Promise<TaskInfo[]> 
     return (await routes.call('GET /tasks', { query: { service, all: 'true' } })).data;
   } catch (error) {
     const isGone = error instanceof ApiError && error.failure.code === 'NOT_FOUND';
-    throw isGone ? failed('the command was removed before it finished') : error;
+    throw isGone ? failed('the temporary container was removed before the command finished') : error;
   }
 }
 
@@ -55,7 +55,7 @@ export async function awaitEnd(
     const open = tasks.find(({ state }) => state === 'pending');
     openSince = open ? (openSince ?? performance.now()) : undefined;
     const waitedMs = openSince === undefined ? 0 : performance.now() - openSince;
-    const why = open?.message ?? 'no host has accepted the command';
+    const why = open?.message ?? 'no host has been found to run it';
     if (waitedMs >= TIMEOUT_MS)
       throw failed(`the command has not started after ${TIMEOUT_MS / 1000} s: ${why}`);
     if (waitedMs >= TELL_AFTER_MS && told !== why) {

@@ -33,14 +33,14 @@ const textOf = (file: string): string => tryOr('', () => readFileSync(file, 'utf
 function whyNoAccount(): string {
   const install = 'run `sh /opt/shoal/current/cli/install/install.sh --installed` there';
   return /^shoal:/m.test(textOf('/etc/passwd'))
-    ? `it has an account named shoal that the installer did not create: rename that, and ${install}`
+    ? `it has an account named shoal that the installer did not create: rename that account, and ${install}`
     : `it has no account named shoal: ${install}, unless its agent runs in a container`;
 }
 
 export function openAccount({ loop }: Core, home: string | null): Account {
   let written: string | null = null;
   const write = (keys: readonly string[]): string | null => {
-    if (home === null) return 'its agent has its own --run-dir, and no --users-dir';
+    if (home === null) return 'its agent was started with a custom --run-dir but without --users-dir';
     if (!existsSync(`${home}/run`)) return whyNoAccount();
     const [file, text] = [`${home}/.ssh/authorized_keys`, keys.map((key) => lineOf(home, key)).join('')];
     try {
@@ -53,7 +53,7 @@ export function openAccount({ loop }: Core, home: string | null): Account {
     }
     return existsSync(usersSocket(home))
       ? null
-      : 'its socket for users is not open: see the log of its agent';
+      : 'its agent is not listening on the socket for user logins: see the log of that agent';
   };
   const update = () => write(loop.read(admittedUsers).flatMap(({ keys }) => keys));
   return {

@@ -21,7 +21,7 @@ export function obstacleIn(settings: string, home: string, groups: string): stri
   const isOurs = (file: string): boolean =>
     resolve(home, file.replace('%h', home)) === `${home}/.ssh/authorized_keys`;
   return lacks('authorizedkeysfile', isOurs)
-    ? 'its sshd does not read the keys of users: end sshd_config with the lines `Match User shoal` and `AuthorizedKeysFile .ssh/authorized_keys`, and reload sshd'
+    ? "its sshd does not read the users' keys: add the lines `Match User shoal` and `AuthorizedKeysFile .ssh/authorized_keys` at the end of sshd_config, and reload sshd"
     : null;
 }
 

@@ -141,7 +141,7 @@ export const CALLS: Record<string, Call> = {
   copy: forAdmins('copy files on other hosts', ({ engine }, request, stream) =>
     serveCopy(engine, request, stream),
   ),
-  docker: forAdmins('use the engines of other hosts', ({ engine }, _request, stream) =>
+  docker: forAdmins('use Docker on other hosts', ({ engine }, _request, stream) =>
     serveDockerLine(engine, stream),
   ),
   checkup: forAdmins('check other hosts', (context, _request, stream) => serveCheckup(context, stream)),

@@ -39,13 +39,13 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
     // That service may have been root.
     if (user && gone)
       orFail(
-        refusal(user, `read the file of ${stack}, which has the removed service ${gone}`, 'deploy it again'),
+        refusal(user, `read the compose file of ${stack}, which still contains the removed service ${gone}`, 'deploy it again'),
       );
-    return { services, verb: 'read the file of' };
+    return { services, verb: 'read the compose file of' };
   },
   service: (state, { params, body }) => ({
     services: [orFail(findService(state, String(params['service'] ?? Object(body).service)))],
-    verb: 'run a command of',
+    verb: 'run a one-off command for',
   }),
   task(state, { params: { task = '' } }) {
     const { service, slot } = orFail(findTarget(state, task));

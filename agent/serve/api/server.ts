@@ -242,7 +242,7 @@ function streamCounter(): Context['countStream'] {
     if (open >= MAX_STREAMS)
       throw new ApiError(
         'BUSY',
-        `this host already serves ${MAX_STREAMS} logs, events and commands: close some of them first`,
+        `this host has reached its limit of ${MAX_STREAMS} open log streams, event streams and commands: close some of them first`,
       );
     open += 1;
     return () => {
@@ -279,7 +279,7 @@ async function upgrade(
     if (!isKind(route, 'upgrade'))
       throw new ApiError('BAD_REQUEST', `${pathname} does not accept a connection upgrade`);
     if (message.headers.upgrade !== EXEC_PROTOCOL)
-      throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
+      throw new ApiError('BAD_REQUEST', `${pathname} only supports the protocol ${EXEC_PROTOCOL}`);
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
     const request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));

@@ -34,7 +34,7 @@ const answerTo = (outgoing: ClientRequest): Promise<IncomingMessage> =>
       resolve(answer);
     });
     outgoing.on('error', (error) =>
-      reject(new DockerError(502, `the engine did not answer: ${textOf(error)}`)),
+      reject(new DockerError(502, `the Docker engine did not answer: ${textOf(error)}`)),
     );
   });
 
@@ -46,7 +46,7 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
   for await (const piece of answer.setEncoding('utf8')) {
     body += piece;
     if (body.length > MAX_ANSWER_BYTES)
-      throw new DockerError(502, `the engine's answer is over ${MAX_ANSWER_BYTES} bytes`);
+      throw new DockerError(502, `the Docker engine's response is larger than ${MAX_ANSWER_BYTES} bytes`);
   }
   return body;
 }

@@ -157,7 +157,7 @@ function requestOf(
   if (isMounted)
     throw new DockerError(
       403,
-      'a container cannot choose a host: its socket reaches the engine of its own host only',
+      'a container cannot choose a host: its socket only reaches the Docker engine of its own host',
     );
   return atHost(request, String(chosen));
 }

@@ -42,7 +42,7 @@ const gauge = <L extends string>(name: string, help: string, ...labelNames: L[])
 
 const info = gauge(
   'info',
-  'always 1; the labels name version, host and mesh of this agent',
+  "always 1; the labels show this agent's version, host and mesh",
   'version',
   'host',
   'mesh',
@@ -50,7 +50,7 @@ const info = gauge(
 const ready = gauge('ready', '1 once the agent has learned, after its start, which tasks run where');
 const readOnly = gauge('store_read_only', '1 while the agent cannot write its state, as on a full disk');
 const engineUp = gauge('engine_up', '1 while the Docker Engine of this host answers');
-const rows = gauge('rows', 'rows of the replicated state on this host, by kind', 'kind');
+const rows = gauge('rows', 'records of the replicated state on this host, by kind', 'kind');
 const hosts = gauge(
   'hosts',
   'hosts of the mesh as this host sees them, by state: alive, unknown, suspect, stalled, agent-down, failed or left',
@@ -118,7 +118,7 @@ const questions = gauge(
 );
 const stale = gauge(
   'dns_stale_seconds',
-  'longest time since the last scrape that DNS answered without an update from the agent',
+  'longest time for which the DNS server answered without an update from the agent, since the last scrape',
 );
 
 export type HttpParts = {

@@ -50,7 +50,7 @@ async function zoneAddress(api: string, zone: string, token: string): Promise<st
   const base = `${api.replace(/\/+$/, '')}/zones`;
   const [found] = (await call<{ id: string }[]>(`${base}?name=${zone}`, token)).result;
   if (found) return `${base}/${encodeURIComponent(found.id)}`;
-  const missing = `the token has no access to a zone ${zone} at Cloudflare: give it the permission Zone, DNS, Edit for that zone`;
+  const missing = `the token has no access to the zone ${zone} at Cloudflare: give it the permission "Zone > DNS > Edit" for that zone`;
   const mayBeSubdomain = zone.split('.').length > 2;
   throw new Error(
     mayBeSubdomain
@@ -78,7 +78,7 @@ async function checkRoom({ name, server, key }: OpenZone, more: number): Promise
   const { record_usage: used = 0, record_quota: quota = null } = reply?.result ?? {};
   if (quota === null || used + more <= quota) return;
   throw new Error(
-    `the zone ${name} has ${used} of the ${quota} records that its plan at Cloudflare allows, and needs ${more} more: delete records, or use a wildcard domain`,
+    `the zone ${name} uses ${used} of the ${quota} records that its Cloudflare plan allows, and needs ${more} more: delete records, or use a wildcard domain`,
   );
 }
 

@@ -24,7 +24,7 @@ const without = (all: DnsRecord[], others: DnsRecord[]): DnsRecord[] =>
 
 function targetOf(state: State, name: string) {
   const [zone, open] = [zoneOf(state, name), openZoneOf(state, name)];
-  if (!zone) throw new Error(`no zone of the mesh contains ${name}: add it with \`shoal domain zone add\``);
+  if (!zone) throw new Error(`${name} is not in any DNS zone that shoal manages: add its zone with \`shoal domain zone add\``);
   if (!open)
     throw new Error(`this host has no key for the zone ${zone.name}: run the command on an operator host`);
   const memory = memoryOfZone(state, zone);
@@ -56,7 +56,7 @@ export async function takeName({ loop }: Core, name: string, shown: string[] | u
   const sibling = wildcardOver(name);
   if (found.isOfWildcard && (await find(provider, sibling)).isOfWildcard)
     throw new Error(
-      `records for ${name} would hide ${sibling.slice(2)} from the wildcard record above: give that name a record of its own first`,
+      `adding records for ${name} would stop the existing wildcard record from matching ${sibling.slice(2)}: first give ${sibling.slice(2)} a record of its own`,
     );
   const held = found.isOfWildcard ? [] : [...found.records, ...found.marks];
   const isProxied = loop.read((state) => isProxiedFor(state, found));

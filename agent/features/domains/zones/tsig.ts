@@ -6,7 +6,7 @@ const [TSIG, ANY, FUDGE_SECONDS, HEADER_BYTES, COUNT_AT] = [250, 255, 300, 12, 1
 const ERRORS: Record<number, string> = {
   16: 'the secret of the key is wrong (BADSIG)',
   17: 'it has no key with this name and algorithm (BADKEY)',
-  18: 'its clock and that of this host differ by over five minutes (BADTIME)',
+  18: "its clock differs from this host's by more than five minutes (BADTIME)",
 };
 
 const shorts = (...values: number[]): Buffer =>

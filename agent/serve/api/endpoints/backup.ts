@@ -65,7 +65,7 @@ function decoded(content: string): unknown {
   try {
     return decode(new Uint8Array(Buffer.from(content, 'base64')));
   } catch {
-    throw new ApiError('BAD_REQUEST', 'content: expected that of an object in a backup');
+    throw new ApiError('BAD_REQUEST', 'content: expected the content of an object from a backup file');
   }
 }
 

@@ -45,7 +45,7 @@ const moveBody = targetBody.extend({
 });
 
 export const lostMove = (why: string): string =>
-  `the data stays where it is, unless all its files had arrived: ${why}`;
+  `the data stays on its current host, unless all files had already been copied: ${why}`;
 
 export const beginVolumeMove = async (request: Request<MoveParts>): Promise<ExecSession> =>
   asExecSession(await beginMove(request, readBody(moveBody, request.body)), AS_COUNTS);
@@ -72,7 +72,7 @@ async function beginMove(request: Request<MoveParts>, options: MoveRequest): Pro
     const found = hostOf(state, options.volume, 'read');
     return { hostId: found, name: hostName(state, found) };
   });
-  const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
+  const place = { hostId, host: name, subject: options.volume, where: 'which has the volume' };
   const asker = { by: member.identity.host, caller: request.caller.name };
   if (hostId !== asker.by)
     return beginThere(member, place, (stream, peer) =>
@@ -104,7 +104,7 @@ export async function carryVolume(
   if (await isMoved(NEWS_MS)) return look();
   throw new ApiError(
     'TIMED_OUT',
-    `${before.host} has moved ${volume}, but this host does not know where to yet: check \`shoal volume ls\``,
+    `${before.host} has moved ${volume}, but this host does not know its new location yet: check \`shoal volume ls\``,
   );
 }
 
@@ -131,11 +131,11 @@ async function untilCopied(
     const kept = isNoSpace(why) ? null : keptText(copied);
     const more = kept === null ? '' : `; ${kept}`;
     if (!cancelled.aborted && !(error instanceof Unsure))
-      throw new ApiError('UNREACHABLE', `the data stays where it is: ${why}${more}`);
+      throw new ApiError('UNREACHABLE', `the data stays on its current host: ${why}${more}`);
     const { code, message } = failureOf(cancelled.reason ?? error);
     throw new Unsure(
       code,
-      `${volume} stays where it is, unless all its files had arrived: ${message}${more}`,
+      `${volume} stays on its current host, unless all files had already been copied: ${message}${more}`,
     );
   } finally {
     cancelled.removeEventListener('abort', giveUp);

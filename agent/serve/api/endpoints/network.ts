@@ -103,7 +103,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
     hosts: parts.map(({ host, checkup, faults }) => {
       const lease = of.get(host);
       const holder = lease && holders.get(lease.block);
-      const conflict = `${lease && blockText(lease.block)} also belongs to ${holder && hostName(state, holder.host)}: this host will switch to another block automatically`;
+      const conflict = `the container subnet ${lease && blockText(lease.block)} is also used by ${holder && hostName(state, holder.host)}: this host will switch to another subnet automatically`;
       const { wireGuard } = hostEncryption(state, host);
       return {
         host: hostName(state, host),
@@ -137,7 +137,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
 
 const slowPathText = (state: State, { host, checkup }: Part): string | null =>
   checkup?.hindrance
-    ? `the fast path is off on ${hostName(state, host)}, so packets between containers are slower: ${checkup.hindrance}`
+    ? `the overlay network's fast path is off on ${hostName(state, host)}, so traffic between containers is slower: ${checkup.hindrance}`
     : null;
 
 function encryptionFaults(state: State, host: HostId): string[] {
@@ -194,6 +194,6 @@ function faultOf(to: string, isReached: boolean, overlay: Reached['overlay']): s
   if (overlay.fault === 'silent')
     return `the agent of ${to} did not answer the check in time: its host may be very busy, so try again`;
   return overlay.fault === 'closed'
-    ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with host-gw also the containers' own packets`
-    : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts, for example with \`shoal agent --mtu 1400\``;
+    ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with --network host-gw also allow traffic between container addresses`
+    : `large packets to containers of ${to} are lost, because the network between the hosts has a smaller MTU than configured: lower the MTU on both hosts, for example with \`shoal agent --mtu 1400\``;
 }

@@ -57,7 +57,7 @@ function chosen(request: Request, wanted?: string[]): { name: string; value: Tar
   const unknown = wanted?.find((one) => !known.has(one));
   if (unknown !== undefined) throw new ApiError('NOT_FOUND', notFound(target.type, unknown, known).message);
   if (all.length === 0)
-    throw new ApiError('NOT_FOUND', 'there is no target: add one with `shoal notify add`');
+    throw new ApiError('NOT_FOUND', 'there are no alert targets: add one with `shoal notify add`');
   return all
     .filter((one) => wanted?.includes(one.name) ?? true)
     .map(({ name, value }) => {
@@ -87,7 +87,7 @@ function refuseExposed(request: Request, { url }: Target): void {
   if (exposed)
     throw new ApiError(
       'BAD_REQUEST',
-      `${exposed.hosts.join(', ')} could read this address before being removed: use a new one, or if it contains no secret, first run \`shoal notify rm ${exposed.name}\``,
+      `${exposed.hosts.join(', ')} had access to this address before being removed from the mesh: use a new address, or if this one contains no secret, first run \`shoal notify rm ${exposed.name}\``,
     );
 }
 
@@ -158,7 +158,7 @@ export const notify = {
     if (wanted && watcher)
       throw new ApiError(
         'BAD_REQUEST',
-        `${watcher.name} is a watcher, so pausing it here would trigger its alarm: pause it in the monitoring service itself`,
+        `${watcher.name} is a watcher, which raises an alarm when shoal stops pinging it: pause it in the monitoring service instead`,
       );
     const names = targets
       .filter(

@@ -32,7 +32,7 @@ export const users = {
       hosts: open.flatMap(({ host, stamps }) => (Object.hasOwn(stamps, user.name) ? host : [])),
     }));
     const silent = unconfirmed.map(
-      (host) => `${host} does not answer, and may still allow the users that it last knew about`,
+      (host) => `${host} does not answer, so it may still be using an outdated list of users`,
     );
     return {
       data: { users: users.sort((a, b) => (a.name < b.name ? -1 : 1)), notes: [...notes, ...silent] },

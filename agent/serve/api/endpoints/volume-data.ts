@@ -93,7 +93,7 @@ function taskWith(state: State, volume: string, host: HostId): string {
   if (found) return found;
   throw new ApiError(
     'NOT_RUNNING',
-    `no task with ${volume} is running on ${hostName(state, host)}, so omit --before and --after`,
+    `no task that uses ${volume} is running on ${hostName(state, host)}, so omit --before and --after`,
   );
 }
 
@@ -131,7 +131,7 @@ function beginAt(
   if (hostId !== member.identity.host)
     return beginThere(
       member,
-      { hostId, host: name, subject: options.volume, where: 'which has it' },
+      { hostId, host: name, subject: options.volume, where: 'which has the volume' },
       (stream, peer) => remoteClientSession(stream, 'volumeData', options, peer),
     );
   return volumeSession(member, options).catch((error) => {

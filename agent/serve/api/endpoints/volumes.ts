@@ -132,7 +132,7 @@ async function takeOver(request: Request<Parts>, volume: string, host: HostId): 
   if ((await askStandbys(member)).get(host)?.has(volume) === false)
     throw new ApiError(
       'NOT_FOUND',
-      `the standby of ${volume} is gone from the disk of ${peerOf(member, host).name}: wait for its primary, or restore a backup`,
+      `the standby copy of ${volume} is missing from the disk of ${peerOf(member, host).name}: wait for the primary host to come back, or restore a backup`,
     );
   const answer = await command<{ notes: string[] }>(request, { command: 'takeOver', volume, host });
   return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };

@@ -42,7 +42,7 @@ function checkOwnHost({ host, onlyHost }: DockerRequest, at = onlyHost ?? host.n
   if (at !== host.name)
     throw new DockerError(
       400,
-      `a container on ${at} joins and leaves overlay networks through the socket of ${at}: run the command there`,
+      `the container is on ${at}, so only that host can connect it to or disconnect it from an overlay network: run the command on ${at}`,
     );
 }
 

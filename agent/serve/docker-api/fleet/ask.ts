@@ -41,7 +41,7 @@ export function createAsk(request: DockerRequest): Ask {
   return async (host, path, form) => {
     const over = new AbortController();
     const end = (why: string): void => over.abort(new Error(why));
-    const timer = setTimeout(end, longestMs, `its engine did not answer in ${longestMs / 1000} s`);
+    const timer = setTimeout(end, longestMs, `its Docker engine did not answer in ${longestMs / 1000} s`);
     if (!isMeasuring) void whenLate(host, over.signal).then((late) => late && end(LATE));
     const engine: Dial = async (signal) => {
       const line = await host.dial(signal);
@@ -71,5 +71,5 @@ export const isNotFound = (error: unknown): boolean => error instanceof DockerEr
 export function warningsOf({ name }: HostEngine, error: unknown): string[] {
   if (error instanceof NoDocker) return [];
   const why = oneLineOf(error);
-  return [why.startsWith(`host ${name} `) ? why : `host ${name} cannot be asked: ${why}`];
+  return [why.startsWith(`host ${name} `) ? why : `host ${name} cannot be queried: ${why}`];
 }

@@ -90,7 +90,7 @@ function endWhenAway(member: Reaching, id: HostId, stream: CallStream): void {
 function remoteEngine(member: Reaching, id: HostId): HostEngine {
   const peer = peerOf(member, id);
   const unreachable = (why: string): Error =>
-    new DockerError(502, `host ${peer.name} cannot be asked: ${why}`);
+    new DockerError(502, `host ${peer.name} cannot be queried: ${why}`);
   const dial: Dial = async (signal) => {
     const away = whyAway(member, id);
     if (away || isLate(id)) throw unreachable(away ?? LATE);

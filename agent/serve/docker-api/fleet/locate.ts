@@ -88,7 +88,7 @@ async function search(
   if (!isOwnSilent) return host;
   throw new DockerError(
     409,
-    `the engine of this host does not answer, and may have a container ${name} too: write ${host.name}/${name}`,
+    `the Docker engine of this host does not answer, and may also have a container named ${name}: write ${host.name}/${name}`,
   );
 }
 

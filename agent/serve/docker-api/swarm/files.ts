@@ -37,7 +37,7 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
       request,
       FILE_KEYS[kind],
       fileSpec,
-      `the mesh stores the Data of a ${kind} unchanged`,
+      `this is not supported, since shoal stores the Data of a ${kind} unchanged`,
     );
     const { Name: name = held?.Spec.Name ?? '', Labels: labels = {}, Data: bytes = null } = given;
     if (held && name !== held.Spec.Name)

@@ -39,7 +39,7 @@ const ownAddress: Check<string> = (value, path) => {
     .some((one) => one?.address === address);
   if (isOwn || !isIP(address)) return given;
   throw new ShapeError(
-    `${path}: this host has no address ${address}; omit it, and pass it to \`shoal agent --advertise\``,
+    `${path}: this host does not have the address ${address}; omit it here, and pass it to \`shoal agent --advertise\` instead`,
   );
 };
 

@@ -45,7 +45,7 @@ export const NODES: DockerRoutes = {
       request,
       NODE_KEYS,
       nodeSpec,
-      'a node has Name, Labels, Role and Availability',
+      'only Name, Labels, Role and Availability can be set on a node',
     );
     const version = versionIn(request, 'node');
     const host = namedNode(request).ID;

@@ -34,7 +34,7 @@ import { flagOf } from '../input.ts';
 import { look, order, refusal, swarmMember } from './core.ts';
 import { checkedBody, versionIn } from './input.ts';
 
-export const NO_SETTINGS = 'a mesh has no such setting; `shoal agent --help` lists those of a host';
+export const NO_SETTINGS = "a mesh has no such setting; `shoal agent --help` lists each host's settings";
 const NOT_LOCKED = 'a mesh is never locked, so it has no unlock key';
 
 /** Accepts only this value, so that any other value is refused with the name of its key. */
