@@ -25,13 +25,13 @@ const LOGGED: Allowance = { perSecond: 1 / 60, atOnce: 1 };
 export function isWithinLimits(state: State, row: Row, from: HostId): boolean {
   const { budgets } = state.gossip;
   if (!affords(budgets, `forged ${from}`, 1, state.now, FORGED))
-    return refuse(state, from, 'sends forged rows: all rows from it are dropped for now');
+    return refuse(state, from, 'is sending forged records: all records from it are dropped for now');
   if (row.origin === state.self) return true;
   if (!affords(budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state)))
-    return refuse(state, row.origin, 'writes far more rows than any host needs: they are dropped for now');
+    return refuse(state, row.origin, 'is writing far more records than any host needs: they are dropped for now');
   return (
     hasRoom(state, row) ||
-    refuse(state, row.origin, 'has reached its limit of stored rows: no more of them are kept')
+    refuse(state, row.origin, 'has reached its limit of stored records: further ones are dropped')
   );
 }
 

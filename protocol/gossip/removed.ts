@@ -100,7 +100,7 @@ export function disputeTexts(state: State): string[] {
   if (inviter === undefined) return texts;
   return [
     ...texts,
-    `this host was admitted through ${name(inviter)}, which was removed by a host that did not know of that: ` +
+    `this host was invited by ${name(inviter)}, which was then removed by a host that did not know this one had joined: ` +
       'the other hosts refuse this one, so there are two meshes. Run `shoal leave --force` here, and `shoal join` with a new invite',
   ];
 }

@@ -157,7 +157,7 @@ function clockRefusal(state: State): Failure | null {
   if (Math.abs(first) > maxClockSkewMs) {
     return failure(
       'CLOCK_OFF',
-      `the clock of ${name} differs from its neighbours' by ${seconds(-first)} s: correct it first`,
+      `the clock of ${name} differs from the clocks of other hosts by ${seconds(-first)} s: correct it first`,
     );
   }
   const ahead = `the clock of ${name} was ahead, and its timestamps are still ahead by ${seconds(aheadMs - first)} s`;

@@ -92,7 +92,7 @@ export function onOutcome(state: State, token: number, outcome: Outcome): void {
   const usualMs = Math.min(duty.longestPauseMs, FIRST_PAUSE_MS * 2 ** (tries - 1));
   const pauseMs = Math.ceil(Math.max(usualMs, Math.min(MAX_ASKED_MS, outcome.retryAfterMs || 0)));
   const error = shorten(outcome.error, ERROR_LENGTH);
-  log(state, 'warn', 'a background duty has failed', { duty: dutyId(duty.type, subject), error, tries });
+  log(state, 'warn', 'a background operation has failed', { duty: dutyId(duty.type, subject), error, tries });
   writeTurn(state, held, memory, { tries, error, at: Math.max(0, Math.floor(state.wall)), pauseMs });
 }
 

@@ -12,6 +12,6 @@ export const agentChecks: Guard = (_state, change) =>
     if (check === undefined) return null;
     if (!readCheck(check)) return `label ${CHECK_LABEL}: write ${CHECK_FORMS}`;
     return hasNoNetwork(spec)
-      ? 'the agent cannot reach a task without a network: use healthcheck instead of check'
+      ? 'the agent cannot check a task that has no network: use `healthcheck` instead of `check`'
       : null;
   });

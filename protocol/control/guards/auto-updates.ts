@@ -29,5 +29,5 @@ function sourceFault({ spec, pin, writtenImage }: Step, tags: TagFindings = {}):
   if (isFixed(writtenImage)) return BY_DIGEST;
   const finding = Object.hasOwn(tags, writtenImage) ? tags[writtenImage] : undefined;
   if (isFixed(pin ?? imageOf({ spec })) || (finding && 'digest' in finding)) return null;
-  return `no registry returned a digest for ${writtenImage} (${finding?.why ?? 'none was asked'}): push the image, run \`shoal login\`, or deploy again once the registry answers`;
+  return `no registry returned a digest for ${writtenImage} (${finding?.why ?? 'the tag was not looked up'}): push the image, run \`shoal login\`, or deploy again once the registry answers`;
 }

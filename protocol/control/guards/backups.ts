@@ -60,10 +60,10 @@ function secretFault(state: State, spec: ServiceSpec, { files }: Change): string
 
 function settingsFault({ calendar }: State, settings: BackupSettings): string | null {
   const { to, schedule, timezone = 'UTC', credentials, keep, image } = settings;
-  if (keep && !KEEP_RULES.some((rule) => keep[rule])) return 'keep has no rule: add one, or remove keep';
+  if (keep && !KEEP_RULES.some((rule) => keep[rule])) return '`keep` has no rule: add one, or remove `keep`';
   if (addressFault(to)) return `to: ${addressFault(to)}`;
   if (kindOfAddress(to) !== 'folder' && credentials === undefined)
-    return 'S3 and SFTP need credentials, the name of a secret';
+    return 'S3 and SFTP need `credentials`: set it to the name of a secret';
   return calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
 }
 
@@ -75,12 +75,12 @@ function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null 
     return 'the service is not in a stack: specify a volume';
   if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';
   const why = volume !== undefined && whyLeftOut({ spec }, volume);
-  if (why) return `${why}; remove backup`;
+  if (why) return `${why}; remove \`backup\``;
   const held = sources.filter((one) => whyLeftOut({ spec }, one) === null);
   const outer = held.find((one) => `${to}/`.startsWith(`${one}/`));
   if (outer) return `it would contain its own repository, which is in ${outer}: choose another folder`;
   const hasTasks = !isJob(spec) && held.length > 0;
   return (before ?? after) === undefined || hasTasks
     ? null
-    : 'before and after need a service that keeps running and has a volume in the backup';
+    : '`before` and `after` need a service that keeps running and has a volume in the backup';
 }

@@ -24,14 +24,14 @@ export function expiry(
     return [
       failure(
         'BAD_REQUEST',
-        `${stack} is set to expire, which would delete the project's data: choose another name`,
+        `${stack} is set to expire, which would delete the data of the Compose project: choose another name`,
       ),
     ];
   if (!expiresMs) return [];
   if (!stack || origin === 'restore')
-    return [failure('BAD_REQUEST', 'only the deploy of a stack can expire: specify a stack name')];
+    return [failure('BAD_REQUEST', '--expires only works for a stack: specify a stack name')];
   const isThere = membersOf(state, stack).length > 0 || services.some(({ held }) => held);
-  if (isThere && !record?.expiry) return [keepsData(`${stack} exists without --expires`)];
+  if (isThere && !record?.expiry) return [keepsData(`${stack} already exists and was deployed without --expires`)];
   const exists = (source: string): boolean =>
     !(record?.expiry && record.volumes.includes(source)) &&
     (recordedVolumes(state, source).length > 0 ||

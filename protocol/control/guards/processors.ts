@@ -37,7 +37,7 @@ export function processorFault(
   if (platforms.length === 0 && platform === undefined) return null;
   const hosts = hostsFor(state, spec);
   const isOnly = `${spec.Name}: image ${familiarImage(withoutDigest(pinnedImageOf(wanted)))} is for ${platforms.join(', ')}`;
-  const none = `but no host has such a processor (the eligible hosts are ${platformsIn(hosts)})`;
+  const none = `but no host has that CPU architecture (the eligible hosts are ${platformsIn(hosts)})`;
   if (platform !== undefined) {
     if (isUnrunnable(state, spec, findings?.emulated))
       return `${spec.Name}: its platform is ${platform}, ${none}: remove or change \`platform\`, or install QEMU on a host`;
@@ -52,7 +52,7 @@ export function processorFault(
   const running = runningClaims(state, held).map(({ row }) => row.origin);
   const dropped = unfit.filter(({ host }) => running.includes(host));
   if (dropped.length === 0) return null;
-  return `${isOnly}, so its task on ${namesIn(dropped)} (${platformsIn(dropped)}) would stop: use an image for that processor too, or add a constraint on node.platform.arch`;
+  return `${isOnly}, so its task on ${namesIn(dropped)} (${platformsIn(dropped)}) would stop: use an image that supports that CPU architecture too, or add a constraint on node.platform.arch`;
 }
 
 function isUnrunnable(state: State, spec: ServiceSpec, emulated: string[] | undefined): boolean {

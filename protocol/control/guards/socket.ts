@@ -10,7 +10,7 @@ export const socket: Guard = (_state, change) =>
     const { Labels } = spec.TaskTemplate.ContainerSpec;
     if (!asksReadOnly(Labels)) return null;
     if (Labels?.[ENGINE_SOCKET_LABEL] === 'true')
-      return "the engine's own socket cannot be read-only: remove engine-socket or socket";
+      return "the container engine's own socket cannot be read-only: remove either `engine-socket` or `socket`";
     if (mountsOf(spec).some(isDockerSocket)) return null;
-    return `${SOCKET_LABEL} limits a bind mount of /var/run/docker.sock: add that mount`;
+    return `${SOCKET_LABEL} only applies to a bind mount of /var/run/docker.sock: add that mount`;
   });

@@ -37,7 +37,7 @@ export const heldAs = ({ services }: State, name: string | undefined): Service |
   [...services.values()].find((service) => service.name === name);
 
 export const refuseHostAccess = (user: User, name: string, [what]: string[]): Failure | null =>
-  what === undefined ? null : refusal(user, `give ${name} ${what}, since that counts as root on its host`);
+  what === undefined ? null : refusal(user, `give ${name} ${what}, since that amounts to root access on its host`);
 
 /** A name with a dot, or that of another stack's service, would take the place of that name in DNS. */
 function refuseName(state: State, user: User, { Name, Labels }: ServiceSpec, stack: string): Failure | null {
@@ -129,7 +129,7 @@ export function refuseAsked(state: State, user: User, command: Command): Failure
         : refusal(
             user,
             `set the ${kind} ${name}`,
-            'it may only set those that the files of its stacks declare for its own services',
+            'this user may only set those that the compose files of their stacks declare for their own services',
           );
     }
     default:

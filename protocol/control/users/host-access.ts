@@ -73,7 +73,7 @@ export const hostAccess = (state: State, user: User, spec: ServiceSpec): string[
   ...settingsOf(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
   ...usesOf(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
   ...list(state, access).flatMap(({ name, value }) =>
-    value?.ask?.service === spec.Name ? `the sign-in of the access rule ${name}` : [],
+    value?.ask?.service === spec.Name ? `control of the sign-in for the access rule ${name}` : [],
   ),
 ];
 
@@ -107,7 +107,7 @@ export function whyBarred(state: State, user: User, service: Service): string | 
   for (const one of tied) {
     const has = hasStack(user, one.stack) ? accessOf(state, user, one) : null;
     const why =
-      has === null ? 'is not in any of its stacks' : has && `has ${has}, which only an admin may have`;
+      has === null ? "is not in any of this user's stacks" : has && `has ${has}, which only an admin may have`;
     if (why) return one === service ? why : `shares processes or volumes with ${one.name}, which ${why}`;
     for (const other of state.services.values()) if (joins(one, other) || joins(other, one)) tied.add(other);
   }
@@ -123,7 +123,7 @@ export const refuseStack = (user: User, stack: string | null | undefined): Failu
     : refusal(
         user,
         `use ${stack ? `the stack ${stack}` : 'services without a stack'}`,
-        `it has ${user.stacks.join(', ') || 'no stack'}`,
+        `this user has access to ${user.stacks.join(', ') || 'no stack'}`,
       );
 
 export function refuseService(state: State, user: User, service: Service, verb = 'change'): Failure | null {

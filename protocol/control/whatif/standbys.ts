@@ -57,8 +57,8 @@ export function standbyNotes(trial: State, lose: readonly HostId[]): string[] {
     const isUnheard = planOf(trial, volume)?.fence?.heirs.some((host) => !live.includes(host));
     return isUnheard && !isLost(volume) && 2 * live.length <= presentHosts(trial).length;
   });
-  const until = 'until a host returns or `shoal volume use` chooses their host';
+  const until = 'until a host returns or you resume them with `shoal volume use`';
   return frozen.length > 0
-    ? [...moments, `the tasks with ${frozen.join(', ')} would be paused ${until}`]
+    ? [...moments, `the tasks that use ${frozen.join(', ')} would be paused ${until}`]
     : moments;
 }

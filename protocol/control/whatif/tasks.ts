@@ -83,7 +83,7 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
   if (view.leaving.some(({ body }) => isAtWork(service, body)))
     return { outcome: 'ends', why: 'a job runs to completion on a drained host' };
   if (hasBegun(trial, service, view.slot))
-    return { outcome: 'ends', why: 'a command of `shoal run` is never started a second time' };
+    return { outcome: 'ends', why: 'the temporary container of `shoal run` is never started a second time' };
   const data = awaitedData(trial, service, view.slot);
   if (data !== null) return { outcome: 'data', why: data };
   if (nomination) {

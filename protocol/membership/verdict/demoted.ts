@@ -13,7 +13,7 @@ export const isDemotedOperator = (state: State, host: HostId): boolean =>
   !isRemovedHost(state.table, host);
 
 export const demotionAdvice = (state: State, host: HostId): string =>
-  `to revoke them, run \`shoal host rm --force ${hostWord(state, host)}\` on another host, and let it join again as a worker`;
+  `to revoke those rights, run \`shoal host rm --force ${hostWord(state, host)}\` on another host, and let the removed host join again as a worker`;
 
 export const demotionText = (state: State, host: HostId, subject = hostName(state, host)): string =>
   `${subject} is demoted, but keeps the rights of an operator: ${demotionAdvice(state, host)}`;

@@ -38,5 +38,5 @@ function causeOf(state: State, host: HostId, from: HostState, to: HostState): st
   const voters = votersOn(state, host).length;
   const says = [...new Set(accusers.map((by) => alerts.get(by)?.says))].join(', ');
   const names = sortedNames(state, accusers);
-  return `${says}, as reported by ${names.join(' and ')} (of ${voters} observers)`;
+  return `${says}, as reported by ${names.join(' and ')} (of ${voters} hosts that monitor it)`;
 }

@@ -154,6 +154,6 @@ export function twinText({ membership: { twin }, now }: State): string | null {
   if (!twin.leaver || now - twin.leaver.since > SHOWN_FOR_MS) return null;
   return (
     `another host, at ${twin.leaver.at}, ran with this host's key (was a disk or a machine's image copied?): ` +
-    'that host leaves the mesh, run `shoal join INVITE` there'
+    'that host is leaving the mesh; run `shoal join INVITE` there to make it a separate host'
   );
 }

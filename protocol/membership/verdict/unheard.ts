@@ -17,6 +17,6 @@ export function unheardText(state: State): string | null {
   const names = silent.map((host) => hostName(state, host)).join(', ');
   return (
     `no heartbeats from ${names} arrive here, though TCP works: allow UDP ${state.facts.port} between the hosts, or failures ` +
-    'are noticed late and loads are unknown'
+    'are noticed late and CPU and memory use are unknown'
   );
 }

@@ -55,8 +55,8 @@ export function whyUnreadable(state: State, { spec, constraints }: Service, host
     if (kind !== 'secret' || hasKey(state, id, host)) continue;
     const missing = isOperator(state, host) ? null : unconfirmed(state, host, constraints);
     return missing?.length
-      ? `it is a worker and gets no key for secret ${name}, since ${confirmAdvice(state, host, missing)}`
-      : `it has no key for secret ${name} yet`;
+      ? `it is a worker and may not read secret ${name}, since ${confirmAdvice(state, host, missing)}`
+      : `it has not received the key to decrypt secret ${name} yet`;
   }
   return null;
 }

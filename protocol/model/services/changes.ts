@@ -142,7 +142,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
 /** Words for labels that contain a setting of the service. */
 const LABELS: Record<string, string> = {
   [ATTACHABLE_LABEL]: 'attachable networks',
-  [CHOSEN_PORTS_LABEL]: 'chosen ports',
+  [CHOSEN_PORTS_LABEL]: 'automatically assigned ports',
   [ENCRYPTED_LABEL]: 'encrypted networks',
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',

@@ -26,7 +26,7 @@ export function volumeNotes(state: State, held: ServiceSpec | undefined, spec: S
       (free.includes(name) || isCreated(state, name)),
   );
   return [
-    ...(free.length > 0 ? [`several hosts may write ${free.join(', ')} at the same time`] : []),
+    ...(free.length > 0 ? [`several hosts may write to ${free.join(', ')} at the same time`] : []),
     ...(alone.length > 0
       ? [
           `one host at a time writes to ${alone.join(', ')}: if that host is lost, \`shoal host rm\` lets another one take over`,

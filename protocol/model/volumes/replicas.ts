@@ -32,7 +32,7 @@ export function replicaNotes(
     const own = ownVolumesOf(state, source);
     if (decideSharing(state, source, all)) {
       if (heldSharing(state, source) === true || own.length === 0) return [];
-      return `${spec.Name}: all replicas use ${source} from now on; files that only ${own.join(', ')} has stay there until \`shoal volume rm\``;
+      return `${spec.Name}: all replicas use ${source} from now on; files that exist only in ${own.join(', ')} stay there until you delete them with \`shoal volume rm\``;
     }
     const isNew = !held || !sourcesOf(held).includes(source);
     if (replicasOf(spec) > 1 && (isNew || replicasOf(spec) > replicasOf(held)))
@@ -43,4 +43,4 @@ export function replicaNotes(
   });
 }
 
-const SHARE = `to share one on a single host, set \`x-shoal: {same_host: true}\` on the volume (for \`docker stack deploy\`, its label \`${SAME_HOST_LABEL}: "true"\`)`;
+const SHARE = `to share one volume on a single host, set \`x-shoal: {same_host: true}\` on the volume (for \`docker stack deploy\`, its label \`${SAME_HOST_LABEL}: "true"\`)`;

@@ -105,6 +105,6 @@ export function silenceNotes(
   if (names.length === 0) return [];
   const hosts = sortedNames(state, findings.silent);
   return [
-    `${spec.Name}: ${hosts.join(', ')} did not answer, and may have data in ${names.join(', ')}: \`shoal volume use\` would choose it`,
+    `${spec.Name}: ${hosts.join(', ')} did not answer, and may have data in ${names.join(', ')}: if so, switch to that data with \`shoal volume use\``,
   ];
 }

@@ -112,7 +112,7 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
   const isOfStack = stack !== null && stack === task.stack;
   const isOfName = id === task.service || service?.replace(/~\d+$/, '') === task.name;
   if (living !== undefined && isOfName)
-    return `two sides of a partition have deployed ${task.name}, so remove one: \`shoal service rm ${living === task.name ? `${living}~2` : living}\``;
+    return `both sides of a network split have deployed ${task.name}, so remove one of the two services: \`shoal service rm ${living === task.name ? `${living}~2` : living}\``;
   if (living !== undefined && isOfStack)
     return `one of the two services is no longer in the compose file, so remove it with \`shoal deploy --prune\`, or deploy both together`;
   if (id !== null && (isOfName || isOfStack))

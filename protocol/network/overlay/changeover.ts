@@ -58,7 +58,7 @@ export const namesOf = (state: State, hosts: readonly HostId[]): string => fewOf
 export function unableText(state: State, hosts: readonly HostId[]): string | null {
   const causeOf = (host: HostId): string => {
     if (hostState(state, host) === 'failed')
-      return 'failed and could not encrypt before that: start or remove each such host';
+      return 'failed, and did not support encryption when last seen: start or remove each such host';
     if (!leasesOf(state).of.get(host)?.settled)
       return 'no overlay network yet: start its agent without `--network none`, or see its problems in `shoal doctor`';
     return leasesOf(state).of.get(host)?.obstacle ?? `no WireGuard: ${INSTALL_TEXT}`;

@@ -131,7 +131,7 @@ function formerBlocks({ table }: State): Set<Block | undefined> {
 function noteFull(state: State, range: Range): void {
   state.network.fullAt = state.table.leaseChanges;
   if (state.network.failure !== null) return;
-  state.network.failure = `no block of the mesh's range ${rangeText(range)} is free for this host: other hosts have them, or this host has other routes there`;
+  state.network.failure = `no subnet of the mesh's address range ${rangeText(range)} is free for this host: each is used by another host or overlaps a route on this one`;
   log(state, 'error', state.network.failure);
   publishHost(state);
 }

@@ -123,7 +123,7 @@ export function noteReady(state: State): boolean {
   if (!state.local.isReady && isReadyNow) {
     state.local.isReady = true;
     state.dirty.all = true;
-    log(state, 'info', 'ready: this host takes part in auctions from now on');
+    log(state, 'info', 'ready: this host accepts tasks from now on');
   }
   return isReadyNow;
 }

@@ -195,7 +195,7 @@ function onEnded(
   if (seen.isHalted && !isOneOff(service) && !service.schedule) {
     work.container = containerName(state, service, work.slot);
     setPhase(work, 'waiting', state.now);
-    const text = 'was stopped for a copy of its volume';
+    const text = 'was stopped so that its volume could be copied';
     return updateClaim(state, entry, {
       run: RUN.started,
       ...NO_CONTAINER,

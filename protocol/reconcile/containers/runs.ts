@@ -45,7 +45,7 @@ export function endRun(state: State, service: Service, work: Work, entry: ClaimE
   const seen = state.local.containers.get(work.container);
   const ended = seen?.state === 'exited' ? seen : undefined;
   const isWell = reason.kind === 'exited' && reason.code === 0 && !ended?.isHalted;
-  const why = ended?.isHalted ? 'was stopped for a copy of its volume' : reasonText(state, reason);
+  const why = ended?.isHalted ? 'was stopped so that its volume could be copied' : reasonText(state, reason);
   if (run) {
     const now = jobTime(state);
     // The container may have ended long ago, while the agent was down. Ticks since then are missed, not skipped.

@@ -92,7 +92,7 @@ function refuseIdle(stores: readonly Store[], copies: readonly Copy[]): Failure 
   if (!idle) return null;
   const name = shortName(idle.users[0]!);
   return refuse(
-    `no task would start with ${idle.source}, since ${name} has 0 replicas: scale it up, or omit it with --without ${name}`,
+    `no task would use the copy of ${idle.source}, since ${name} has 0 replicas: scale it up, or omit it with --without ${name}`,
   );
 }
 

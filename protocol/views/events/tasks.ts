@@ -83,7 +83,7 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
   }
   const work = state.local.work.get(claimId(own.row.id, own.row.group));
   const bids = work?.bidders?.length ?? 0;
-  if (bids > 1) return { kind: 'task.claimed', cause: `the best of ${bids} hosts` };
+  if (bids > 1) return { kind: 'task.claimed', cause: `the best fit among ${bids} hosts` };
   // The home of a new volume is chosen at the deploy, among all hosts that suit.
   const isHome = work?.reasons?.refused.some(({ filter }) => filter === 'data');
   return { kind: 'task.claimed', cause: isHome ? 'its volume is there' : 'no other host could take it' };

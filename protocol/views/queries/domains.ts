@@ -101,7 +101,7 @@ export const tlsFaults = (state: State, domain: Domain): string[] => [
 export const lostRouteFaults = ({ name, lost }: Domain): string[] =>
   lost.map(
     ({ service, path }) =>
-      `${service.name} gets no requests for ${name}${path}, since an older service has it: remove it from one of them`,
+      `${service.name} gets no requests for ${name}${path}, since an older service has the same domain: remove the domain from one of them`,
   );
 
 const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): number =>
@@ -156,7 +156,7 @@ export function overdueText(state: State, domain: Domain): string | null {
   const certificate = certificateOf(state, name);
   return certificate
     ? `the renewal of ${name} is overdue since ${minuteText(since)}, and ${endText(state.wall, certificate)}`
-    : `${name} has no certificate, and its order is overdue since ${minuteText(since)}`;
+    : `${name} has no certificate, although one should have been ordered by ${minuteText(since)}`;
 }
 
 /** Lists the domains whose certificate has been overdue for a day. */

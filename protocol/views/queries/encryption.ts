@@ -75,7 +75,7 @@ export function encryptionFault(state: State, host: HostId): Fault | null {
   return {
     isCutOff: false,
     text: `traffic between ${name} and ${namesOf(state, others)} is not encrypted yet`,
-    cause: `their WireGuard has not connected: allow UDP ${WIREGUARD_PORT} between these hosts`,
+    cause: `the WireGuard tunnel is not connected: allow UDP ${WIREGUARD_PORT} between these hosts`,
   };
 }
 

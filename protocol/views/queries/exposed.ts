@@ -22,7 +22,7 @@ export const exposureLines = (state: State): string[] => [
   }),
   ...exposedTargets(state).map(
     ({ name, hosts }) =>
-      `${removed(hosts)} could read the address of the target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
+      `${removed(hosts)} could read the URL of the alert target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
   ),
   ...exposedObjects(state, dnsZone).map(
     ({ name, hosts }) =>

@@ -183,7 +183,7 @@ function whyLost(state: State, entry: ClaimEntry): string | null {
     default:
   }
   return isUnattended(state, host)
-    ? 'the agent of its host is silent, and the task does not answer'
+    ? 'neither the task nor the agent on its host answers'
     : 'its host, or the container engine there, has restarted';
 }
 

@@ -27,7 +27,7 @@ import {
   zonesOf,
 } from '../../network/domains/zones/zone.ts';
 
-export const NO_ADDRESS = `no host has a public address: give each one with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+export const NO_ADDRESS = `no host has a public address: set one for each host with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
 
 const WHY_OUT: Partial<Record<Fitness, string>> = {
   doubted: 'it is not alive',
@@ -45,11 +45,11 @@ function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
   const why = WHY_OUT[fitnessOf(state, host)];
   if (why) return why;
   const entry = memory.addresses.find(({ address }) => addresses.includes(address));
-  if (!entry || memory.names.every((one) => one.state === 'foreign')) return 'no name needs it yet';
+  if (!entry || memory.names.every((one) => one.state === 'foreign')) return 'no domain needs a record for it yet';
   if (!entry.answers && !entry.isBelieved)
     return `no proxy of this mesh answers on port 80 of ${entry.address}`;
   return entry.addAt > state.wall
-    ? `it has failed twice within an hour, and waits until ${isoText(entry.addAt).slice(11, 16)} UTC`
+    ? `it has failed twice within an hour, so it is not added again before ${isoText(entry.addAt).slice(11, 16)} UTC`
     : 'it must first be alive for 30 s';
 }
 
@@ -84,11 +84,11 @@ function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string
 }
 
 const takeNote = (name: string): string =>
-  `${name} has records that are not this mesh's, and shoal leaves them alone: \`shoal domain zone take ${shellWord(name)}\` replaces them`;
+  `${name} has DNS records that this mesh did not create, and shoal leaves them alone: \`shoal domain zone take ${shellWord(name)}\` replaces them`;
 
 const believedNotes = ({ addresses }: ZoneMemory): string[] =>
   addresses.some(({ isBelieved, outSince }) => isBelieved && outSince === null)
-    ? ['no host can reach the public addresses, which happens behind some NATs, so shoal trusts the labels']
+    ? ['no host can reach the public addresses, which happens behind some NATs, so shoal uses the addresses in the host labels without checking them']
     : [];
 
 export const listZones = (state: State): ZoneInfo[] =>
@@ -121,7 +121,7 @@ export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records
   if (!memory) return { faults };
   const records = pointingOf(state, memory, name);
   const leftOut = hostsOf(state, memory).flatMap((host) =>
-    host.whyOut ? `DNS omits ${host.name}: ${host.whyOut}` : [],
+    host.whyOut ? `the DNS records do not point to ${host.name}: ${host.whyOut}` : [],
   );
   if (records.state === 'foreign') return { records, faults, notes: [takeNote(name)] };
   return { records, faults, notes: records.state === 'unchecked' ? [] : leftOut };

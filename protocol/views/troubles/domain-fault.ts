@@ -21,7 +21,7 @@ export const domainFault: Check<Domain> = (state, domain) => {
     text:
       dark.length > 0
         ? `requests for ${domain.name} are not reaching any task`
-        : `two services claim ${domain.name}`,
+        : `two services have the domain ${domain.name}`,
     cause: [...faults].join('; '),
     done: null,
     command: shoal('domain', 'ls'),

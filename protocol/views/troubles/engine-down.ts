@@ -13,7 +13,7 @@ export const engineDown: Check<HostId> = (state, host) => {
     severity: 'critical',
     text: `the container engine of ${name} does not answer`,
     cause,
-    done: 'the host accepts no new tasks, and other hosts take over those that no longer answer',
+    done: 'the host accepts no new tasks, and other hosts take over any of its tasks that no longer answer',
     command: shoal('ps', '--host', name),
   };
 };

@@ -13,7 +13,7 @@ export const frozen: Check<ServiceReport> = (state, { service, info, tasks }) =>
     severity: severityOf(info),
     text: `${task.name} is paused, so that two hosts cannot write to its data at the same time`,
     cause: taskText(task),
-    done: 'shoal resumes it once its host has a lease again',
+    done: 'shoal resumes it once its host can reach the standby hosts or a majority of the hosts again',
     command: shoal('host', 'ls'),
   };
 };

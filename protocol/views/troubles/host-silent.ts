@@ -9,7 +9,7 @@ const UNATTENDED = 'its tasks stay as long as they answer, and other hosts take 
 const WORDS: Partial<Record<HostState, [cause: string, done: string | null]>> = {
   suspect: [
     'some of the hosts that monitor it are not receiving its heartbeats',
-    'DNS omits it as long as other tasks are serving',
+    'service names resolve to tasks on other hosts, as long as there are any',
   ],
   unknown: ['it has not been reachable since this agent started', null],
   stalled: ['its agent is hung, or cannot write to its disk', UNATTENDED],
@@ -23,7 +23,7 @@ export const hostSilent: Check<HostId> = (state, host) => {
   return {
     kind: 'host-silent',
     severity: 'warning',
-    text: `${name} is silent`,
+    text: `${name} is not responding`,
     cause,
     done,
     command: shoal('inspect', name),

@@ -15,7 +15,7 @@ export const jobFailed: Check<ServiceReport> = (_, report) => {
     severity: severityOf(info),
     text: `${failed.name} has failed`,
     cause: taskText(failed),
-    done: 'shoal does not start it again, as its restart policy says',
+    done: 'shoal does not start it again, because of its restart policy',
     command: shoal('logs', info.name),
   };
 };

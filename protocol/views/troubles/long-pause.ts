@@ -12,7 +12,7 @@ export const longPause: Check<ServiceReport> = (state, { service }) => {
       return {
         kind: 'long-pause',
         severity: 'warning',
-        text: `the pauses for the standby of ${volume} are near their limit`,
+        text: `the pauses needed to sync the standby of ${volume} are close to their time limit`,
         cause,
         done: 'shoal keeps syncing, but aborts each sync whose pause reaches the limit',
         command: shoal('volume', 'ls'),

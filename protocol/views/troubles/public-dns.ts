@@ -32,11 +32,11 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
     return {
       ...common,
       severity: 'critical',
-      text: `the zone ${zone.name} still points visitors to the failed ${fewOf(sortedNames(state, dead), 5)}`,
+      text: `the zone ${zone.name} still points visitors to ${fewOf(sortedNames(state, dead), 5)} (failed)`,
       cause:
         error ??
         memory?.refusal ??
-        'there is no other host to point to, or the other side of a partition has written the address again',
+        'there is no other host to point to, or the other side of a network split has added the address again',
       done: 'shoal keeps trying to remove the address',
     };
   if (fitness.size === 0 && memory?.names.some((one) => one.state === 'empty')) {

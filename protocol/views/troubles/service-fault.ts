@@ -13,8 +13,8 @@ export const serviceFault: Check<ServiceReport> = (state, { service }) => {
       port === null
         ? `two services have the name ${ownName}`
         : `${name} is not reachable on its published port`,
-    cause: port ?? 'both were created at the same time, or on two sides of a partition',
-    done: port === null ? `shoal calls the newer one ${name}` : null,
+    cause: port ?? 'both were created at the same time, or on two sides of a network split',
+    done: port === null ? `shoal has renamed the newer one to ${name}` : null,
     command: shoal('service', 'ls'),
   };
 };

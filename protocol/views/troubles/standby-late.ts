@@ -13,7 +13,7 @@ export const standbyLate: Check<ServiceReport> = (state, { service }) => {
       return {
         kind: 'standby-late',
         severity: 'warning',
-        text: `the standby of ${volume} could not start its task`,
+        text: `the standby host of ${volume} would not be able to start the task after a failover`,
         cause: fault,
         done: 'shoal keeps syncing, and tries to get the image once a minute',
         command: shoal('volume', 'ls'),

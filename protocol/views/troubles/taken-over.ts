@@ -13,7 +13,7 @@ export const takenOver: Check<Taken> = (_, { volume, from, to, since, until, asi
     return {
       kind: 'taken-over',
       severity: 'warning',
-      text: `${volume} has failed over from ${from} to ${to}, without ${spanText(since, until ?? 0)}`,
+      text: `${volume} has failed over from ${from} to ${to}, and is missing ${spanText(since, until ?? 0)}`,
       cause: `if ${from} kept running after that, it has later writes too`,
       done: `shoal sets the data of ${from} aside when that host is back; \`${shoal('volume', 'accept', volume)}\` clears this alert`,
       command: shoal('volume', 'ls'),
@@ -22,7 +22,7 @@ export const takenOver: Check<Taken> = (_, { volume, from, to, since, until, asi
   return {
     kind: 'set-aside',
     severity: 'warning',
-    text: `${volume} is missing ${spanText(since, Math.max(aside.at, since ?? 0))}, which ${aside.name} has`,
+    text: `${volume} is missing ${spanText(since, Math.max(aside.at, since ?? 0))}, which are kept in the volume ${aside.name}`,
     cause: `it has failed over from ${from} to ${to}`,
     done: `shoal keeps that volume: ${verb('revert')} goes back to it, and ${verb('accept')} or ${verb('rm')} clears this alert`,
     command: shoal('volume', 'ls'),

@@ -22,7 +22,7 @@ export const targetFails: Check<Subject> = ({ table }, subject) => {
   return {
     kind: 'target-fails',
     severity: 'warning',
-    text: `messages are not reaching the target ${subject.name}`,
+    text: `messages are not reaching the alert target ${subject.name}`,
     cause: failure.error,
     done: 'shoal keeps trying, from one host after the other',
     command: shoal('notify', 'test', subject.name),

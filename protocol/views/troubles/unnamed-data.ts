@@ -33,7 +33,7 @@ export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
     severity: 'warning',
     text: `${lost.task} has started with an empty ${lost.path}`,
     cause: `its files are in an anonymous volume on ${hostName(state, lost.host)}, which is lost`,
-    done: `shoal keeps that volume; \`${forget}\` clears this alert, and a named volume would make the task wait`,
+    done: `shoal keeps that volume; \`${forget}\` clears this alert. With a named volume, the task would wait for its data instead`,
     command: shoal('volume', 'ls'),
   };
 };

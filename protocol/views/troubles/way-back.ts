@@ -13,6 +13,6 @@ export function withWayBack(state: State, { id, name }: Service, done: string | 
   const current = former.pop();
   if (!current?.at || state.wall - current.at > NEW_MS) return done;
   if (former.length === 0 || former.some((version) => isSameMade(version, current))) return done;
-  const offer = `its version is new, and \`${shoal('rollback', name)}\` goes back to the previous one`;
+  const offer = `the service was updated recently, and \`${shoal('rollback', name)}\` goes back to the previous version`;
   return done === null ? offer : `${done}; ${offer}`;
 }

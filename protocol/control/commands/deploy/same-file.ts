@@ -150,7 +150,7 @@ export function withHeldPorts(
   const chosen = [...chosenPortsOf(given), ...chosenPortsOf(held)].filter((port) => Ports.includes(port));
   const notes = [...kept.values()].map(
     (port) =>
-      `${given.Name}: port ${nameOf(port)} stays ${port.PublishedPort ? `at ${port.PublishedPort} on every host` : 'on the hosts of its tasks'}, as the other deploy command has published it; give it a number to change that`,
+      `${given.Name}: port ${nameOf(port)} stays ${port.PublishedPort ? `at ${port.PublishedPort} on every host` : 'on the hosts of its tasks'}, as it was first published (\`docker stack deploy\` and \`shoal deploy\` differ here); specify a host port to change that`,
   );
   return { spec: withPorts(given, Ports, chosen), notes };
 }

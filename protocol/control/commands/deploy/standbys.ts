@@ -37,7 +37,7 @@ function notesOf(state: State, set: VolumeSet): string[] {
   const isFew = presentHosts(state).length < 3;
   const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
   const failover = `\`failover: ${failoverOf(settings)}\``;
-  const manual = `you can only fail over manually with \`shoal volume use\`${settings.isFenced ? ', and nothing is paused' : ''}`;
+  const manual = `you can only fail over manually with \`shoal volume use\`${settings.isFenced ? ', and fencing is off' : ''}`;
   return [
     whyTooFew(state, set, settings, owner, keepers),
     fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,

@@ -68,7 +68,7 @@ export function writerNotes(
       const blocked = whyBlocked(task, [writer]);
       const on = `${service.name} on ${hostName(state, host)}`;
       return blocked
-        ? `a new task of ${on} ${blocked}`
+        ? `a new task of ${on} will be ${blocked}`
         : `${on} shares ${volume} with container ${writer.container}, and both write to it`;
     });
   });

@@ -53,7 +53,7 @@ const misplacedNotes = (state: State): string[] =>
   [...state.services.values()]
     .flatMap((service) => misplacedTasks(state, service))
     .map(({ claim: { row }, unmet, stays }) => {
-      const [task, host] = [taskName(state, row.id), `${hostName(state, row.origin)}, which is ${unmet}`];
+      const [task, host] = [taskName(state, row.id), `${hostName(state, row.origin)}, a host ${unmet}`];
       return stays === null ? `${task} will move from ${host}` : `${task} stays on ${host}: ${stays}`;
     });
 
@@ -126,7 +126,7 @@ export function editHost(
 function roleFault(state: State, host: string, role: NodeSpec['Role']): string | null {
   if (role === roleOf(state, host)) return null;
   if (isWorker(state.table, host))
-    return 'joined as a worker, and its certificate says so: make it leave, and rejoin with the manager token';
+    return 'joined as a worker, so it cannot be promoted: make it leave, and rejoin with the manager token';
   const others = presentHosts(state).filter((one) => one !== host);
   const isLast = role === 'worker' && others.every((one) => roleOf(state, one) === 'worker');
   return isLast ? 'is the last manager of the swarm: promote another node first' : null;

@@ -89,6 +89,6 @@ function missingNotes(state: State, hosts: HostId[]): string[] {
   if (missing.length === 0 || !hosts.some((host) => isOperator(state, host))) return [];
   const silent = `${sortedNames(state, missing).join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer`;
   return [
-    `${silent}, and changes by ${sortedNames(state, hosts).join(', ')} that are known only there will be dropped: repeat those that you need`,
+    `${silent}, so changes made on ${sortedNames(state, hosts).join(', ')} that have not reached any other host will be lost: repeat those that you need`,
   ];
 }

@@ -37,6 +37,6 @@ function refuseOff(state: State): Failure | null {
   if (networks.length === 0) return null;
   return failure(
     'BUSY',
-    `encryption stays on for the option \`encrypted\` of ${fewOf(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
+    `encryption cannot be turned off while the option \`encrypted\` is set on ${fewOf(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
   );
 }

@@ -36,7 +36,7 @@ function mountFault(state: State, path: string, all: readonly string[]): string 
     return 'this folder could grant root access: choose one such as /srv/shop/uploads';
   const other = nestedWith(state, path) ?? all.find((one) => one !== path && isBelow(path, one));
   return other
-    ? `${other} is mounted too, and a symbolic link in one could replace the other: choose a separate folder`
+    ? `${other} is mounted too, and a symbolic link in the outer folder could redirect the inner one: choose a separate folder`
     : null;
 }
 
@@ -48,7 +48,7 @@ function faultOf(state: State, { role, stacks, domains, access, mounts }: User):
   if (role !== 'deploy' && domains.length + mounts.length > 0)
     return '--domain and --mount are for --role deploy';
   if (access !== null && domains.length === 0)
-    return '--access sets the access rule for the names of --domain: add --domain too';
+    return '--access sets the access rule for the domains given with --domain: add --domain too';
   const rule = access === null ? null : findRule(state, access);
   const faults = (flag: string, all: string[], fault: (one: string) => string | null | undefined) =>
     all.flatMap((one) => (fault(one) ? `${flag} ${one}: ${fault(one)}` : []));

@@ -65,7 +65,7 @@ export function reviewRelease(state: State, service: Service): void {
   if (kept !== undefined && stampedAt(kept) < auto.stamp)
     goBack(state, service, kept, 'an operator turned off its automatic updates at the same time');
   else if (droppedImage(state.table, id) === auto.image)
-    goBack(state, service, former, 'the version was dropped on the other side of a partition');
+    goBack(state, service, former, 'this version was abandoned on the other side of a network split');
   else if (failure !== undefined && !all.some((one) => obstacleToReturn(state, one)))
     goBack(state, service, former, failure);
 }

@@ -98,7 +98,7 @@ export function expose(
     services: [{ held: service, spec, part: 'labels' }],
   });
   if (isFailure(applied)) return applied;
-  const note = `the compose file has a domain of ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or a deploy after \`shoal service rm\` leaves it unprotected`;
+  const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or the domain will be unprotected if you remove the service and deploy it again`;
   const isOfFile = unlessPublic(access) !== undefined && writtenRoutes(spec).length > 0;
   return { service: service.name, routes: routes.map(routeText), ...(isOfFile && { notes: [note] }) };
 }

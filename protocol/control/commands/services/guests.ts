@@ -33,7 +33,7 @@ export function setGuest(state: State, change: GuestChange): { address: string }
   if (!readStored(lease.parse, body, '') || rowSizeFault(state.config.tunables, 'block', body))
     return failure(
       'BAD_REQUEST',
-      'the container has too many networks, aliases or resolvers, or too long ones',
+      'the container has too many networks, aliases or DNS servers, or their names are too long',
     );
   writeRow(state, 'lease', host, 'block', body);
   return { address };

@@ -26,7 +26,7 @@ export function runJob(state: State, given: string): JobRequested | Failure {
   if (specifiedSlots(state, service).length === 0) {
     const why = isGlobal(service.spec)
       ? 'no active host meets its constraints'
-      : `\`shoal scale ${name}=1\` gives it one`;
+      : `add one with \`shoal scale ${name}=1\``;
     return failure('BAD_REQUEST', `${name} has no tasks: ${why}`);
   }
   if (job.isRunning)

@@ -63,7 +63,7 @@ function runsOnce({ table }: State, service: Service, all: readonly Service[]): 
 function stepOf(state: State, { id, result, versions }: Touched, all: Service[]): Step | string | null {
   const service = state.services.get(id);
   if (!service) return 'it was removed';
-  if (result === 'created') return 'the deploy has added it';
+  if (result === 'created') return 'this deploy added it, so it has no previous version';
   const [before, after = 0] = versions ?? [];
   if (before === undefined) return null;
   const now = versionsOf(state, id).at(-1)?.number ?? 0;
@@ -72,7 +72,7 @@ function stepOf(state: State, { id, result, versions }: Touched, all: Service[])
   const made = versionNumbered(state, id, before);
   const spec = made && withMade(service.spec, made);
   if (spec && changesOf(service.spec, spec).length === 0) return 'it already has its previous version';
-  if (now > after) return 'it was changed since';
+  if (now > after) return 'it was changed again after this deploy';
   if (runsOnce(state, service, all)) return 'a job keeps its version, so that it does not run again';
   if (!spec) return 'its previous version is no longer kept';
   return (
@@ -118,7 +118,7 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
     const rest = touched.rest.filter(
       (one) => one !== 'started' && (!isDropped || one.startsWith('replicas')),
     );
-    const whys = [...(typeof step === 'string' ? [step] : []), ...rest.map((one) => `it keeps: ${one}`)];
+    const whys = [...(typeof step === 'string' ? [step] : []), ...rest.map((one) => `this change is not rolled back: ${one}`)];
     return whys.map((why) => ({ service: touched.service, why }));
   });
   steps.sort((a, b) => dependantsOf(a.service, all) - dependantsOf(b.service, all));

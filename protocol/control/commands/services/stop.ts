@@ -88,7 +88,7 @@ function dependantNotes({ order, services: all }: State, services: readonly Serv
     .flatMap((id) => all.get(id) ?? [])
     .filter((one) => !services.includes(one) && !isAtStop(one));
   const names = [...new Set(others.map(({ name }) => name))];
-  return names.length === 0 ? [] : [`running services depend on what is stopped: ${fewOf(names, 5)}`];
+  return names.length === 0 ? [] : [`these running services depend on a stopped service: ${fewOf(names, 5)}`];
 }
 
 const updateNotes = (state: State, services: readonly Service[]): string[] =>
@@ -96,7 +96,7 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
     .filter((one) => !one.next?.spec && serviceInfo(state, one).update !== null)
     .map(
       ({ name }) =>
-        `the update of ${name} is not complete, and a start runs only the new version: \`shoal rollback ${name}\` undoes it`,
+        `the update of ${name} is not complete, and only the new version will run when you start the service again: \`shoal rollback ${name}\` undoes the update`,
     );
 
 /** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */

@@ -31,7 +31,7 @@ export function acceptTakeover(state: State, name: string): { notes: string[] } 
   if (open.length === 0)
     return failure(
       'NOT_FOUND',
-      `${name} has no failover to accept: \`shoal alerts\` lists those that are open`,
+      `${name} has no failover to accept: \`shoal alerts\` lists the failovers that are not accepted yet`,
     );
   for (const { aside, ...one } of open)
     recordTakeover(state, { ...one, isLossAccepted: true, isDataAccepted: !!aside });
@@ -116,7 +116,7 @@ export function revertTo(
     })),
   );
   const notes = [
-    `the writes since ${secondText(first.at)} are set aside in turn, which \`shoal alerts\` reports`,
+    `the data with the writes since ${secondText(first.at)} is now set aside as a separate volume, which \`shoal alerts\` shows`,
   ];
   return { volumes: all.map(({ of }) => of).sort(), host: hostName(state, host), notes };
 }

@@ -48,7 +48,7 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (unmovable) return unmovable;
   const folder = volumes.find(isFolder);
   if (folder !== undefined)
-    return failure('BAD_REQUEST', `${volume} cannot move: bind mount ${folder} belongs to its host`);
+    return failure('BAD_REQUEST', `${volume} cannot move: bind mount ${folder} is tied to its host`);
   const stray = volumes.find((name) => homeOf(state, name) !== self);
   if (stray !== undefined)
     return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);

@@ -127,7 +127,7 @@ function place(state: State, after: State, volume: string, { filled, able }: Dat
 function whyNowhere(state: State, volume: string): string {
   const suiting = hostsFor(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
-    return `${volume} must go to ${suiting.sort().join(' or ')}, which cannot read the backup, or has an older copy that \`shoal volume rm ${volume} --host HOST\` deletes`;
+    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has an older copy: delete such a copy with \`shoal volume rm ${volume} --host HOST\``;
   const constraints = usersOf(state, volume).flatMap(
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );

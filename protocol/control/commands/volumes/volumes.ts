@@ -33,7 +33,7 @@ export function refuseUnnamed(state: State, volume: string): Failure | null {
   const advice = `mount it with \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under the top-level volumes`;
   return failure(
     'BAD_REQUEST',
-    `tasks do not follow an anonymous volume, such as ${use.path} of ${use.task}: ${advice}`,
+    `an anonymous volume, such as ${use.path} of ${use.task}, does not keep its task on the host with the data: ${advice}`,
   );
 }
 
@@ -58,7 +58,7 @@ export function useVolume(
   if (!isThere && !isReached && !holders(state, volume).includes(host))
     return failure(
       'UNREACHABLE',
-      `${hostName(state, host)} does not answer, and no record says that it has ${volume}`,
+      `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
   writeHome(state, volume, host, true);
   if (isShared !== undefined) writeSharing(state, volume, isShared);

@@ -30,7 +30,7 @@ const SETTLED_MS = [15_000, 300_000] as const;
 const MAX_AT_ONCE = 5;
 /** A message lists this many troubles, and counts the rest. */
 const MAX_LISTED = 10;
-const FLAPS = `this keeps coming back, so the next message is sent once it has been gone for ${FLAPPING_MS / 60_000} minutes`;
+const FLAPS = `this problem keeps coming back, so the next message is sent once it has been gone for ${FLAPPING_MS / 60_000} minutes`;
 
 /** One look at the incidents. `journal` is a copy, and is changed in place. */
 interface Look {

@@ -8,7 +8,7 @@ export const OVERLAY = 'overlay';
 export const encryption: ObjectType<{ isOn: boolean }> = {
   type: 'encryption',
   shape: object({ isOn: flag }),
-  names: { pattern: new RegExp(`^${OVERLAY}$`), advice: `the only one is '${OVERLAY}'` },
+  names: { pattern: new RegExp(`^${OVERLAY}$`), advice: `the only valid name is '${OVERLAY}'` },
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'hosts',

@@ -5,7 +5,7 @@ export const nodeOs: Subject = {
   form: 'node.platform.os',
   matches: (subject) => subject === 'node.platform.os',
   value: (host) => host.os,
-  words: (_, value) => `the system ${value}`,
+  words: (_, value) => `the operating system ${value}`,
 };
 
 /** Engines and people name the same processors differently. */
@@ -16,7 +16,7 @@ export const nodeArch: Subject = {
   form: 'node.platform.arch',
   matches: (subject) => subject === 'node.platform.arch',
   value: (host, _, wanted) => (usual(host.arch) === usual(wanted) ? wanted : host.arch),
-  words: (_, value) => `the processor ${value}`,
+  words: (_, value) => `the CPU architecture ${value}`,
 };
 
 const IMAGE_PLATFORMS = 'image.platforms';
@@ -29,5 +29,5 @@ export const imagePlatforms: Subject = {
   form: null,
   matches: (subject) => subject === IMAGE_PLATFORMS,
   value: (host, _, wanted) => (fits(wanted.split(', '), host) ? wanted : ''),
-  words: (_, value) => `a processor that matches its image, which is for ${value}`,
+  words: (_, value) => `the CPU architecture of its image (${value})`,
 };

@@ -10,7 +10,7 @@ interface DnsConfig {
 
 const ADDRESS = /^(\d{1,3}(\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]*)$/i;
 
-const address = matching(100, ADDRESS, 'the address of a resolver');
+const address = matching(100, ADDRESS, 'the address of a DNS server');
 
 const check: Check<DnsConfig> = object({
   Nameservers: optional(list(address, 20)),

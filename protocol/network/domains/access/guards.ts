@@ -65,7 +65,7 @@ export function bypassOf(spec: ServiceSpec): string | null {
     (one) => one.Protocol !== 'udp' && routedPorts(spec).includes(one.TargetPort),
   );
   return open
-    ? `its published port ${open.TargetPort} bypasses the access rule: remove it from \`ports\`, and put it after the domain, as in NAME:PORT`
+    ? `its published port ${open.TargetPort} bypasses the access rule: remove the port from \`ports\`, and put it after the domain, as in NAME:PORT`
     : null;
 }
 
@@ -86,7 +86,7 @@ function faultOf(state: State, { rule, value, service }: Guard): string | null {
   if (!list(state, access).some(({ name }) => name === rule))
     return `the access rule ${rule} is missing, so all visitors get status 503: create it with \`shoal access set ${rule}\``;
   if (value?.ask && idOfName(state.table, value.ask.service) === undefined)
-    return `the access rule ${rule} asks ${value.ask.service}, which is missing, so all visitors get status 503: deploy it`;
+    return `the access rule ${rule} checks visitors with the service ${value.ask.service}, which is missing, so all visitors get status 503: deploy that service`;
   return null;
 }
 

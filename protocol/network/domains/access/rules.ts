@@ -46,7 +46,7 @@ export function findRule(state: State, name: string): Rule | string {
   const found = all.find((one) => one.name === name);
   if (found)
     return (
-      found.value ?? `this host has no key for the access rule ${name} yet: try again, or use another host`
+      found.value ?? `this host has not received the key to decrypt the access rule ${name} yet: try again, or use another host`
     );
   return `there is no access rule ${name}: create it with \`shoal access set ${name}\`${hint(
     name,
@@ -57,7 +57,7 @@ export function findRule(state: State, name: string): Rule | string {
 /** Returns why a rule does not suit a service, or null. */
 export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
   if (rule.ask?.service === spec.Name)
-    return 'its access rule asks the service itself, so nobody could sign in: remove the rule from this service';
+    return 'its access rule checks visitors with this same service (--ask), so nobody could sign in: remove the rule from this service';
   const plain = signsIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
   return plain
     ? `passwords and cookies for http://${plain.name} would be sent unencrypted: use HTTPS, or a rule with only --allow`
@@ -67,9 +67,9 @@ export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
 function faultOf(state: State, name: string, rule: Rule): string | null {
   if (name === PUBLIC) return `'${PUBLIC}' is reserved and means no rule: choose another name`;
   if (rule.users.length > 0 && rule.ask)
-    return "a rule either has users or asks a service: remove one of the two with --rm-user or --ask ''";
+    return "a rule cannot have both users and --ask: remove one of the two with --rm-user or --ask ''";
   if (rule.headers.length > 0 && !rule.ask)
-    return '--header specifies a header in the response from --ask: add --ask too';
+    return '--header specifies a header in the response from the --ask service: add --ask too';
   if (!signsIn(rule) && rule.allow.length === 0)
     return 'the rule would admit everybody: give it --allow, --user or --ask';
   const faults = guardsOf(state)

@@ -9,6 +9,6 @@ export const twin: Gate = (state, { service }) => {
     writesVolumes(service) &&
     sourcesOf(service.spec).find((one) => sourcesOf(older.spec).includes(one));
   if (!volume) return 'go';
-  const text = `${older.name} has ${volume}: both sides of a partition have deployed it, so remove one: \`shoal service rm ${service.name}\``;
+  const text = `${older.name} is using ${volume}: both sides of a network split have deployed this service, so remove one of the two: \`shoal service rm ${service.name}\``;
   return { wait: { kind: 'other-writer', text } };
 };
