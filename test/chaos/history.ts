@@ -57,9 +57,9 @@ export interface Command extends Span {
   restores?: { volume: string; since: number; kept: number };
 }
 
-/** The words with which a failed command says that it has changed something, or may have. */
+/** The words with which a failed command says that it has changed something, or may have. Agents of 0.4 say "go on". */
 const ADMITS =
-  /\b(updated|created|stored|scaled|stopped|restored|saved on|keeps trying|has moved|got the new version|goes on|go on|may (have|still))\b/;
+  /\b(updated|created|stored|scaled|stopped|restored|saved on|keeps trying|has moved|got the new version|resumes?|continues|keep serving|goes on|go on|may (have|still))\b/;
 
 export const mayHaveActed = ({ code, output }: Command): boolean => !code || ADMITS.test(output);
 

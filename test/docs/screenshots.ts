@@ -115,7 +115,7 @@ async function shootAll(bed: Bed, page: Page): Promise<void> {
   }
   await open('#/', 'text=Everything is running');
   await bed.kill(2);
-  await page.getByText('h2 failed, everything served again').waitFor();
+  await page.getByText('h2 failed, everything running again').waitFor();
   await shoot(page, 'map');
   await open('#/timeline', 'table');
   await shoot(page, 'timeline');

@@ -89,7 +89,7 @@ async function request(traffic: Traffic, endpoint: string, namedAt: number): Pro
   traffic.requests += 1;
   if (id === null) {
     const [age, took] = [askedAt - namedAt, performance.now() - askedAt].map(Math.round);
-    traffic.unanswered.push(`${endpoint}, ${age} ms after it was named, gave up after ${took} ms`);
+    traffic.unanswered.push(`${endpoint}, ${age} ms after it was named, given up after ${took} ms`);
   } else traffic.containers.add(id);
   return id;
 }

@@ -17,7 +17,7 @@ export default {
     const removal = history.commands.findLast(
       ({ line }) => line.startsWith('shoal host ') && line.endsWith(host.name),
     );
-    if (!removal?.line.includes('remove') || removal.code !== 0)
+    if (!removal?.line.startsWith('shoal host rm ') || removal.code !== 0)
       return shoal(`host activate ${host.name}`, { on });
     const invite = /shoal1:\S+/.exec((await shoal('invite', { on })).output)?.[0];
     // The host leaves by itself once it hears of its removal, and asks to try again until then.

@@ -54,5 +54,5 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
   await page.getByRole('button', { name: 'Power on: ant' }).click();
   await page.locator('[aria-label="ant"]:not(.is-lost)').waitFor();
   expect((await ping()).data.host).toBe('ant');
-  expect(out).not.toContain('agent has ended');
+  expect(out).not.toContain('agent has exited');
 });

@@ -289,7 +289,7 @@ export const TROUBLE: Chapter[] = [
         isBlind: true,
       },
       {
-        what: 'it restarts as the same engine, and containers keep running during the restart',
+        what: 'it restarts as the same engine, and containers run on',
         act: ({ hands }) => hands.startEngine('live-restore'),
         tells: ['up, same engine', 'inventory: c1|1 #4 running addressed'],
       },

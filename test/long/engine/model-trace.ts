@@ -77,8 +77,8 @@ const CLASSES: [string, RegExp][] = [
   ['other claim', /is still running for another placement/],
   ['port taken', /^port \S+ is taken by/],
   ['no such image', /no such image/i],
-  ['not a valid image reference', /is not a valid image reference$/],
-  ['not a valid container name', /is not a valid container name/],
+  ['no image reference', /is not a valid image reference$/],
+  ['no container name', /is not a valid container name/],
   ['ids cannot be pulled', /ids cannot be pulled/],
   ['registry', /^(the registry |Get ".*(connection refused|no such host|server misbehaving|i\/o timeout))/],
   // The containerd image store has its own words for a registry that it cannot reach.

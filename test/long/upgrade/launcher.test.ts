@@ -122,7 +122,7 @@ describe('a checkout', () => {
     expect(await agent()).toEqual([word, first]);
     plant('agent/main.ts', printing('changed'));
     expect(await agent()).toEqual(['changed', expect.not.stringContaining(first)]);
-    expect(existsSync(first), 'an agent may not have expired yet from the first bundle').toBe(true);
+    expect(existsSync(first), 'an agent may still run from the first bundle').toBe(true);
   });
 
   it('runs its sources if no bundle can be made', async () => {

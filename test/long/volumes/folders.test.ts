@@ -75,7 +75,7 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     await crash('bare');
     await untilWaiting('bare', point);
     expect(await isMissing(point)).toBe(true);
-    await expect(sh(`tar -cC ${disk} . | shoal volume restore ${point}`)).rejects.toThrow('exited with 1');
+    await expect(sh(`tar -cC ${disk} . | shoal volume restore ${point}`)).rejects.toThrow('ended with 1');
     expect(await sh(`ls ${point}`)).toBe('');
     await sh(`mount --bind ${disk} ${point}`);
     await expect.poll(() => inTask('bare'), POLL).toContain('customers');
