@@ -66,15 +66,21 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
     // Only the Level of Node.js can repair, so the types of the package leave the method out.
     await (Level as unknown as { repair(path: string): Promise<void> }).repair(path);
     const level = await openChecked(path);
-    log('warn', "the agent's database was repaired; any lost records will be copied from other hosts", { path });
+    log('warn', "the agent's database was repaired; any lost records will be copied from other hosts", {
+      path,
+    });
     return level;
   } catch (error) {
     const aside = freeName(`${path}.damaged`);
     renameSync(path, aside);
-    log('error', "the agent's database cannot be repaired: it was moved aside, and a new one will be filled from other hosts", {
-      aside,
-      reason: causeText(error),
-    });
+    log(
+      'error',
+      "the agent's database cannot be repaired: it was moved aside, and a new one will be filled from other hosts",
+      {
+        aside,
+        reason: causeText(error),
+      },
+    );
     return openChecked(path);
   }
 }
@@ -132,10 +138,14 @@ async function readHeld(level: Database, log: Log): Promise<Held> {
     try {
       rows.push(decodeRow(value, MAX_BODY_BYTES));
     } catch (error) {
-      log('error', "a record in the agent's database is damaged and was skipped: other hosts will send it again", {
-        key,
-        reason: causeText(error),
-      });
+      log(
+        'error',
+        "a record in the agent's database is damaged and was skipped: other hosts will send it again",
+        {
+          key,
+          reason: causeText(error),
+        },
+      );
     }
   }
   return { rows, meta: readMeta(await level.get(META)) };

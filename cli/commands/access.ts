@@ -97,8 +97,15 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--user <name>', 'add a user, or change its password', collect)
     .option('--password-stdin', "read the user's password from standard input")
     .option('--rm-user <name>', 'remove a user (repeatable)', collect)
-    .option('--ask <service>', "SERVICE:PORT[/PATH] of an auth service that allows a request by answering 2xx; '' for none")
-    .option('--header <name>', "a header of the auth service's response to pass on to tasks (repeatable)", collect)
+    .option(
+      '--ask <service>',
+      "SERVICE:PORT[/PATH] of an auth service that allows a request by answering 2xx; '' for none",
+    )
+    .option(
+      '--header <name>',
+      "a header of the auth service's response to pass on to tasks (repeatable)",
+      collect,
+    )
     .action((name: string, flags: Flags) => act((context) => set(context, name, flags)));
   command
     .command('rm')

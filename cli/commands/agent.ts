@@ -17,7 +17,10 @@ export const define: CommandModule['define'] = (command, act) => {
       act(async (context) => {
         // Replace this process instead of starting a child: signals, exit code and process id are then the agent's own.
         if (!process.execve)
-          throw new CommandError({ code: 'INTERNAL', message: 'cannot start the agent: Node.js does not support process.execve on this system' });
+          throw new CommandError({
+            code: 'INTERNAL',
+            message: 'cannot start the agent: Node.js does not support process.execve on this system',
+          });
         // Pass on the socket only if the user chose one. The default would override the agent's configuration file.
         const { socket, io } = context;
         const env = socket === DEFAULT_SOCKET ? io.env : { ...io.env, SHOAL_SOCKET: socket };

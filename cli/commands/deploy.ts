@@ -180,7 +180,10 @@ const deploy = async (context: Context, stack: string | undefined, options: Opti
 
 export const examples: CommandModule['examples'] = [
   ['shoal deploy', "deploy this folder's compose.yaml"],
-  ['shoal deploy -f shop.yml -f live.yml shop', 'deploy two files as one stack; the later file overrides the earlier one'],
+  [
+    'shoal deploy -f shop.yml -f live.yml shop',
+    'deploy two files as one stack; the later file overrides the earlier one',
+  ],
   ['shoal deploy --prune -f shop.yml', 'also remove services that the file no longer has'],
   ['shoal deploy --dry-run -f shop.yml', 'show what would change and where it would run, and change nothing'],
   ['shoal deploy --replace-compose', "replace this folder's running Compose project, and keep its data"],
@@ -190,18 +193,29 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
     .argument('[stack]', "name of the stack (default: `name:` in the file, else the folder's name)")
-    .option('-f, --file <file>', 'compose file, - for standard input; later files override earlier ones (repeatable)', collect)
+    .option(
+      '-f, --file <file>',
+      'compose file, - for standard input; later files override earlier ones (repeatable)',
+      collect,
+    )
     // The flag of `docker stack deploy`.
     .addOption(
       new Option('-c, --compose-file <file>', sameAs('shoal deploy --file')).argParser(collect).hideHelp(),
     )
     .option('--profile <name>', 'also deploy services of this profile, * for all (repeatable)', collect)
-    .option('--env-file <file>', 'file with variables for the compose files, instead of .env (repeatable)', collect)
+    .option(
+      '--env-file <file>',
+      'file with variables for the compose files, instead of .env (repeatable)',
+      collect,
+    )
     .option('--prune', 'remove services of this stack that the files no longer have')
     .option('--build', 'build all images, even those that already exist on this machine')
     .option('--no-build', 'build no images, and use the existing ones')
     .addOption(pullOption())
-    .option('--replace-compose', 'stop the Compose project of the same name, and restart it if the new tasks fail')
+    .option(
+      '--replace-compose',
+      'stop the Compose project of the same name, and restart it if the new tasks fail',
+    )
     .addOption(
       new Option(
         '--expires <duration>',

@@ -69,7 +69,11 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
     ? context.call('POST /domain-settings', { body })
     : context.call('GET /domain-settings', {}));
   show(context, answer, (now) =>
-    tree({ ...now, root: now.root ? 'your own' : 'the default root certificates', email: now.email ?? 'none' }),
+    tree({
+      ...now,
+      root: now.root ? 'your own' : 'the default root certificates',
+      email: now.email ?? 'none',
+    }),
   );
   if (email && EXAMPLE_ADDRESS.test(email))
     context.tell(`note: Let's Encrypt rejects the address ${email}: use one of your own, or --email ''`);
@@ -114,7 +118,10 @@ export const examples: CommandModule['examples'] = [
   ['shoal domain cert example.com chain.pem key.pem', 'use a certificate of your own'],
   ['shoal domain retry example.com', 'order or renew the certificate now'],
   ['shoal domain zone add example.com --cloudflare token.txt', 'let shoal manage the DNS records'],
-  ['shoal domain set --trusted-proxies cloudflare', "pass the client's real IP address to tasks when behind Cloudflare"],
+  [
+    'shoal domain set --trusted-proxies cloudflare',
+    "pass the client's real IP address to tasks when behind Cloudflare",
+  ],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -128,7 +135,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('set')
     .description('change the settings for all domains; without flags, show them')
     .option('--authority <url>', 'the CA: letsencrypt, staging, or the URL of an ACME directory')
-    .option('--root <file>', "root certificate for verifying the HTTPS connection to the CA")
+    .option('--root <file>', 'root certificate for verifying the HTTPS connection to the CA')
     .option(
       '--email <address>',
       "contact address, for a CA that needs one; Let's Encrypt sends no expiry mails",

@@ -56,15 +56,24 @@ function addCheck(text: string, earlier: Record<string, string> = {}): Record<st
 
 export const examples: CommandModule['examples'] = [
   ['shoal drill shop', 'recover shop in a clone, check it, and remove the clone'],
-  ["shoal drill shop --from standby --check db='./verify'", 'test the standby copy, using ./verify as the check for db'],
+  [
+    "shoal drill shop --from standby --check db='./verify'",
+    'test the standby copy, using ./verify as the check for db',
+  ],
   ['shoal drill', 'list the last drill of each stack'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[stack]', 'the stack to drill; without it, list the last drills')
-    .option('--check <service=command>', 'a command to run as a check in each task of the service; repeatable', addCheck)
-    .addOption(new Option('--from <source>', 'preferred source of the data (default: backup)').choices(SAVED_SOURCES));
+    .option(
+      '--check <service=command>',
+      'a command to run as a check in each task of the service; repeatable',
+      addCheck,
+    )
+    .addOption(
+      new Option('--from <source>', 'preferred source of the data (default: backup)').choices(SAVED_SOURCES),
+    );
   withCloneOptions(command)
     .option(
       '--timeout <duration>',

@@ -93,7 +93,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--www', 'redirect www.NAME to NAME')
     .option('--http', 'no HTTPS, and no certificate')
     .option('--access <rule>', 'the access rule for all domains of the service; `public` for none')
-    .option('--except <path>', 'exempt this path from the access rule; /hooks/* covers all paths below /hooks (repeatable)', collect)
+    .option(
+      '--except <path>',
+      'exempt this path from the access rule; /hooks/* covers all paths below /hooks (repeatable)',
+      collect,
+    )
     .option('--sticky', 'keep each visitor on the same replica, using a cookie')
     .option('--strip-path', 'remove the path before passing the request to a task')
     .option('--https-task', 'connect to the tasks over HTTPS, without verifying their certificate')

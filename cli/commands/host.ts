@@ -115,7 +115,12 @@ const defineAdd = (command: Command, act: Act): void => {
     .option('--name <name>', 'name of the host (default: its hostname)')
     .option('--label <key=value>', 'label of the host (repeatable)', collect)
     .option('--advertise <address>', 'address at which the other hosts reach the new host')
-    .addOption(new Option('--role <role>', 'role of the new host: an operator can change the mesh, a worker only runs tasks').choices(['operator', 'worker']))
+    .addOption(
+      new Option(
+        '--role <role>',
+        'role of the new host: an operator can change the mesh, a worker only runs tasks',
+      ).choices(['operator', 'worker']),
+    )
     .option(
       '--volumes <size|disk>',
       "store Docker's volumes on an XFS file system, in a file of this size or on this empty disk",
@@ -148,7 +153,10 @@ const defineVolumes = (command: Command, act: Act): void => {
       "move a host's Docker volumes to XFS, which shortens the pause of tasks during a copy, or give the volumes more disk space",
     )
     .argument('<host>', 'name of the host, or USER@HOST')
-    .argument('<size|disk>', 'size of a file to hold the volumes, such as 50G, or an empty disk, such as /dev/sdb')
+    .argument(
+      '<size|disk>',
+      'size of a file to hold the volumes, such as 50G, or an empty disk, such as /dev/sdb',
+    )
     .option('--install-packages', "install xfsprogs and rsync, with the system's package manager")
     .option('--yes', 'do not ask for confirmation before restarting Docker')
     .option(...USER)

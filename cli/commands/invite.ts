@@ -23,7 +23,12 @@ const parseUses = (text: string): number => {
 
 const addOptions = (command: Command): Command =>
   command
-    .addOption(new Option('--role <role>', 'role of the new host: an operator can change the mesh, a worker only runs tasks').choices(['operator', 'worker']))
+    .addOption(
+      new Option(
+        '--role <role>',
+        'role of the new host: an operator can change the mesh, a worker only runs tasks',
+      ).choices(['operator', 'worker']),
+    )
     .option('--expires <duration>', 'how long the invite is valid, such as 24h', parseExpiry)
     .option('--uses <number>', 'how many hosts may join with it; by default any number', parseUses);
 

@@ -51,8 +51,14 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<invite>', 'the invite that `shoal invite` printed on a host of the mesh, or - for standard input')
+    .argument(
+      '<invite>',
+      'the invite that `shoal invite` printed on a host of the mesh, or - for standard input',
+    )
     .addOption(publicAddressOption())
-    .option('--force', 'join even if a running host of the mesh cannot be reached, or UDP heartbeats do not get through')
+    .option(
+      '--force',
+      'join even if a running host of the mesh cannot be reached, or UDP heartbeats do not get through',
+    )
     .action((given: string, options: Options) => act((context) => join(context, given, options)));
 };

@@ -12,7 +12,11 @@ export const define: CommandModule['define'] = (command, act) => {
     act(async (context) => {
       const name = registryName(registry);
       const envelope = await context.call('DELETE /files/:kind/:name', { params: { kind: 'login', name } });
-      show(context, envelope, () => `logged all hosts out of ${name}; a host's own \`docker login\` still applies`);
+      show(
+        context,
+        envelope,
+        () => `logged all hosts out of ${name}; a host's own \`docker login\` still applies`,
+      );
     }),
   );
 };

@@ -75,7 +75,8 @@ function rowOf(target: ListedTarget, style: Style): Cell[] {
   const notes = [
     error,
     waiting > 0 && `${waiting} ${waiting === 1 ? 'message queued' : 'messages queued'}`,
-    exposedTo.length > 0 && `${exposedTo.join(', ')} (now removed) had access to this target's address: replace the address`,
+    exposedTo.length > 0 &&
+      `${exposedTo.join(', ')} (now removed) had access to this target's address: replace the address`,
   ];
   return [
     name,
@@ -133,7 +134,10 @@ export const examples: CommandModule['examples'] = [
   ['shoal notify add https://ntfy.sh/TOPIC', 'notify a phone when something is wrong'],
   ['shoal notify add --name team - < slack-url', "keep the address out of the shell's history"],
   ['shoal notify add smtp://USER:PASSWORD@SERVER --to ops@example.com', 'send mail'],
-  ['shoal notify add --kind watcher https://hc-ping.com/ID', 'ping an outside service that alerts you if all hosts go down'],
+  [
+    'shoal notify add --kind watcher https://hc-ping.com/ID',
+    'ping an outside service that alerts you if all hosts go down',
+  ],
   ['shoal notify test', 'send a test message to each target'],
   ['shoal notify pause --for 2h', 'send no alerts during maintenance'],
 ];
@@ -144,7 +148,10 @@ function defineAdd(command: Command, act: Act): void {
     .description('add a target for alerts: a webhook, ntfy, Slack, Discord, email or a watcher')
     .argument('[url]', 'the address; - reads it from standard input; shoal prompts for it if omitted')
     .allowExcessArguments()
-    .option('--name <label>', 'name of the target (default: its kind); replaces an existing target with that name')
+    .option(
+      '--name <label>',
+      'name of the target (default: its kind); replaces an existing target with that name',
+    )
     .addOption(
       new Option('--kind <kind>', 'the format of its messages; by default detected from the address').choices(
         TARGET_KINDS,

@@ -20,7 +20,12 @@ const remark = (service: ServiceInfo): string => {
   if (stopped) return stopped;
   // Leave out the word "paused" if `progress` says why the update has stopped.
   const standing = update === 'paused' && progress ? null : update;
-  const parts = [standing, progress, conflict === null ? null : `an older service (${conflict}) has the same name`, message];
+  const parts = [
+    standing,
+    progress,
+    conflict === null ? null : `an older service (${conflict}) has the same name`,
+    message,
+  ];
   return [...parts, nextText(service)].filter((part) => part).join('; ');
 };
 

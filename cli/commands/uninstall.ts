@@ -37,7 +37,10 @@ const uninstall = async (context: Context, { keep = false, yes = false }: Option
     return EXIT.failed;
   }
   if (!process.execve)
-    throw new CommandError({ code: 'INTERNAL', message: 'cannot run the uninstall script: this platform does not support execve' });
+    throw new CommandError({
+      code: 'INTERNAL',
+      message: 'cannot run the uninstall script: this platform does not support execve',
+    });
   const args = ['sh', INSTALLER, '--uninstall', ...(keep ? ['--keep'] : [])];
   return process.execve('/bin/sh', args, context.io.env);
 };

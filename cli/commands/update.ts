@@ -104,7 +104,9 @@ const update = async (context: Context, names: readonly string[], options: Optio
   const envAdd = options.envAdd ? [...(env ?? []), ...options.envAdd] : env;
   const body = { image, pull, envAdd, envRemove, replicas, force };
   if (pull && image === undefined)
-    throw new UsageError('--pull applies only to the image that you specify with --image: add --image, or omit --pull');
+    throw new UsageError(
+      '--pull applies only to the image that you specify with --image: add --image, or omit --pull',
+    );
   const given = Object.values(body).filter((value) => value !== undefined);
   if (given.length === 0)
     throw new UsageError(
@@ -144,7 +146,10 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
-    .argument('<names...>', 'name of the service; if --force is the only change, also several services, a STACK or a HOST')
+    .argument(
+      '<names...>',
+      'name of the service; if --force is the only change, also several services, a STACK or a HOST',
+    )
     .option('--image <image>', 'run this image')
     .addOption(pullOption())
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)

@@ -63,7 +63,9 @@ function keysIn(context: Context, file: string): string[] {
     const keys = readKeys(text);
     if ('why' in keys) throw badRequest(`${name}: ${keys.why}`);
     if (/^[^#\n]*\b(?:from|expiry-time)=|^[^#\n]*\b(?:cert-authority|verify-required)\b/im.test(text))
-      context.tell(`note: ${name}: SSH key options such as from= are ignored, since only the key itself is stored`);
+      context.tell(
+        `note: ${name}: SSH key options such as from= are ignored, since only the key itself is stored`,
+      );
     return keys;
   } catch (error) {
     throw error instanceof TextFileError ? badRequest(`${name}: ${error.message}`) : error;

@@ -44,7 +44,9 @@ const meshLine = (hosts: readonly HostVersion[], { style }: Context): string => 
   if (parts.length > 1) return style.bad(`agents differ in version: ${parts.join('; ')}`);
   const same = `all ${hosts.length} hosts run the same version`;
   const isSure = hosts.length < 2 || hosts[0]?.build !== undefined;
-  return style.dim(isSure ? same : `${same} number, but this agent cannot tell whether they run the same build`);
+  return style.dim(
+    isSure ? same : `${same} number, but this agent cannot tell whether they run the same build`,
+  );
 };
 
 const agentLine = (agent: Ping | CommandError): string => {

@@ -186,7 +186,9 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
     query: host === undefined ? {} : { host },
   });
   show(context, answer, () =>
-    isFolder(volume) ? `tasks may now use the folder that is currently at ${volume}` : `${volume} is no longer reported as a problem`,
+    isFolder(volume)
+      ? `tasks may now use the folder that is currently at ${volume}`
+      : `${volume} is no longer reported as a problem`,
   );
   if (!context.json) tellResults(context, [answer.data]);
 };
@@ -238,7 +240,10 @@ const defineDeletion = (command: Command, act: Act): void => {
 const defineSaving = (command: Command, act: Act): void => {
   onVolume(command, 'backup', 'write the files of a volume to standard output, as a tar')
     .option('--host <host>', 'back up the copy on this host')
-    .option('--before <command>', 'first run this command in a task that mounts the volume, instead of pausing the tasks')
+    .option(
+      '--before <command>',
+      'first run this command in a task that mounts the volume, instead of pausing the tasks',
+    )
     .option('--after <command>', 'afterwards run this command in the same task, even if the backup failed')
     .action((volume: string, options: { host?: string; before?: string; after?: string }) =>
       act((context) => backupVolume(context, volume, options)),

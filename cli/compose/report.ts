@@ -54,7 +54,12 @@ export const inform = (report: Report, at: Position, key: string, message: strin
 };
 
 export const noteUnset = (report: Report, at: Position, key: string, variable: string): void => {
-  report.notes.push({ at, key, message: `the variable ${variable} is not set: using an empty string`, variable });
+  report.notes.push({
+    at,
+    key,
+    message: `the variable ${variable} is not set: using an empty string`,
+    variable,
+  });
 };
 
 /**

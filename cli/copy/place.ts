@@ -34,7 +34,8 @@ export const placeFor = (source: Source, { path, found, mustBeFolder }: Target):
   // Never replace a device, pipe or socket: a machine without its /dev/null is broken.
   if (found?.isSpecial)
     throw badRequest(`${path} is a device, a pipe or a socket: specify a file or a folder`);
-  if (found && source.isFolder) throw badRequest(`${path} is a file, and cannot be overwritten with a folder`);
+  if (found && source.isFolder)
+    throw badRequest(`${path} is a file, and cannot be overwritten with a folder`);
   if (found && mustBeFolder) throw badRequest(`${path} is a file, not a folder`);
   if (!found && mustBeFolder && !source.isFolder) throw badRequest(`there is no folder ${path}`);
   return { folder: posix.dirname(path), name: posix.basename(path) };

@@ -64,7 +64,8 @@ const variablesOf = (file: string, proxies: unknown, daemons: readonly string[])
   const entry = Object(key === undefined ? {} : proxies[key]);
   return Object.entries(VARIABLES).flatMap(([name, variable]): [string, string][] => {
     const value = setting(entry, name) ?? '';
-    if (typeof value !== 'string') throw unreadable(file, `expected a string for ${name} in the entry ${key}`);
+    if (typeof value !== 'string')
+      throw unreadable(file, `expected a string for ${name} in the entry ${key}`);
     return value === '' ? [] : [variable, variable.toLowerCase()].map((one) => [one, value]);
   });
 };

@@ -44,7 +44,8 @@ export async function untilOutOfDns(context: Context, host: string): Promise<boo
     const isOut = (zones: ZoneInfo[]): boolean => !timesOf(zones).includes(null);
     const zones = await lookUntil(() => zonesOf(context), isOut, { timeoutMs: 30_000, everyMs: 500 });
     if (!isOut(zones)) {
-      const why = zones.flatMap(({ faults }) => faults)[0] ?? 'no other host can replace it in the DNS records';
+      const why =
+        zones.flatMap(({ faults }) => faults)[0] ?? 'no other host can replace it in the DNS records';
       context.tell(`shoal: ${host} is drained, but public DNS still sends visitors to it: ${oneLine(why)}`);
       return false;
     }

@@ -40,7 +40,9 @@ const set = async (
   const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
   // `echo` adds a line break, which would become part of the password.
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
-    context.tell(`note: ${name} ends with a line break, since the input does; use \`printf %s\` instead of \`echo\` to avoid that`);
+    context.tell(
+      `note: ${name} ends with a line break, since the input does; use \`printf %s\` instead of \`echo\` to avoid that`,
+    );
   tellIfDeclared(context, envelope.data);
   tellIfExposed(context, envelope.data);
   const { updated } = envelope.data;

@@ -52,7 +52,9 @@ export function drawHistory(history: HistoryInfo, style: Style): string {
   const notes = [
     ...history.silent.map((one) => style.bad(silence(one))),
     ...history.faults.map(({ host, reason }) => style.bad(`${host}: ${oneLine(reason)}`)),
-    style.dim(`averages since ${from}, in intervals of ${span(history.stepMs)}; a peak is the highest average of one interval`),
+    style.dim(
+      `averages since ${from}, in intervals of ${span(history.stepMs)}; a peak is the highest average of one interval`,
+    ),
   ];
   return [
     ...(hosts.length > 0 ? [tableOf('host', hosts, style)] : []),

@@ -260,7 +260,9 @@ id -nG ${user} | tr ' ' '\\n' | grep -qxF "$1" || { usermod -aG "$1" ${user} && 
       `warning: ${shell.name} cannot use the agent without sudo, so later commands will fail: ${reasonOf(ran)}`,
     );
   else if (group) {
-    context.tell(`${shell.name}: added the user to the group ${group}, which may use Docker and shoal without sudo`);
+    context.tell(
+      `${shell.name}: added the user to the group ${group}, which may use Docker and shoal without sudo`,
+    );
     changes.push('group');
   }
   return ran.code === 0;
@@ -277,7 +279,9 @@ function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): vo
   if (changes.includes('created') && host.encrypts !== undefined)
     context.tell(`note: encryption is on: firewalls between the hosts must let UDP ${WIREGUARD_PORT} pass`);
   if (others.some((other) => versionText(other) !== versionText(agent)))
-    context.tell('note: the hosts run different versions: `shoal host upgrade --all` upgrades them to the same one');
+    context.tell(
+      'note: the hosts run different versions: `shoal host upgrade --all` upgrades them to the same one',
+    );
 }
 
 async function report(

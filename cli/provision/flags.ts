@@ -69,7 +69,8 @@ export function readFlags({ advertise, name, label = [] }: FlagOptions, more: re
 function checkByAgent(flags: readonly string[]): void {
   const agent = agentProgram(fileURLToPath(new URL('../..', import.meta.url)));
   const { status, stderr } = spawnSync(process.execPath, [agent, '--help', ...flags], { encoding: 'utf8' });
-  if (status === WRONG_FLAG) throw new UsageError(stderr.trim().replace(/^shoal agent: /, 'invalid agent flags: '));
+  if (status === WRONG_FLAG)
+    throw new UsageError(stderr.trim().replace(/^shoal agent: /, 'invalid agent flags: '));
 }
 
 /** Given flags replace those of the same name, and labels those of the same key. Returns `present` itself if nothing changes. */

@@ -88,7 +88,9 @@ export async function openPackages(
   for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
   const versions = new Set(known.map(versionText));
   if (versions.size > 1)
-    throw badRequest(`the packages given with --package have different versions (${[...versions].join(' and ')}): use only one version`);
+    throw badRequest(
+      `the packages given with --package have different versions (${[...versions].join(' and ')}): use only one version`,
+    );
   return {
     version: (known[0] ?? OWN).version,
     async get(processor, name) {

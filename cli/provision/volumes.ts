@@ -104,7 +104,8 @@ export async function placeVolumes(
     throw badRequest('the volumes stay where they are');
   for (const action of plan === 'move' ? (['copy', 'switch'] as const) : (['grow'] as const))
     await run(host, action, room);
-  const place = typeof room === 'number' ? `in ${root}/volumes.xfs, with a size of ${bytes(room)}` : `on ${room}`;
+  const place =
+    typeof room === 'number' ? `in ${root}/volumes.xfs, with a size of ${bytes(room)}` : `on ${room}`;
   const former = `${root}/volumes.former`;
   const { code } = await host.shell.run(`ls -d ${quote(former)}/*/`);
   const rest =

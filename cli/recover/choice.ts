@@ -17,14 +17,20 @@ export interface ChoiceOptions {
 
 export const withChoiceOptions = (command: Command): Command =>
   command
-    .option('--from <address>', "address of the backups, like the backup setting `to` (default: this mesh's backup settings)")
+    .option(
+      '--from <address>',
+      "address of the backups, like the backup setting `to` (default: this mesh's backup settings)",
+    )
     .option(
       '--at <time>',
       'the newest backup with data up to this time, such as 2h, 2026-01-31T12:00 or latest',
       (text) => (text === 'latest' ? text : parseMoment(text)),
     )
     .option('--password-file <file>', 'file with the password for --from; - is standard input (default: ask)')
-    .option('--credentials-file <file>', 'file with the S3 keys or SSH key for --from, like the secret that `credentials` names')
+    .option(
+      '--credentials-file <file>',
+      'file with the S3 keys or SSH key for --from, like the secret that `credentials` names',
+    )
     .option('--restic-image <image>', 'restic image to use with --from');
 
 async function readText(context: Context, flag: string, file: string): Promise<string> {

@@ -18,7 +18,10 @@ export interface RestoreOptions extends ChoiceOptions, WaitOptions {
 export const withBackupOptions = (command: Command): Command =>
   withChoiceOptions(command)
     .option('--as <volume>', 'restore into this volume, and leave the original unchanged')
-    .option('--overwrite', "replace the volume's current files with a scheduled backup, and set the current files aside");
+    .option(
+      '--overwrite',
+      "replace the volume's current files with a scheduled backup, and set the current files aside",
+    );
 
 /** Reads a tar from standard input unless a flag chooses a backup. */
 export async function restoreAnyVolume(

@@ -37,6 +37,7 @@ export function verdictOf({ tasks }: WhatIfCase, { today }: WhatIf): string {
   return `${parts.join(', ') || 'no running task would be affected'}${already}`;
 }
 
-export const TIGHT = 'there is little free capacity: whether all tasks fit depends on which one is placed first';
+export const TIGHT =
+  'there is little free capacity: whether all tasks fit depends on which one is placed first';
 
 export const notesOf = ({ isTight, notes }: WhatIfCase): string[] => (isTight ? [TIGHT, ...notes] : notes);

@@ -22,7 +22,8 @@ export const EVENT_KINDS = {
   },
   'host.suspect': {
     when: 'Heartbeats of a host are missing, but it is not yet considered failed.',
-    words: (it) => `${it.host} may be down. Service names do not resolve to its tasks while other hosts have tasks of those services.`,
+    words: (it) =>
+      `${it.host} may be down. Service names do not resolve to its tasks while other hosts have tasks of those services.`,
   },
   'host.stalled': {
     when: 'The machine answers, but its agent hangs or cannot write.',
@@ -139,7 +140,8 @@ export const EVENT_KINDS = {
   },
   'service.conflict': {
     when: 'Two services with the same name were created at the same time, for example on two sides of a partition.',
-    words: (it) => `service ${it.service} has the same name as an older service. Both run until one is removed.`,
+    words: (it) =>
+      `service ${it.service} has the same name as an older service. Both run until one is removed.`,
   },
   'service.overwritten': {
     when: 'Two hosts changed the same part of a service at the same time, and the earlier change is lost.',

@@ -17,7 +17,10 @@ export const NOTICES = {
   'row-aside': ['warn', 'a change from another host is held back: the clock of that host is too far ahead'],
   'store-failed': ['error', 'the store cannot be written: this host is read-only. Check its disk.'],
   'engine-gone': ['warn', 'the container engine does not answer'],
-  'tombstones-collected': ['info', 'deleted the records of removed services, since all hosts have confirmed their removal'],
+  'tombstones-collected': [
+    'info',
+    'deleted the records of removed services, since all hosts have confirmed their removal',
+  ],
   'step-failed': ['error', 'internal error: the input that caused it was dropped'],
 } as const;
 

@@ -28,7 +28,11 @@ export function isWithinLimits(state: State, row: Row, from: HostId): boolean {
     return refuse(state, from, 'is sending forged records: all records from it are dropped for now');
   if (row.origin === state.self) return true;
   if (!affords(budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state)))
-    return refuse(state, row.origin, 'is writing far more records than any host needs: they are dropped for now');
+    return refuse(
+      state,
+      row.origin,
+      'is writing far more records than any host needs: they are dropped for now',
+    );
   return (
     hasRoom(state, row) ||
     refuse(state, row.origin, 'has reached its limit of stored records: further ones are dropped')

@@ -46,7 +46,7 @@ it.each([
   ['access set new --ask auth:80/{env.A}', 1, 'SERVICE:PORT'],
   ['access set new --ask auth:80 --header {a}', 1, 'name of a header'],
   ['access set office --header A', 1, 'add --ask too'],
-  ['access set testers --ask auth:80', 1, 'users or asks'],
+  ['access set testers --ask auth:80', 1, 'users and --ask'],
   ['access set testers --rm-user qa', 1, 'its last user'],
   ['access set testers --rm-user qb', 1, 'has no user qb'],
   ['access set testers --rm-user qa --ask test_web:80', 1, 'nobody could sign in'],

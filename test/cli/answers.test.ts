@@ -159,7 +159,7 @@ describe('errors', () => {
     const isRoot = process.getuid?.() === 0;
     if (isRoot) process.seteuid?.(NOBODY);
     const refused = await ask('init', '--json').finally(() => isRoot && process.seteuid?.(0));
-    const message = `this user may not use the agent's socket ${agent.socket}: run the command with sudo, or join the group docker`;
+    const message = `this user may not use the agent's socket ${agent.socket}: run the command with sudo, or join the docker group`;
     expect(refused).toMatchObject({ code: 1, err: `shoal: ${message}\n` });
     expect(JSON.parse(refused.out)).toEqual({ error: { code: 'NOT_ALLOWED', message } });
   });

@@ -107,7 +107,7 @@ it('says what to do where no Docker is', async () => {
   const { code, err } = await deploy();
   expect(code).toBe(1);
   expect(err).toMatch(
-    /^shoal: shop-web:latest, shop\/api:2 must be built, but no Docker answers on this machine \(the program `docker` cannot be started\): .*\n$/,
+    /^shoal: shop-web:latest, shop\/api:2 must be built, but Docker is not reachable on this machine \(the program `docker` cannot be started\): .*\n$/,
   );
   expect((await deploy('--no-build')).err).toBe('shoal: shop-web:latest was never built: omit --no-build\n');
 });
@@ -124,7 +124,7 @@ it('builds for the processor of the hosts, unless one of them has that of this m
 it('sends and deploys nothing if the hosts cannot run what was built', async () => {
   agent.answers['POST /images/fit'] = ({ body }) => ({
     platforms: [],
-    fault: Object(body).platform === 'linux/arm64' ? 'no host has such a processor' : null,
+    fault: Object(body).platform === 'linux/arm64' ? 'no host has that CPU architecture' : null,
   });
   expect(await deploy()).toMatchObject({ code: 1, err: 'built 1\nshoal: no host has such a processor\n' });
   expect(agent.asked.map(({ path }) => path).filter((path) => path !== '/images/fit')).toEqual(['/ping']);

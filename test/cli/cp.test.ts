@@ -112,8 +112,16 @@ describe.each(['first', 'second'])('shoal cp with a task on %s', (host) => {
     };
     await refused('nothing', `${task}${there}`, `this machine has no ${here}/nothing`);
     await refused(`${task}${there}/nothing`, '.', `has no ${there}/nothing`);
-    await refused('site', `${task}${there}/site/run.sh`, 'is a file: a folder cannot be copied onto it');
-    await refused(`${task}${there}/site`, 'site/run.sh', 'is a file: a folder cannot be copied onto it');
+    await refused(
+      'site',
+      `${task}${there}/site/run.sh`,
+      'is a file, and cannot be overwritten with a folder',
+    );
+    await refused(
+      `${task}${there}/site`,
+      'site/run.sh',
+      'is a file, and cannot be overwritten with a folder',
+    );
     await refused('site/run.sh', `${task}${there}/no/`, `there is no folder ${there}/no`);
     await refused(`${task}${there}/site/run.sh`, 'no/new', `there is no folder ${here}/no`);
     await refused('site/run.sh', `${task}${there}/no/new`, `test_box.${host} has no folder ${there}/no`);

@@ -97,7 +97,7 @@ describe.skipIf(process.platform !== 'linux')('npm start -- --once', () => {
       /web\.1 on \w+ .*web\.2 on \w+ .*web\.3 on \w+ /,
     );
     expect(lines.find((line) => line.startsWith('restart'))).toMatch(/counted 3 visits; .* counts 4$/);
-    expect(lines.find((line) => line.startsWith('heal'))).toContain('3 of 3 serve again');
+    expect(lines.find((line) => line.startsWith('heal'))).toContain('3 of 3 tasks are serving again');
     expect(lines.at(-1)).toMatch(/^every step passed, /);
     expect(folders()).toEqual([]);
     expect(leftOver()).toEqual([]);

@@ -161,7 +161,7 @@ it('waits for a slow engine if no other has the container', async () => {
 it('keeps a worker from the engines of other hosts', async () => {
   await expect
     .poll(async () => text(await send('/node/operator/echo', { socketPath: worker.socket })))
-    .toContain('a host that joined as a worker cannot use the engines of other hosts');
+    .toContain('a host that joined as a worker cannot use Docker on other hosts');
 });
 
 it("gives containers neither shoal's own API nor the engines of other hosts", async () => {

@@ -80,7 +80,7 @@ type Case = [args: string, code: 1 | 2, line: string];
 const CASES: Record<string, Case[]> = {
   'a wrong verb or flag': [
     ['depoly', 2, 'shoal: no such command: depoly; did you mean deploy?'],
-    ['up', 2, 'shoal: no such command: up; here it is `shoal deploy`'],
+    ['up', 2, 'shoal: no such command: up; in shoal, use `shoal deploy`'],
     ['host drian one', 2, 'shoal: host has no command drian; did you mean drain?'],
     ['ps --al', 2, 'shoal: ps has no flag --al; did you mean --all?'],
     ['logs', 2, 'shoal: specify a service, a task, a stack or a host to read logs from'],
@@ -93,7 +93,7 @@ const CASES: Record<string, Case[]> = {
     [
       'agent --listen 0.0.0.0:7947',
       2,
-      'shoal agent: --listen 0.0.0.0:7947: agents use UDP 7947 for something else; choose another port, such as 0.0.0.0:7950',
+      'shoal agent: --listen 0.0.0.0:7947: UDP port 7947 is reserved by shoal; choose another port, such as 0.0.0.0:7950',
     ],
   ],
   'an unknown name': [
@@ -219,7 +219,8 @@ it('an agent without a container engine works, and each answer warns of it', asy
 it('a host whose clock is far off refuses commands', async () => {
   await startAgent(ahead, ['--socket', ahead.socket], { NODE_OPTIONS: AHEAD });
   expect(await on(ahead, 'join', await inviteOf(one))).toMatchObject({ code: 0 });
-  const line = "shoal: the clock of ahead differs from its neighbours' by 300 s: correct it first\n";
+  const line =
+    'shoal: the clock of ahead differs from the clocks of other hosts by 300 s: correct it first\n';
   await until(line, async () => (await on(ahead, 'host', 'activate', 'one')).err === line);
   expect(await run(['host', 'activate', 'one'], ahead.socket)).toEqual({ code: 1, out: '', err: line });
 });

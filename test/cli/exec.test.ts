@@ -157,7 +157,7 @@ describe('exec -it', () => {
       'the agent loses the command',
       (socket: Duplex) =>
         void socket.write(
-          execFrame(EXEC_FRAME.error, Buffer.from('h2 is gone; it may not have expired yet')),
+          execFrame(EXEC_FRAME.error, Buffer.from('h2 is gone; it may not have paused its tasks yet')),
         ),
       'h2 is gone',
     ],

@@ -110,7 +110,7 @@ it('a secret is in the open in no file on a disk, no answer and no backup withou
 
 it('a backup with keys brings secrets back to a new mesh, one without keys says what to set', async () => {
   const files = [join(first.dir, 'plain.json'), join(first.dir, 'keys.json')] as const;
-  expect((await on(first, 'backup', files[0])).err).toContain('only from a backup with --keys');
+  expect((await on(first, 'backup', files[0])).err).toContain('in the backup, add --keys');
   await on(first, 'backup', '--keys', files[1]);
   expect(readFileSync(files[1], 'utf8')).toContain(Buffer.from('opensesame2').toString('base64'));
   const other = await createHost('other');

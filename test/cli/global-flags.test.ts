@@ -28,7 +28,7 @@ it('join - reads the invite from standard input, and refuses an empty one', asyn
 
 it.each([
   ['another host', [800, -300_000], { gamma: 'clock 5 min behind' }],
-  ['the host that answers', [-40_000, -40_200], { alpha: 'clock 40 s ahead' }],
+  ['the host that you are connected to', [-40_000, -40_200], { alpha: 'clock 40 s ahead' }],
   ['no host', [900, null], {}],
 ])('hosts shows the wrong clock of %s', async (_, [beta = null, gamma = null], wrong) => {
   agent.answers['GET /hosts'] = () => [

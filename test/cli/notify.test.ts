@@ -58,7 +58,7 @@ it.each([
   [['smtp://example.test', '--to', 'a@example.test\r\nBcc: b@example.test'], '--to: write one address'],
   [[HOOK, '--to', 'a@example.test'], 'only for mail'],
   [[HOOK, '--kind', 'mail'], 'write the mail server as'],
-  [[HOOK, '--kind', 'slack', '--every', '1m'], 'only for a watcher'],
+  [[HOOK, '--kind', 'slack', '--every', '1m'], 'only to --kind watcher'],
   [[HOOK, '--every', '0'], 'expected a duration'],
   [[receiver.url, '--kind', 'ntfy'], 'no topic'],
   [['team', HOOK], 'name the target with --name'],
@@ -116,7 +116,7 @@ it('mail goes by STARTTLS and by TLS, and not to a server that is not trusted', 
 it('a failed job shows in alerts, and a paused target hears of it after the resume', async () => {
   await notify('add', `${HOOK}/beside`, '--name', 'beside');
   await notify('add', `${HOOK}/alive`, '--every', '1s');
-  expect((await notify('pause', 'watcher')).err).toContain('would trigger its alarm');
+  expect((await notify('pause', 'watcher')).err).toContain('which raises an alarm');
   expect((await notify('pause', 'webhook', '--for', '3h')).out).toContain('paused webhook for 3 h');
   expect((await notify('ls')).out).toMatch(/webhook +webhook +paused for 3 h/);
   await deploy(first!, 'once', 'replicated-job, restart_policy: {condition: none}', 'exit 3');
@@ -137,7 +137,7 @@ it('a failed job shows in alerts, and a paused target hears of it after the resu
 
 it('only a backup with keys brings a target back', async () => {
   const [plain, withKeys] = [join(dir, 'plain.json'), join(dir, 'keys.json')];
-  expect((await run(first, 'backup', plain)).err).toContain('the target webhook can be read only');
+  expect((await run(first, 'backup', plain)).err).toContain('the target webhook in the');
   await run(first, 'backup', '--keys', withKeys);
   await notify('rm', 'webhook');
   expect((await run(first, 'restore', plain)).out).toContain('without --keys');
@@ -150,8 +150,8 @@ it('the address counts as exposed after the removal of a host, until it is anoth
   const { out, err } = await run(first, 'host', 'remove', '--force', 'second');
   expect(out + err).toContain('the target webhook');
   expect(await listed()).toMatchObject([{ exposedTo: ['second'] }]);
-  expect((await run(first, 'secret', 'ls')).err).toContain('could read the address of the target webhook');
-  expect((await notify('add', HOOK, '--kind', 'slack')).err).toContain('could read this address');
+  expect((await run(first, 'secret', 'ls')).err).toContain('could read the URL of the alert target webhook');
+  expect((await notify('add', HOOK, '--kind', 'slack')).err).toContain('had access to this address');
   expect(await notify('add', `${HOOK}/new`, '--name', 'webhook')).toMatchObject({
     out: expect.stringContaining('replaced'),
     err: expect.stringContaining('only this host can send alerts'),

@@ -45,7 +45,7 @@ esac
 }
 
 const INSTALL_FIRST =
-  'shoal: h1, h2 run 0.3.0, and 0.5.0 works in one mesh only with 0.4 or later: install 0.4 first, ' +
+  'shoal: h1, h2 run 0.3.0, and 0.5.0 can share a mesh only with 0.4 or later: install 0.4 first, ' +
   'with `shoal host upgrade h1 h2 --package shoal-0.4.0-linux-arm64.tgz`\n';
 
 it('host upgrade names the release to install first, and changes nothing', async () => {
@@ -70,7 +70,7 @@ it('host add lets no old agent join that it has not installed', async () => {
   const { code, err } = await shoal(['host', 'add', 'root@127.0.0.1'], { socket, env });
   expect(code).toBe(1);
   expect(err).toMatch(
-    /^shoal: h1 runs 0\.5\.0, which works in one mesh only with 0\.4 or later, and \S+ would run 0\.3\.0/,
+    /^shoal: h1 runs 0\.5\.0, which can share a mesh only with 0\.4 or later, and \S+ would run 0\.3\.0/,
   );
 });
 

@@ -91,7 +91,7 @@ describe('shoal run', () => {
     expect(misplaced).toEqual({
       code: 2,
       out: '',
-      err: 'shoal: put -e before the service, or -- before the command\n',
+      err: 'shoal: put -e before the service name, or put "--" before the command\n',
     });
   });
 });
@@ -140,7 +140,7 @@ describe('a command of shoal run', () => {
     expect(code).toBe(1);
     const told = err.split('\n').filter((line) => line.startsWith('shoal: '));
     expect(told).toEqual([
-      'shoal: third was lost while the command was running there: it may have done only a part of its work',
+      'shoal: third went down or became unreachable while the command was running there: the command may have done only part of its work',
     ]);
     expect(await services()).toEqual(['shop_web']);
     await endAgent(agent, 'SIGTERM');

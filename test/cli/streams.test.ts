@@ -266,7 +266,7 @@ describe('events', () => {
     expect(code).toBe(0);
     expect(out).toContain('service test_brief was deployed');
     expect(err).toMatch(
-      /^shoal: no events from second \(.*\): events that only they recorded are missing\n$/,
+      /^shoal: cannot get events from second \(.*\), so events that were recorded only there are missing\n$/,
     );
     other = await startAgent(second);
   });

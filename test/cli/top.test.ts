@@ -79,7 +79,7 @@ it('top --since prints means and peaks without the gaps, and says what is missin
     'SERVICE  CPU   PEAK  MEMORY   PEAK     NET IN     NET OUT  RESTARTS  MEASURED',
     'web      20 %  30 %  2.0 MiB  3.0 MiB  1.0 KiB/s  -        3         2/3',
     '',
-    'no metrics from gamma: it has failed; the services are missing its tasks, and its own line is what alpha saw',
+    "no metrics from gamma: it has failed; the figures for services do not include its tasks, and the host's own figures are those that alpha recorded",
     'alpha: its disk is full',
   ]);
   const json = await shoal(['top', '--since', '1h', '--json'], { socket: agent.socket });

@@ -16,7 +16,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['depoy'], 'no such command: depoy; did you mean deploy?'],
     [['help', 'depoy'], 'no such command: depoy; did you mean deploy?'],
     [['frobnicate'], 'no such command: frobnicate; `shoal --help` lists them'],
-    [['kill', 'web'], 'no such command: kill; here it is `shoal stop`'],
+    [['kill', 'web'], 'no such command: kill; in shoal, use `shoal stop`'],
     [['export', 'shop'], 'no such command: export; here it is `shoal stack config STACK`'],
     [['stat'], 'no such command: stat; `shoal --help` lists them'],
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],

@@ -260,7 +260,7 @@ it('a removal ends open logs, and a restore admits the user only with --users', 
     code: 1,
     out: expect.stringMatching(/user support +skipped +add --users/),
   });
-  expect(await as('support', 'ps')).toMatchObject(refused('this key belongs to no user'));
+  expect(await as('support', 'ps')).toMatchObject(refused('this SSH key belongs to no user'));
   await on(first, 'restore', '--users', backup);
   done(await as('support', 'ps'));
 });

@@ -64,7 +64,7 @@ it('the last copy of a lost volume is kept, and the advice says how old it is', 
   expect(await shoal('volume', 'ls')).toMatch(/shop_data +second .*missing on its host/);
   for (const flags of [[], ['--host', 'first']])
     expect(await shoal('volume', 'rm', 'shop_data', ...flags)).toMatch(
-      /^exit 1.*would delete its last data, on first/,
+      /^exit 1.*would delete the only remaining data, on first/,
     );
   expect(await shoal('volume', 'use', 'shop_data', 'first')).toMatch(
     /^exit 0.*older copy of shop_data on first/s,
@@ -100,7 +100,9 @@ it('a standby that is asked for is listed with its age, is not deleted, and take
   await expect.poll(takenAt, POLL).toBeTruthy();
   await expect.poll(() => shoal('volume', 'ls'), POLL).toMatch(/pg_data +second .*standby, [\d.]+ s old/);
   expect(await shoal('whatif')).toMatch(/standby on second is \d+ s old/);
-  expect(await shoal('volume', 'rm', 'pg_data', '--host', 'second')).toContain('deploy it without `copies`');
+  expect(await shoal('volume', 'rm', 'pg_data', '--host', 'second')).toContain(
+    'deploy the service without `copies`',
+  );
   expect(await shoal('volume', 'use', 'pg_data', 'second')).toMatch(/^exit 1.*shoal volume move/);
 });
 

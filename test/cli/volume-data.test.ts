@@ -152,7 +152,7 @@ it('any client can find a move, follow it and cancel it, on the host with the da
     await expect(Readable.from(lines).toArray()).rejects.toMatchObject({ code: 'CANCELLED' });
     expect(await moving).toMatchObject({
       code: 1,
-      err: expect.stringContaining('shop_db stays where it is'),
+      err: expect.stringContaining('shop_db stays on its current host'),
     });
     await until(
       'the target has given the volume up',
@@ -195,7 +195,7 @@ it('a cancelled move has stopped nothing, is listed, and `volume rm` deletes onl
   expect(readFileSync(stops, 'utf8')).toBe('');
   const listed = async (): Promise<string> => (await on(first, 'volume', 'ls')).out;
   await until('the move is listed', async () =>
-    /first .*unfinished move, kept for 24 h/.test(await listed()),
+    /first .*partial copy from an unfinished move, kept for 24 h/.test(await listed()),
   );
   await until(
     'the move is deleted',

@@ -105,7 +105,7 @@ test.skipIf(process.getuid?.() !== 0)('if port 53 is taken, DNS uses another por
   await start({ listen: [taken] });
   expect(dns!.bound).toEqual([{ ...taken, port: 8653 }]);
   const reason = expect.stringMatching(
-    /^the port is taken by .* \(process \d+\): configure it to .* restart the agent; until then DNS answers on port 8653$/,
+    /^the port is taken by .* \(process \d+\): configure that program to .* restart the agent; until then DNS answers on port 8653$/,
   );
   expect(dns!.failed).toEqual([{ ...taken, reason }]);
   holder.close();

@@ -296,7 +296,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
     expect(await failure(plan('bad.1', '', { command: ['no-such-program'] }))).toMatch(/no-such-program/);
     expect(await failure(plan('../bad', 'true'))).toMatch(/not a valid container name/);
     if (kind === 'process') {
-      expect(await failure(plan('bad.2', '', { command: undefined }))).toMatch(/runs commands, not images/);
+      expect(await failure(plan('bad.2', '', { command: undefined }))).toMatch(/cannot run images/);
     } else {
       expect(await failure(plan('bad.2', 'true', { image: 'not/here:1' }))).toMatch(
         /No such image: not\/here:1/,

@@ -97,7 +97,7 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     const readOn = async (): Promise<void> => {
       while (!(await output.next()).done);
     };
-    if (timeoutMs < 1_000) await expect(readOn()).rejects.toThrow(/nothing read the data/);
+    if (timeoutMs < 1_000) await expect(readOn()).rejects.toThrow(/the client did not read any data/);
   });
 
   it('lets a container go on that a killed agent had paused', async () => {

@@ -41,7 +41,7 @@ export async function reaching(command: () => Promise<Result>): Promise<Result> 
   return until('', HEAL_MS, async () => {
     const result = await command();
     said = result.stdout + result.stderr;
-    return /cannot be asked|does not answer, and may have|No such|received 502|Bad Gateway/i.test(said)
+    return /cannot be queried|does not answer, and may also have|No such|received 502|Bad Gateway/i.test(said)
       ? null
       : result;
   }).catch((cause) => Promise.reject(new Error(`the host was not reached: ${said}`, { cause })));

@@ -364,7 +364,9 @@ describe('addresses', () => {
 
   test("a seed that does not listen, and this host's own address, give one clear line each", async () => {
     const [a] = await startNodes(1);
-    await expect(a!.mesh.dial('127.0.0.1', 1)).rejects.toThrow(/^127\.0\.0\.1:1: nothing listens there/);
+    await expect(a!.mesh.dial('127.0.0.1', 1)).rejects.toThrow(
+      /^127\.0\.0\.1:1: nothing is listening on that port/,
+    );
     await expect(a!.mesh.dial('127.0.0.1', a!.mesh.address.port)).rejects.toThrow(/this host itself/);
   });
 

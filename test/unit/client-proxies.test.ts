@@ -33,7 +33,9 @@ it('sets both spellings, keeps the variables of the file, and shows no password'
   const app = { image: 'x', environment: { NO_PROXY: 'own' } };
   const { env, told } = apply(settings({ default: { httpProxy: PROXY, noProxy: 'localhost' } }), { app });
   expect(env).toEqual([`HTTP_PROXY=${PROXY}`, 'NO_PROXY=own', `http_proxy=${PROXY}`, 'no_proxy=localhost']);
-  expect(told).toBe(`note: containers get HTTP_PROXY, NO_PROXY from the proxies in ${folder}/config.json\n`);
+  expect(told).toBe(
+    `note: containers get HTTP_PROXY, NO_PROXY from the proxy settings in ${folder}/config.json\n`,
+  );
 });
 
 it("prefers the entry of the agent's address to the default, even an empty one", () => {
@@ -68,9 +70,9 @@ it('reads the file as Windows saves it, and with keys in any case', () => {
 
 it('refuses broken proxies, and ignores a file that has none', () => {
   expect(() => apply(`{"proxies": {"default": {"httpProxy": "${PROXY}",}}}`)).toThrow(
-    /^cannot read the proxies in \S+: it is not valid JSON \(line 1 column \d+\); fix the file/,
+    /^cannot read the proxy settings in \S+: it is not valid JSON \(line 1 column \d+\); fix the file/,
   );
   expect(() => apply(settings({ httpProxy: PROXY }))).toThrow('expected "proxies": {"default"');
-  expect(() => apply(settings({ default: { noProxy: ['a'] } }))).toThrow('expected a string as noProxy');
+  expect(() => apply(settings({ default: { noProxy: ['a'] } }))).toThrow('expected a string for noProxy');
   for (const text of ['', '{}', '{"auths": {']) expect(apply(text)).toEqual({ env: undefined, told: '' });
 });

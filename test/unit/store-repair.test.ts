@@ -30,7 +30,7 @@ it.each(Object.entries(DAMAGES))('a store that is %s is repaired or set aside', 
   damage(join(dir, 'store'));
   await fill();
   expect(logged).toEqual([
-    'the store is damaged and is being repaired',
+    "the agent's database is damaged and is being repaired",
     expect.stringMatching(/^the store (was repaired|cannot be repaired)/),
   ]);
   const store = await open();

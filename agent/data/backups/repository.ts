@@ -69,7 +69,8 @@ export async function finishBackup(
   const found = await listSnapshots(member, repository, run.name, options);
   const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
   if (absent) {
-    const advice = kindOfAddress(repository.to) === 'folder' ? ': mount the same shared folder on both hosts' : '';
+    const advice =
+      kindOfAddress(repository.to) === 'folder' ? ': mount the same shared folder on both hosts' : '';
     throw new Error(
       `${absent.host} has saved ${absent.name} to a different repository than the one this host uses${advice}`,
     );

@@ -121,7 +121,8 @@ async function prove(work: Work, stack: string, as: string, choice: DrillChoice)
   for (const check of checks) passed += await runCheck(work, check, timeoutMs);
   const { volumes, notes } = clone;
   const dataAgeMs = Math.max(0, ...volumes.map(({ takenAt }) => startedAt - Date.parse(takenAt)));
-  if (passed === 0) notes.push('a healthy service may still have wrong data: add a check to the drill to verify the data');
+  if (passed === 0)
+    notes.push('a healthy service may still have wrong data: add a check to the drill to verify the data');
   return { stack, volumes, notes, recoveredMs, dataAgeMs, checks: passed };
 }
 

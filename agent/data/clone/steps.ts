@@ -84,7 +84,9 @@ async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: 
   });
   try {
     const { pauseMs } = await snapshot.take();
-    report({ message: `the tasks that use ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s` });
+    report({
+      message: `the tasks that use ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s`,
+    });
     expectHome(member, volumes);
     return await install(member, pairs, 'clone', signal);
   } finally {

@@ -21,7 +21,11 @@ export const objectChange = (
     now?.content !== content &&
     (!now || verdict(['content'], stamp, now.stamp, policy) === 'update')
   )
-    return { ...change, action: 'impossible', detail: "add --users to restore this user, unless the user's keys have leaked" };
+    return {
+      ...change,
+      action: 'impossible',
+      detail: "add --users to restore this user, unless the user's keys have leaked",
+    };
   if (!now && content !== null) return { ...change, action: 'create' };
   if (!now)
     return { ...change, action: 'impossible', detail: 'the backup was made without --keys: set it again' };

@@ -22,7 +22,9 @@ const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) 
 /** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
 export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null {
   const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
-  return left.length > 0 ? `the restored service no longer mounts ${left.join(', ')}, where its latest data remains` : null;
+  return left.length > 0
+    ? `the restored service no longer mounts ${left.join(', ')}, where its latest data remains`
+    : null;
 }
 
 const isGlobal = ({ Mode }: ServiceSpec): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;

@@ -172,7 +172,8 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     for (const freeze of freezes) await freeze.commit();
     await decide(loop, { command: 'moveVolumes', moved: volumes, host, ...asker });
     const seconds = ((performance.now() - stoppedAt) / 1_000).toFixed(1);
-    const last = services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
+    const last =
+      services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
     tell({ copied: { stage: 'stopped', bytes: way.sent() } });
     tell({ message: `sent ${bytes(way.sent())}${last}` });
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.

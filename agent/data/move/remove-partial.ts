@@ -15,7 +15,9 @@ async function movesOf(member: Listing, volume: VolumeInfo): Promise<PartialMove
 async function drop(member: Listing, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
   const holders = copies.map(({ hostId }) => hostId);
   const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
-  return why === null ? [] : [`${move.host} keeps the data of an unfinished move of ${name} until ${move.until}: ${why}`];
+  return why === null
+    ? []
+    : [`${move.host} keeps the data of an unfinished move of ${name} until ${move.until}: ${why}`];
 }
 
 /**

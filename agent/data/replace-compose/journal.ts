@@ -44,7 +44,10 @@ export function openJournal(folder: string, log: Log, closing: AbortSignal): Jou
     try {
       return [JSON.parse(readFileSync(join(folder, file), 'utf8'))];
     } catch (error) {
-      log('error', `cannot read ${join(folder, file)}, so check the state of the Compose project that was being replaced: ${firstLineOf(error)}`);
+      log(
+        'error',
+        `cannot read ${join(folder, file)}, so check the state of the Compose project that was being replaced: ${firstLineOf(error)}`,
+      );
       return [];
     }
   };

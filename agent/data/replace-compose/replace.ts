@@ -44,7 +44,8 @@ export const replaceCompose =
   async (report) => {
     const { deploy, limits, dryRun } = readRequest(body);
     const { docker } = member;
-    if (!docker) throw new ApiError('NOT_FOUND', 'this host has no Docker, so it cannot be running a Compose project');
+    if (!docker)
+      throw new ApiError('NOT_FOUND', 'this host has no Docker, so it cannot be running a Compose project');
     return alone(member, deploy.stack, async () => {
       const tags = await findTags(member, deploy);
       const given = {

@@ -60,7 +60,8 @@ export async function prepareAside(
       return notKept(error);
     }
     const where = `the previous files of ${volume} are now at ${shellWord(path)} on that host`;
-    if (name === null) return `${where}: to revert, stop the tasks that use it and rename the previous files back`;
+    if (name === null)
+      return `${where}: to revert, stop the tasks that use it and rename the previous files back`;
     const back = loop.read((state) =>
       isOnEachHost(state, volume)
         ? copyBack(name, volume, hostWord(state, state.self))

@@ -54,7 +54,9 @@ export async function* packFiles(
     await freeze.check();
   } catch (error) {
     if (!over.aborted) yield FAILED_TRAILER;
-    throw isLate ? new Error('the client did not read any data for a minute, so the tasks were resumed') : error;
+    throw isLate
+      ? new Error('the client did not read any data for a minute, so the tasks were resumed')
+      : error;
   } finally {
     over.removeEventListener('abort', kill);
     kill();

@@ -43,7 +43,8 @@ const NO_ANSWER = 'no answer: check that the agent runs there and that its port 
 
 function faultOf(error: unknown): string {
   const why = error instanceof Error ? `${error.name} ${error.message}` : String(error);
-  if (why.includes('ECONNREFUSED')) return 'nothing is listening on that port: check that the agent is running';
+  if (why.includes('ECONNREFUSED'))
+    return 'nothing is listening on that port: check that the agent is running';
   if (why.includes('dial self'))
     return 'this is the address of this host itself (if it should be another host, start its agent with --advertise ADDRESS)';
   if (!why.includes('EncryptionFailed')) return error instanceof Error ? error.message : why;

@@ -260,9 +260,7 @@ async function start(parts: Parts): Promise<void> {
 }
 
 function shun(parts: Parts, host: HostId): void {
-  parts.log(
-    `host ${host} is broadcasting too many messages: it is blocked for ${SHUNNED_MS / 1000} s`,
-  );
+  parts.log(`host ${host} is broadcasting too many messages: it is blocked for ${SHUNNED_MS / 1000} s`);
   parts.shunned.set(host, performance.now() + SHUNNED_MS);
   dropHost(parts.table, host);
 }

@@ -85,7 +85,8 @@ async function echoAt(address: string, faults: string[]): Promise<Echo | null> {
 function faultsOf(network: Network): string[] {
   const { plan, trouble, blocked } = network.status();
   const faults = [...(trouble === '' ? [] : [trouble]), ...blocked];
-  if (!plan && trouble === '') faults.push('this host has no subnet of the overlay network yet: try again in a few seconds');
+  if (!plan && trouble === '')
+    faults.push('this host has no subnet of the overlay network yet: try again in a few seconds');
   if (readFileSync('/proc/sys/net/ipv4/ip_forward', 'utf8').trim() !== '1')
     faults.push('the kernel of this host does not forward packets: run sysctl -w net.ipv4.ip_forward=1');
   return faults;

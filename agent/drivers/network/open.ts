@@ -97,7 +97,10 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
   await checkTools();
   const taken = await readRoutedSubnets();
   const range = settings.networkRange ?? freeRange(taken);
-  if (!range) throw new Error('every private IP range is already in use in the routes of this host: choose a range with --network-range');
+  if (!range)
+    throw new Error(
+      'every private IP range is already in use in the routes of this host: choose a range with --network-range',
+    );
   const { holder, release } = await claim(name);
   if (holder !== null) throw new Error(`another agent${holder} on this machine is using the overlay network`);
   const network = driverOf(options, docker, taken);

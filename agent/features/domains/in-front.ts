@@ -81,6 +81,8 @@ function cloudflareFault({ isPlain, orderedBy }: Visited, answer: Answer | null)
   if (isPlain)
     return 'Cloudflare connects over HTTPS, but the domain has only HTTP: set its SSL mode to Flexible, or add the domain without http://';
   const mode =
-    orderedBy === null ? '' : 'set its SSL mode to Full instead of Full (strict) until the CA has issued a certificate, or ';
+    orderedBy === null
+      ? ''
+      : 'set its SSL mode to Full instead of Full (strict) until the CA has issued a certificate, or ';
   return `Cloudflare does not accept the certificate of the hosts (status ${answer.status}): ${mode}store an origin certificate with \`shoal domain cert\``;
 }

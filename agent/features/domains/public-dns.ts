@@ -26,7 +26,11 @@ export async function lookUpName(
   const name = domain.name.replace('*', 'any-name');
   const addresses = await addressesOf(name);
   if (addresses === null)
-    return { addresses: [], faults: ['the DNS server of this host did not answer the query for the domain'], notes: [] };
+    return {
+      addresses: [],
+      faults: ['the DNS server of this host did not answer the query for the domain'],
+      notes: [],
+    };
   if (addresses.length === 0) {
     const record =
       around.trusted.length > 0

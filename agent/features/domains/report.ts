@@ -43,7 +43,9 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     fault || silence ? `proxy of ${host}: ${fault ?? `not checked (${silence})`}` : [],
   );
   if (proxies.length === 0)
-    ofProxies.push(`no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from at least one host`);
+    ofProxies.push(
+      `no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from at least one host`,
+    );
   const ofImages = loop.read(isImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
@@ -80,7 +82,9 @@ async function lookUp(domain: KnownDomain, around: Surroundings, published: stri
   if (!domain.records || domain.records.state === 'foreign') return lookUpName(domain, around);
   if (domain.records.pointsTo.length === 0) return undefined;
   const found = await lookUpName(domain, { ...around, hosts: new Map(published.map((one) => [one, null])) });
-  const notes = ['the DNS zone has a record for the domain, but the DNS server of this host does not resolve it yet'];
+  const notes = [
+    'the DNS zone has a record for the domain, but the DNS server of this host does not resolve it yet',
+  ];
   return found.addresses.length > 0 ? found : { ...found, faults: [], notes };
 }
 

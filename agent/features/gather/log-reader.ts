@@ -177,7 +177,10 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     if (silent.has(source.hostId)) return;
     silent.add(source.hostId);
     const then = query.follow ? 'will continue when it answers' : 'are not complete';
-    yield say(source, `cannot read logs from ${source.host} (${textOf(error)}): the logs of its tasks ${then}`);
+    yield say(
+      source,
+      `cannot read logs from ${source.host} (${textOf(error)}): the logs of its tasks ${then}`,
+    );
   }
 
   function isDue(source: TaskContainer): boolean {

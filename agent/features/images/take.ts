@@ -21,7 +21,8 @@ export function takeImage(
   const failure = engine
     .loadImage(image, layers)
     .then(
-      async () => ((await engine.hasImage(image)) ? null : `the received archive does not contain image ${image}`),
+      async () =>
+        (await engine.hasImage(image)) ? null : `the received archive does not contain image ${image}`,
       (error) => firstLineOf(layers.errored ?? error),
     )
     .catch(firstLineOf);

@@ -22,7 +22,10 @@ async function lackOf({ network, firewall }: Encrypting): Promise<string | null>
 /** Returns one line if the mesh is encrypted and this host's containers would be cut off. */
 export async function cutOffText(member: Encrypting): Promise<string | null> {
   const lack = member.loop.read(isEncrypted) ? await lackOf(member) : null;
-  return lack && `the mesh's network is encrypted, and this host's containers would be cut off from it, since ${lack}`;
+  return (
+    lack &&
+    `the mesh's network is encrypted, and this host's containers would be cut off from it, since ${lack}`
+  );
 }
 
 /** Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from the beginning. */

@@ -56,7 +56,9 @@ export function openAdmitter(
     // A removed host is let in whatever its invite, or it would never learn of its removal. It gets no admission.
     if (standing === 'removed') return {};
     if (standing === 'void')
-      return { refused: `${INVITE_REFUSED}comes from a host that was removed: create a new one with \`shoal invite\`` };
+      return {
+        refused: `${INVITE_REFUSED}comes from a host that was removed: create a new one with \`shoal invite\``,
+      };
     const { members, peers } = state.gossip;
     for (const [other, { until }] of admitted)
       if (members.has(other) || (!peers.has(other) && performance.now() > until)) admitted.delete(other);

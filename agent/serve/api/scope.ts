@@ -39,7 +39,11 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
     // That service may have been root.
     if (user && gone)
       orFail(
-        refusal(user, `read the compose file of ${stack}, which still contains the removed service ${gone}`, 'deploy it again'),
+        refusal(
+          user,
+          `read the compose file of ${stack}, which still contains the removed service ${gone}`,
+          'deploy it again',
+        ),
       );
     return { services, verb: 'read the compose file of' };
   },

@@ -16,7 +16,10 @@ import { ApiError } from '../../base/api-error.ts';
 export function callerIn({ headers }: IncomingMessage, ofSocket: Caller): Caller {
   const { [RIGHT_HEADER]: right = 'admin', [CALLER_HEADER]: name } = headers;
   if (right !== 'read' && right !== 'admin')
-    throw new ApiError('BAD_REQUEST', `header ${RIGHT_HEADER}: send it only once, with the value read or admin`);
+    throw new ApiError(
+      'BAD_REQUEST',
+      `header ${RIGHT_HEADER}: send it only once, with the value read or admin`,
+    );
   if (name !== undefined && !CALLER_NAME.test(String(name)))
     throw new ApiError(
       'BAD_REQUEST',

@@ -44,7 +44,8 @@ const pairs = (flag: string): Key<BuildDraft> =>
 
 const readPlatforms = (value: Value, scope: Scope): string[] | undefined => {
   const [first, ...others] = readList(value, scope, 'platforms', readText) ?? [];
-  if (others.length > 0) return reject(value, scope, 'expected only one platform, the one that your hosts run on');
+  if (others.length > 0)
+    return reject(value, scope, 'expected only one platform, the one that your hosts run on');
   return first === undefined ? [] : ['--platform', first];
 };
 

@@ -52,7 +52,11 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
   const words = last === '' ? [] : last.split(',');
   const options = shortOptions(type, words);
   if (typeof options === 'string')
-    return reject(value, scope, `'${options}' is not an option of a ${NOUNS[type]}; use ro, or remove the option`);
+    return reject(
+      value,
+      scope,
+      `'${options}' is not an option of a ${NOUNS[type]}; use ro, or remove the option`,
+    );
   return {
     at: value.at,
     folder: scope.folder,
@@ -74,9 +78,7 @@ export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> =
 };
 
 export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: Relabel }> = {
-  create_host_path: noEffect(
-    'a writable folder is always created on the first host that runs the service',
-  ),
+  create_host_path: noEffect('a writable folder is always created on the first host that runs the service'),
   propagation: field('Propagation', (value, scope) => readChoice(value, scope, PROPAGATIONS)),
   recursive: refused('remove it: mounts inside the folder are always included'),
   selinux: field('relabel', (value, scope) => readChoice(value, scope, RELABELS)),

@@ -131,7 +131,9 @@ const fill = (text: string, lookup: Lookup, depth: number): Filled => {
     const variable = isEscaped ? undefined : fillOne(text, dollar, pairs, lookup, depth);
     filled.text += variable?.text ?? '$';
     if (filled.text.length > MAX_CHARACTERS)
-      throw new InterpolationError('this value is larger than 4 MB once its variables are substituted; shorten it');
+      throw new InterpolationError(
+        'this value is larger than 4 MB once its variables are substituted; shorten it',
+      );
     for (const name of variable?.missing ?? []) filled.missing.push(name);
     index = variable?.end ?? dollar + (isEscaped ? 2 : 1);
   }

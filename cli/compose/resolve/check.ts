@@ -38,7 +38,8 @@ const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, repo
 const noteHiddenTmpfs = ({ tmpfs = [], volumes = [] }: ServiceDraft, key: string, report: Report): void => {
   const taken = new Set(volumes.map(({ target }) => target));
   for (const { at, target } of tmpfs)
-    if (taken.has(target)) note(report, at, `${key}.tmpfs`, `no effect, since ${target} is also mounted under volumes`);
+    if (taken.has(target))
+      note(report, at, `${key}.tmpfs`, `no effect, since ${target} is also mounted under volumes`);
 };
 
 /** Returns the image of the service; undefined, with a problem, if it has none. */

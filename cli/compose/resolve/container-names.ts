@@ -32,7 +32,8 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     owners.set(name, service);
     if (name === service) continue;
     if (isReserved(name)) note(report, at, key, `no effect here: the name ${name} is reserved in DNS`);
-    else if (services.has(name)) note(report, at, key, `no effect here: ${name} is already the name of another service`);
+    else if (services.has(name))
+      note(report, at, key, `no effect here: ${name} is already the name of another service`);
     else {
       addAliases(draft, [name]);
       note(report, at, key, ONLY_IN_DNS);

@@ -60,7 +60,10 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   };
   const label = JSON.stringify(settings);
   if (label.length > MAX_CHARACTERS)
-    refuse('check', `the drill's settings are longer than ${MAX_CHARACTERS} characters: move the check into a script`);
+    refuse(
+      'check',
+      `the drill's settings are longer than ${MAX_CHARACTERS} characters: move the check into a script`,
+    );
   for (const service of services.values())
     service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(DRILL_LABEL, label) };
 }

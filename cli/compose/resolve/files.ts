@@ -67,7 +67,10 @@ const contentOf = (
 };
 
 /** An image would show a secret to everybody who can pull it. */
-const SMALLER = { config: 'put it into the image or a volume', secret: 'move the parts that are not secret into a config or the image' };
+const SMALLER = {
+  config: 'put it into the image or a volume',
+  secret: 'move the parts that are not secret into a config or the image',
+};
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 

@@ -72,7 +72,11 @@ export const resolveSchedules = (project: ProjectDraft, report: Report): void =>
     if (!isScheduled(draft)) {
       for (const name of SETTINGS)
         if (draft[name])
-          refuse(draft[name].at, `x-shoal.${name}`, 'this key applies only to a scheduled job: add schedule, or remove the key');
+          refuse(
+            draft[name].at,
+            `x-shoal.${name}`,
+            'this key applies only to a scheduled job: add schedule, or remove the key',
+          );
       continue;
     }
     const { at } = draft.schedule ?? draft;

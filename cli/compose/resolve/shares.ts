@@ -68,7 +68,12 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
     ...OF_NETWORK.flatMap(([place, one]) => (options?.has(place) ? one : [])),
   ];
   for (const one of moved)
-    problem(report, share.at, `${key}.${one}`, `move it to ${share.service}, since ${name} uses that service's network`);
+    problem(
+      report,
+      share.at,
+      `${key}.${one}`,
+      `move it to ${share.service}, since ${name} uses that service's network`,
+    );
 };
 
 /**

@@ -76,7 +76,8 @@ export async function checkOthers(
   );
   const hosts = checks.flatMap((check) => ('value' in check ? check.value.line.freshness.host : []));
   const ready = [...new Set(hosts)].filter((other) => other !== host);
-  const rest = others.length > MAX_CHECKED ? ` (${others.length - MAX_CHECKED} more hosts were not checked)` : '';
+  const rest =
+    others.length > MAX_CHECKED ? ` (${others.length - MAX_CHECKED} more hosts were not checked)` : '';
   if (ready.length > 0)
     return [...warnings, `If ${host} fails, the console switches to ${ready.join(' or ')}${rest}.`];
   const advice =

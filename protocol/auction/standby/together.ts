@@ -97,7 +97,9 @@ function explainSeparation(
   const isSameOwner = otherOwner === owner;
   const move = `\`shoal volume move ${firstVolume(other)} --to ${hostWord(state, owner)}\``;
   if (!sameValue(other.settings, first.settings)) {
-    const advice = isSameOwner ? 'use the same settings for both' : `use the same settings for both, and run ${move}`;
+    const advice = isSameOwner
+      ? 'use the same settings for both'
+      : `use the same settings for both, and run ${move}`;
     return `their settings differ: ${advice}`;
   }
   if (!isSameOwner)

@@ -79,10 +79,13 @@ function faultOf(state: State, spec: ServiceSpec, [first, ...others]: Data[]): s
   if (!first) return null;
   const at = ({ volume, host }: Data): string => `${volume} on ${hostName(state, host)}`;
   const apart = others.find(({ host }) => host !== first.host);
-  if (apart) return `one task cannot mount both ${at(first)} and ${at(apart)}, since they are on different hosts`;
+  if (apart)
+    return `one task cannot mount both ${at(first)} and ${at(apart)}, since they are on different hosts`;
   // The labels of a removed host are unknown, so its constraints cannot be checked.
   if (!hostBody(state, first.host)) return null;
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
   const unmet = unmetConstraint(bareCandidate(state, first.host), constraints);
-  return unmet === null ? null : `its data is in ${at(first)}, but its constraints rule out that host (${unmet})`;
+  return unmet === null
+    ? null
+    : `its data is in ${at(first)}, but its constraints rule out that host (${unmet})`;
 }

@@ -31,7 +31,8 @@ export function expiry(
   if (!stack || origin === 'restore')
     return [failure('BAD_REQUEST', '--expires only works for a stack: specify a stack name')];
   const isThere = membersOf(state, stack).length > 0 || services.some(({ held }) => held);
-  if (isThere && !record?.expiry) return [keepsData(`${stack} already exists and was deployed without --expires`)];
+  if (isThere && !record?.expiry)
+    return [keepsData(`${stack} already exists and was deployed without --expires`)];
   const exists = (source: string): boolean =>
     !(record?.expiry && record.volumes.includes(source)) &&
     (recordedVolumes(state, source).length > 0 ||

@@ -53,7 +53,8 @@ function sharingFault(spec: ServiceSpec): string | null {
   if (!shared)
     return `write the label ${SHARED_FOLDERS_LABEL} as a list of paths, such as ["/srv/nas/uploads"]`;
   const filled = shared.find(hasTemplate);
-  if (filled !== undefined) return `the path of the shared folder ${filled} contains a template: share its parent folder instead`;
+  if (filled !== undefined)
+    return `the path of the shared folder ${filled} contains a template: share its parent folder instead`;
   const unknown = shared.find((path) => !foldersOf(spec).some((folder) => folder.path === path));
   return unknown === undefined
     ? null
@@ -71,6 +72,8 @@ function lossOf(state: State, source: Source, step: Step): string | null {
   const isOnSeveral = change !== 'bare' && lost.some((one) => one.path === path && one.host !== host);
   const accept = `shoal volume accept ${shellWord(path)}${isOnSeveral ? '' : ` --host ${shellWord(hostWord(state, host))}`}`;
   const back =
-    change === 'bare' ? 'mount its disk again' : `put the old folder back, or copy its files out with \`shoal cp\``;
+    change === 'bare'
+      ? 'mount its disk again'
+      : `put the old folder back, or copy its files out with \`shoal cp\``;
   return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task is still writing to the old folder, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
 }

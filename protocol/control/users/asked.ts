@@ -37,7 +37,9 @@ export const heldAs = ({ services }: State, name: string | undefined): Service |
   [...services.values()].find((service) => service.name === name);
 
 export const refuseHostAccess = (user: User, name: string, [what]: string[]): Failure | null =>
-  what === undefined ? null : refusal(user, `give ${name} ${what}, since that amounts to root access on its host`);
+  what === undefined
+    ? null
+    : refusal(user, `give ${name} ${what}, since that amounts to root access on its host`);
 
 /** A name with a dot, or that of another stack's service, would take the place of that name in DNS. */
 function refuseName(state: State, user: User, { Name, Labels }: ServiceSpec, stack: string): Failure | null {

@@ -107,7 +107,9 @@ export function whyBarred(state: State, user: User, service: Service): string | 
   for (const one of tied) {
     const has = hasStack(user, one.stack) ? accessOf(state, user, one) : null;
     const why =
-      has === null ? "is not in any of this user's stacks" : has && `has ${has}, which only an admin may have`;
+      has === null
+        ? "is not in any of this user's stacks"
+        : has && `has ${has}, which only an admin may have`;
     if (why) return one === service ? why : `shares processes or volumes with ${one.name}, which ${why}`;
     for (const other of state.services.values()) if (joins(one, other) || joins(other, one)) tied.add(other);
   }

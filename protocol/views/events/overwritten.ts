@@ -30,7 +30,11 @@ export function tellOverwritten(state: State, row: Row): void {
   if (row.origin === state.self) return;
   const loss = lossOf(state, row);
   if (loss)
-    happened(state, { ...loss, from: hostName(state, row.origin), cause: 'both changes were made at the same time' });
+    happened(state, {
+      ...loss,
+      from: hostName(state, row.origin),
+      cause: 'both changes were made at the same time',
+    });
 }
 
 function lossOf(state: State, row: Row): Happening | undefined {

@@ -113,7 +113,9 @@ export const serviceReport = (state: State, service: Service): ServiceReport => 
 
 export function lostPortText(state: State, service: Service): string | null {
   const lost = lostPort(state, service.id);
-  return lost ? `port ${lost.port} is already published by the older service ${state.services.get(lost.owner)?.name}` : null;
+  return lost
+    ? `port ${lost.port} is already published by the older service ${state.services.get(lost.owner)?.name}`
+    : null;
 }
 
 /** Returns true if another service waits for this one to complete, in its present or its next release. */

@@ -45,7 +45,8 @@ function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
   const why = WHY_OUT[fitnessOf(state, host)];
   if (why) return why;
   const entry = memory.addresses.find(({ address }) => addresses.includes(address));
-  if (!entry || memory.names.every((one) => one.state === 'foreign')) return 'no domain needs a record for it yet';
+  if (!entry || memory.names.every((one) => one.state === 'foreign'))
+    return 'no domain needs a record for it yet';
   if (!entry.answers && !entry.isBelieved)
     return `no proxy of this mesh answers on port 80 of ${entry.address}`;
   return entry.addAt > state.wall
@@ -88,7 +89,9 @@ const takeNote = (name: string): string =>
 
 const believedNotes = ({ addresses }: ZoneMemory): string[] =>
   addresses.some(({ isBelieved, outSince }) => isBelieved && outSince === null)
-    ? ['no host can reach the public addresses, which happens behind some NATs, so shoal uses the addresses in the host labels without checking them']
+    ? [
+        'no host can reach the public addresses, which happens behind some NATs, so shoal uses the addresses in the host labels without checking them',
+      ]
     : [];
 
 export const listZones = (state: State): ZoneInfo[] =>

@@ -75,7 +75,8 @@ export const RISKS: Record<string, Kind> = {
           runningClaims(state, service).some(({ body }) => body.container !== null && !body.isChecked),
         )
         .map(({ name }) => name),
-    text: (services) => `there is no health check for ${services}, so requests for a domain may reach a broken task`,
+    text: (services) =>
+      `there is no health check for ${services}, so requests for a domain may reach a broken task`,
     fix: 'x-shoal: {check: /healthz}',
   },
   misplaced: {
@@ -85,7 +86,8 @@ export const RISKS: Record<string, Kind> = {
         .flatMap(({ claim: { row }, stays }) =>
           stays === null ? [] : `${taskName(state, row.id)}@${hostName(state, row.origin)}`,
         ),
-    text: (tasks) => `the host of ${tasks} does not meet the service's constraints, so a replacement container may have nowhere to run`,
+    text: (tasks) =>
+      `the host of ${tasks} does not meet the service's constraints, so a replacement container may have nowhere to run`,
     fix: 'shoal host label HOST KEY=VALUE',
   },
   'plain-network': {

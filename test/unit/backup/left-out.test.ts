@@ -59,6 +59,6 @@ it('a restored service names its volumes without a name', () => {
 
 it('a service that returns to a former volume names the one that it leaves', () => {
   expect(changesOf(meshWith(db('old')), meshWith(db('new')))).toContain(
-    'db update: it no longer mounts new, where its latest data remains',
+    'db update: the restored service no longer mounts new, where its latest data remains',
   );
 });

@@ -44,7 +44,7 @@ describe('x-shoal.backup', () => {
 
   it('is refused at a service, where it would save nothing', () => {
     expect(mistakes(`services: {db: {image: b, ${backup()}}}`)).toEqual([
-      expect.stringContaining('move it to x-shoal of a volume'),
+      expect.stringContaining('move it under x-shoal of a volume'),
     ]);
   });
 
@@ -58,7 +58,7 @@ describe('x-shoal.backup', () => {
     [backup('keep: {dayly: 3}'), 'did you mean daily?'],
     [backup('timezone: Mars'), 'is not a time zone'],
     [backup('before: sync'), 'specify the service that runs it, as in before: {db: COMMAND}'],
-    [backup('after: {web: sync}'), "'web' does not write to a volume of this backup"],
+    [backup('after: {web: sync}'), "'web' does not write to any volume that this backup covers"],
     [backup('exclude: [tpm]'), "'tpm' is neither a volume in this file"],
     ['x-shoal: {backup: {to: /b}}', 'expected schedule and password'],
     ['x-shoal: {backups: {to: /b}}', 'did you mean backup?'],

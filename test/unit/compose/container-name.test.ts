@@ -42,7 +42,7 @@ describe('container_name', () => {
 
   it.each([
     ['tasks', 'no effect here: the name tasks is reserved in DNS'],
-    ['db', 'no effect here: db is another service'],
+    ['db', 'no effect here: db is already the name of another service'],
   ])('%s has no effect, and a note says why', (name, note) => {
     const text = `${withKeys(`container_name: ${name}`)}  db: {image: b}`;
     expect(notesOf(text)).toEqual([note]);

@@ -54,7 +54,7 @@ describe('a .env file', () => {
   it('with a variable that is not set gives a note', () => {
     expect(read('A=1\nPW=pa$word')).toMatchObject({
       values: { PW: 'pa' },
-      notes: ['2:1 PW: the variable word is not set: left empty'],
+      notes: ['2:1 PW: the variable word is not set: using an empty string'],
     });
   });
 });
@@ -66,7 +66,7 @@ describe('a mistake in a .env file is reported with its line, and the next lines
     ['A B=1\nC=2', `1:1 : ${RULES}`],
     ['\n  some words\nC=2', `2:3 : ${RULES}`],
     ['A="open\nC=2', '1:1 A: the quote is never closed'],
-    ['A=${B\nC=2', "1:1 A: '${B' has a ${ without its }"],
+    ['A=${B\nC=2', "1:1 A: '${B' has a ${ without a closing }"],
     ['A=${B?give it}\nC=2', '1:1 A: the variable B must be set: give it'],
   ])('%j', (text, message) => {
     expect(read(text)).toEqual({ values: { C: '2' }, problems: [message], notes: [] });

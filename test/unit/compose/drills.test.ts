@@ -33,10 +33,10 @@ it.each([
   ['schedule: daily', 'is not a cron expression'],
   ['timezone: UTC', 'only valid with a schedule'],
   ['check: ./verify', 'name the service that runs it'],
-  ['check: {dv: ./verify}', "'dv' is not a service of the drill"],
+  ['check: {dv: ./verify}', "'dv' is not one of the services that the drill starts"],
   ['check: {db: ""}', 'a shell command'],
-  ['without: [wep]', "'wep' is not a service of the file"],
-  ['empty: [date]', "'date' is not a volume of the file"],
+  ['without: [wep]', "'wep' is not a service in this file"],
+  ['empty: [date]', "'date' is not a volume in this file"],
   ['from: live', 'backup or standby'],
 ])('x-shoal.drill refuses %s', (settings, message) => {
   expect(String(mistakes(file(settings)))).toContain(message);

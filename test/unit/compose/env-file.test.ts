@@ -88,7 +88,7 @@ describe('a mistake gives one line with its place', () => {
     ],
     [
       '[{path: app.env, format: json}]',
-      "a.yaml:4:40: services.web.env_file[0].format: expected raw, or no format for the syntax of .env, found 'json'",
+      "a.yaml:4:40: services.web.env_file[0].format: expected raw (omit format to use the .env syntax), found 'json'",
     ],
     ['~ann/app.env', 'a.yaml:4:15: services.web.env_file: write ~ann/app.env as an absolute path'],
   ])('%s', (value, wrong) => {

@@ -86,7 +86,7 @@ describe('a file beside the compose file', () => {
     const { contents, uses, notes } = loaded(file, { beside: { 'x.conf': new Uint8Array(1000 * 1024 + 1) } });
     expect({ contents, uses }).toEqual({ contents: {}, uses: undefined });
     expect(notes).toEqual([
-      './x.conf is not copied to the hosts: only 400 files of 1000 KB in total can be copied with their services, and private ones up to 500 KB; put it into a volume or, if everybody may read it, into the image',
+      './x.conf is not copied to the hosts: only 400 files of 1000 KB in total can be copied with their services, and only 500 KB if a file is not world-readable; put it into a volume or, if everybody may read it, into the image',
       'only hosts that have ./x.conf can run web',
     ]);
   });

@@ -15,7 +15,7 @@ describe('links', () => {
     ['links: [dbb]', "a.yaml:4:13: services.web.links: there is no service 'dbb' in the file"],
     [
       'links: ["db:web"]',
-      'a.yaml:4:13: services.web.links: web is a service itself; use another alias for db',
+      'a.yaml:4:13: services.web.links: web is already the name of a service; use another alias for db',
     ],
     [
       'links: ["a:b:c"]',

@@ -64,7 +64,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['pull_policy: build'],
-      'a.yaml:2:3: services.web.pull_policy: the policy build needs a build section; add one, or use always, missing or never',
+      'a.yaml:2:3: services.web.pull_policy: pull_policy: build needs a build section; add one, or use always, missing or never',
     ],
     [
       ['pull_policy: every_12h'],
@@ -97,16 +97,19 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['environment:', '  A: [b]'],
-      'a.yaml:5:10: services.web.environment.A: expected text, a number, true, false or nothing, found a list',
+      'a.yaml:5:10: services.web.environment.A: expected text, a number, true, false or an empty value, found a list',
     ],
-    [['environment: {A: "${B"}'], "a.yaml:4:22: services.web.environment.A: '${B' has a ${ without its }"],
+    [
+      ['environment: {A: "${B"}'],
+      "a.yaml:4:22: services.web.environment.A: '${B' has a ${ without a closing }",
+    ],
     [
       ['environment: {A: "x ${5} y"}'],
       "a.yaml:4:22: services.web.environment.A: '${5}' is not a valid variable; for a literal $ write $$",
     ],
     [
       ['command: |', '  first $A', '', '  then ${B', '  last'],
-      "a.yaml:7:12: services.web.command: '${B' has a ${ without its }",
+      "a.yaml:7:12: services.web.command: '${B' has a ${ without a closing }",
     ],
     [
       ['environment: ["A=b", "C = d"]'],
@@ -153,7 +156,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['ports: ["8000-8002:80"]'],
-      'a.yaml:4:13: services.web.ports[0]: a range of host ports for one container port is not supported: "8000:80" serves all replicas',
+      'a.yaml:4:13: services.web.ports[0]: a range of host ports for one container port is not supported: use "8000:80", which serves all replicas',
     ],
     [
       ['ports: ["70000:80"]'],

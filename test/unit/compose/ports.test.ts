@@ -74,6 +74,6 @@ describe('a range of ports', () => {
     ['"9000-9002:53/udp"', '"9000:53/udp"'],
     ['{published: "9000-9002", target: 80}', 'published: 9000'],
   ])('%s for one container port names what to write', (ports, single) => {
-    expect(() => load(fileOf(ports))).toThrow(`is not supported: ${single} serves all replicas`);
+    expect(() => load(fileOf(ports))).toThrow(`is not supported: use ${single}, which serves all replicas`);
   });
 });

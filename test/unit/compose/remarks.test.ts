@@ -36,7 +36,7 @@ describe('a note tells what differs', () => {
     const [web] = load(text).services;
     expect(web?.TaskTemplate.ContainerSpec['DNSConfig']).toEqual({ Nameservers: ['9.9.9.9'] });
     expect(notesOf(text)).toContain(
-      "2: services.web.dns: names gets a different address in shoal, so the host's DNS resolvers are used instead",
+      "2: services.web.dns: names does not keep its fixed IP address in shoal, so the host's DNS resolvers are used instead",
     );
   });
 

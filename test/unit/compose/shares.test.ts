@@ -73,9 +73,9 @@ it.each([
   ['network_mode: service:db', "there is no service 'db' in the file"],
   ['network_mode: container:x', 'use the name of a service in this file'],
   ['network_mode: hosts', 'expected one of host, bridge, none, service:NAME'],
-  ['volumes_from: [web]', 'web and web wait for each other'],
-  ['{network_mode: service:vpn, ports: ["81:80"]}', 'move it to vpn, whose network web uses'],
-  ['{network_mode: service:vpn, hostname: x}', 'move it to vpn, whose network web uses'],
+  ['volumes_from: [web]', 'web and web each need the other'],
+  ['{network_mode: service:vpn, ports: ["81:80"]}', "move it to vpn, since web uses that service's network"],
+  ['{network_mode: service:vpn, hostname: x}', "move it to vpn, since web uses that service's network"],
   ['{network_mode: host, networks: [default]}', 'networks and network_mode cannot be combined'],
 ])('refuses %s', (line, message) => {
   const lines = line.startsWith('{') ? line.slice(1, -1).split(/, (?=\w+:)/) : [line];

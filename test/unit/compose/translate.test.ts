@@ -72,7 +72,7 @@ describe('variables in a compose file', () => {
   it('that are not set give a note with their place', () => {
     const { notes } = load(withKeys('environment: {X: "$NONE"}'));
     expect(notes).toMatchObject([{ at: { line: 4 }, key: 'services.web.environment.X' }]);
-    expect(notes[0]?.message).toBe('the variable NONE is not set: left empty');
+    expect(notes[0]?.message).toBe('the variable NONE is not set: using an empty string');
   });
 
   it("are taken from the caller's environment first, then from .env beside the file", () => {
@@ -115,9 +115,9 @@ describe('a value without quotes', () => {
       'G=0755',
     ]);
     expect(load(text).notes.map(({ message }) => message)).toEqual([
-      'YAML reads 0755 as 493; quote it to keep it',
-      'YAML reads 2026-12-21 as 2026-12-21 00:00:00 +0000 UTC; quote it to keep it',
-      'YAML reads True as true; quote it to keep it',
+      'YAML reads 0755 as 493; quote it to keep it as written',
+      'YAML reads 2026-12-21 as 2026-12-21 00:00:00 +0000 UTC; quote it to keep it as written',
+      'YAML reads True as true; quote it to keep it as written',
     ]);
   });
 

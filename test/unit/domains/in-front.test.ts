@@ -40,7 +40,7 @@ it.each<[string, string, Answers, string[], RegExp]>([
     OTHER,
     { http: answer(503), https: answer(503) },
     [OTHER],
-    /^fault the proxy in front/,
+    /^fault the CDN or load balancer/,
   ],
   [
     'another server',

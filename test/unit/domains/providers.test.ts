@@ -29,7 +29,7 @@ it('a full zone at Cloudflare names its quota, and still lets an address be repl
   const { cloudflare, provider } = await atCloudflare();
   cloudflare.quota = 2;
   await expect(provider.change({ add: addresses('192.0.2.2', '192.0.2.3'), remove: [] })).rejects.toThrow(
-    /z\.test has 1 of the 2 records .* needs 2 more/,
+    /z\.test uses 1 of the 2 records .* needs 2 more/,
   );
   await provider.change({ add: addresses('192.0.2.2'), remove: [] });
   const { records } = await find(provider, NAME);
@@ -47,7 +47,7 @@ it('a zone without a quota of its own takes records', async () => {
 it('a subdomain that Cloudflare does not have gets a hint about the free plan', async () => {
   const { given } = await atCloudflare();
   await expect(triedZone('apps.z.test', given)).rejects.toThrow('the free plan has no zones for subdomains');
-  await expect(triedZone('other.test', given)).rejects.toThrow(/Edit for that zone$/);
+  await expect(triedZone('other.test', given)).rejects.toThrow(/Edit" for that zone$/);
 });
 
 /** Answers as Knot does when its ACL forbids an update: with the TSIG error BADKEY. */

@@ -30,7 +30,7 @@ it('any other text is refused in one line that does not repeat it', () => {
   fc.assert(
     fc.property(fc.string(), (text) => {
       for (const read of [readToken, readTsigKey])
-        expect(() => read(`${text} hush !`)).toThrow(/^the file has (?!.*hush).*$/);
+        expect(() => read(`${text} hush !`)).toThrow(/^the file (?!.*hush).*$/);
     }),
     { seed: 1 },
   );

@@ -18,7 +18,7 @@ it.each([
 ])('lost chains beside %j, with a policy that drops: %s', async (containers, isDropping, harm) => {
   const text = await chainsGoneText(engineWith(containers), isDropping);
   expect(text).toContain(`Docker's own firewall chains are gone; ${harm}`);
-  expect(text).toContain('systemctl restart docker brings them back');
+  expect(text).toContain('`systemctl restart docker` recreates the chains');
 });
 
 it('a taken port is named with the container that has it', async () => {

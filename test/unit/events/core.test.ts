@@ -86,7 +86,7 @@ describe("an operator's change", () => {
         host: 'b',
         from: 'a',
         detail: 'TaskTemplate',
-        cause: 'both were made at the same time',
+        cause: 'both changes were made at the same time',
       },
     ]);
     // A change of a known version overwrites nothing.

@@ -181,7 +181,7 @@ it('the service that is asked gets a backend, and without it the rule admits nob
   putRule({ ...RULE, ask: { service: 'auth', port: 4180, path: '' } });
   expect([proxyPlan(state(3))?.rules.size, troubles()[0]?.cause]).toEqual([
     0,
-    expect.stringContaining('asks auth, which is missing'),
+    expect.stringContaining('checks visitors with the service auth, which is missing'),
   ]);
   deploy([service('auth:1')]);
   putRule({ ...RULE, ask: { service: 'auth', port: 4181, path: '' } });
@@ -202,7 +202,7 @@ it('a rule waits for a host that is too old only while that host may have missed
   expect(troubles()).toEqual([]);
   cutPower(old);
   runFor(mesh, 20_000);
-  expect(troubles()).toMatchObject([{ text: expect.stringContaining('not confirmed by h4 (failed)') }]);
+  expect(troubles()).toMatchObject([{ text: expect.stringContaining('not been confirmed by h4 (failed)') }]);
 });
 
 const PORT = {

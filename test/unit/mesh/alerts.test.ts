@@ -155,7 +155,7 @@ it('a receiver that is down gets its messages later and in order, and holds up n
   awaitTold(mesh, 1, 10_000);
   boot(hostOf(mesh, 3));
   runFor(mesh, 130_000);
-  const fails = 'messages are not reaching the target chat';
+  const fails = 'messages are not reaching the alert target chat';
   expect(told(mesh)).toEqual([...FAILED, `firing: ${fails}`]);
   const status = deliveryOf(stateOf(hostOf(mesh, 1)), 'chat');
   expect(status).toMatchObject({ error: 'connection refused', waiting: 2, lastSentAt: null });
@@ -256,7 +256,7 @@ it('a deploy, an update and the restart of an agent are not told, but an agent t
   awaitTold(mesh, 1, 10_000);
   cutPower(hostOf(mesh, 3));
   runFor(mesh, 100_000);
-  expect(told(mesh)).toEqual(['firing: h3 is silent', FAILED[0], FAILED[0]]);
+  expect(told(mesh)).toEqual(['firing: h3 is not responding', FAILED[0], FAILED[0]]);
   const [, atFirst, settled] = received(mesh).map(({ message }) => message.items[0]?.done);
   expect([atFirst, settled]).toEqual([
     expect.stringContaining('but not yet app.'),

@@ -73,7 +73,7 @@ describe('a shared folder', () => {
     );
     expect(answerTo(mesh, deploying(mesh, web({ shared: PATH })))).toContain('as a list of paths');
     expect(answerTo(mesh, deploying(mesh, web({ shared: '["/other"]' })))).toContain(
-      'not one of its bind mounts',
+      'not one of its bind-mounted data folders',
     );
   });
 

@@ -147,10 +147,10 @@ describe('beside the stacks of an admin', () => {
       shop([{ Name: 'shop_new', TaskTemplate: { ...spec('').TaskTemplate, LogDriver: { Name: 'syslog' } } }]),
     ],
     [
-      '`network_mode`, since that counts as root',
+      '`network_mode`, since that amounts to root',
       shop([spec('shop_new', { Labels: { 'shoal.network': 'host' } })]),
     ],
-    ['`ipc`, since that counts as root', shop([spec('shop_new', { Labels: { 'shoal.ipc': 'host' } })])],
+    ['`ipc`, since that amounts to root', shop([spec('shop_new', { Labels: { 'shoal.ipc': 'host' } })])],
     [
       '`cgroup`',
       shop([spec('shop_new', { Labels: { 'shoal.create': '{"HostConfig":{"CgroupnsMode":"host"}}' } })]),

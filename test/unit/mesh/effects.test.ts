@@ -129,6 +129,8 @@ describe('options that an engine leaves out', () => {
 
   it('tells of a tmpfs that a volume hides', () => {
     const { notes: told } = load('services: {db: {image: x, tmpfs: /data, volumes: [/data]}}');
-    expect(told.map(({ message }) => message)).toContain('no effect, since volumes mounts /data too');
+    expect(told.map(({ message }) => message)).toContain(
+      'no effect, since /data is also mounted under volumes',
+    );
   });
 });

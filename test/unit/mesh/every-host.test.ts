@@ -96,7 +96,9 @@ describe('a port on every host', () => {
     deploy(mesh, hostOf(mesh, 2), web('second', 1));
     heal(mesh);
     atRest(mesh, 60_000);
-    expect(serviceIn(mesh, 'second').message).toBe('port 8080/tcp belongs to first, which is older');
+    expect(serviceIn(mesh, 'second').message).toBe(
+      'port 8080/tcp is already published by the older service first',
+    );
     expect(serviceIn(mesh, 'first').message).toBeNull();
     expect(behind(mesh).map((to) => to?.length)).toEqual([1, 1]);
   });

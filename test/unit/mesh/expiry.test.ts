@@ -111,11 +111,13 @@ it('the volumes of a removed stack expire too, and a new deploy takes them up', 
 
 it('is refused for a stack that exists without it, and for volumes that exist', () => {
   const { mesh, tell } = withPreview(preview());
-  expect(tell(preview(WEEK))).toContain('pr-1 exists without --expires');
+  expect(tell(preview(WEEK))).toContain('pr-1 already exists and was deployed without --expires');
   tell({ command: 'removeStack', stack: 'pr-1' });
   expect(tell(preview(WEEK))).toContain('the volume pr-1_data already exists');
   tell(deploying(null, [spec('pr-4_db')]));
-  expect(tell(deploying('pr-4', [spec('pr-4_db')], WEEK))).toContain('exists without');
+  expect(tell(deploying('pr-4', [spec('pr-4_db')], WEEK))).toContain(
+    'already exists and was deployed without',
+  );
   const second = (volumes: object) =>
     deploying('pr-2', [spec('pr-2_db', { Mounts: [volume('pr-2_data')] })], { ...WEEK, volumes });
   const { id } = hostOf(mesh, 2);

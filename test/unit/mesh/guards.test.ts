@@ -145,7 +145,7 @@ describe('the host with the data', () => {
     deploy('shop', [database('db:1', 'h3')]);
     deploy('shop', [database('db:2', 'h1')]);
     expect(give({ command: 'rollback', service: 'db' }).refusal).toMatch(
-      /data on h1, which its constraints rule out/,
+      /data on h1, but its constraints rule out/,
     );
     expect(imageOf('db')).toBe('db:2');
   });

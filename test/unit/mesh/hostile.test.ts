@@ -134,13 +134,13 @@ it('a member that floods valid rows is limited by rate and number and named in t
   const first = heldOf(mesh, 1);
   expect(first).toBeGreaterThan(50);
   expect(first).toBeLessThan(500);
-  expect(warnings(mesh, 1).join()).toContain('writes far more rows than any host needs');
+  expect(warnings(mesh, 1).join()).toContain('is writing far more records than any host needs');
   deploy(mesh, other!, serviceSpec('web', 3));
   runFor(mesh, 10_000);
   expect(starts(mesh)).toBe(3);
   for (let i = 0; i < 20; i++) tell(mesh, claimsOf(mesh, 100_000 + i * 100, 100));
   expect(heldOf(mesh, 1)).toBe(TIGHT.maxOriginRows);
-  expect(warnings(mesh, 1).join()).toContain('has reached its limit of stored rows');
+  expect(warnings(mesh, 1).join()).toContain('has reached its limit of stored records');
   commandOk(mesh, other!, { command: 'scale', service: 'web', replicas: 5 });
   runFor(mesh, 10_000);
   expect(starts(mesh)).toBe(5);
@@ -159,7 +159,7 @@ it('rows from a member that forwards forged ones are ignored for a while, but no
   const looked = stateOf(other!).gossip.counters.badSignature - before;
   expect(looked).toBeGreaterThan(100);
   expect(looked).toBeLessThan(500);
-  expect(warnings(mesh, 2).join()).toContain('sends forged rows');
+  expect(warnings(mesh, 2).join()).toContain('is sending forged records');
   deploy(mesh, victim!, serviceSpec('web', 3));
   runFor(mesh, 10_000);
   expect(starts(mesh)).toBe(3);

@@ -49,7 +49,7 @@ const ENDS: Record<string, (mesh: Mesh, ran: Host, other: Host) => void> = {
   'is drained': (mesh, ran, other) =>
     void commandOk(mesh, other, { command: 'setAvailability', host: ran.name, availability: 'drain' }),
   'is lost': fail,
-  'leaves the mesh': (mesh, ran) => void commandOk(mesh, ran, { command: 'leave' }),
+  'is leaving the mesh': (mesh, ran) => void commandOk(mesh, ran, { command: 'leave' }),
   'is removed as soon as it has failed': (mesh, ran, other) => {
     fail(mesh, ran, other);
     commandOk(mesh, other, { command: 'removeHost', host: ran.name });

@@ -58,7 +58,7 @@ it('tasks run where their image does, also after a rollback, and `why` says so',
   expect(whyService(state, [...state.services.values()][0]!, null)[0]?.refused).toContainEqual({
     host: 'h1',
     filter: 'constraint',
-    reason: 'without a processor that matches its image, which is for linux/arm64',
+    reason: 'without the CPU architecture of its image ( linux/arm64',
   });
   carryOut(mesh, deployOf('web:2', ['linux/386']));
   expect(hostsAtWork(mesh)).toEqual(['h1', 'h2']);
@@ -82,7 +82,7 @@ it('an image that no host can run is refused, and the former release stays', () 
   carryOut(mesh, deployOf('web:1', [AMD, ARM], GLOBAL));
   const before = containers(mesh);
   const cause =
-    'is for linux/s390x, but no host has such a processor (the eligible hosts are linux/amd64, linux/arm64)';
+    'is for linux/s390x, but no host has that CPU architecture (the eligible hosts are linux/amd64, linux/arm64)';
   expect(refusal(mesh, deployOf('web:2', ['linux/s390x'], GLOBAL))).toContain(cause);
   const platforms = { images: { 'web:2': ['linux/s390x'] } };
   expect(

@@ -125,7 +125,9 @@ it('an address that does not answer is left out, and labels are believed if none
   world.dark.add(1).add(3);
   until('123', 2 * MINUTE);
   runFor(mesh, 2_000);
-  expect(info().notes).toEqual([expect.stringContaining('trusts the labels')]);
+  expect(info().notes).toEqual([
+    expect.stringContaining('uses the addresses in the host labels without checking them'),
+  ]);
 });
 
 it('records of others stay as they are, also under a wildcard and in a name of the mesh', () => {

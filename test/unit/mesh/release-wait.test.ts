@@ -132,7 +132,10 @@ it('a good deploy names a global service without a host, and a job that has not 
   ];
   expect(deployAndWait(mesh, specs)).toMatchObject({
     isGood: true,
-    notes: [expect.stringMatching(/^gpu is not running anywhere/), expect.stringMatching(/^migrate has not finished/)],
+    notes: [
+      expect.stringMatching(/^gpu is not running anywhere/),
+      expect.stringMatching(/^migrate has not finished/),
+    ],
   });
 });
 

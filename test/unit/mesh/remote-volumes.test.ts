@@ -122,7 +122,9 @@ it.each([
 ])('with %s the tasks run anywhere, and are replaced like any others', (_why, spec) => {
   const mesh = readyMesh(4);
   const { result } = deploy(mesh, hostOf(mesh, 1), spec);
-  expect(result).toMatchObject({ data: [{ notes: ['db: several hosts may write data at the same time'] }] });
+  expect(result).toMatchObject({
+    data: [{ notes: ['db: several hosts may write to data at the same time'] }],
+  });
   atRest(mesh, 10_000);
   const before = holders(mesh);
   cutPower(before[0]!);
@@ -174,7 +176,9 @@ it('a service that is deployed after the removal of its last host runs on anothe
 it('a deploy says that all hosts write the volume of a global service', () => {
   const mesh = readyMesh(1);
   const { result } = deploy(mesh, hostOf(mesh, 1), { ...using(1), Mode: { Global: {} } });
-  expect(result).toMatchObject({ data: [{ notes: ['db: several hosts may write data at the same time'] }] });
+  expect(result).toMatchObject({
+    data: [{ notes: ['db: several hosts may write to data at the same time'] }],
+  });
 });
 
 it('data that was written before the service named a file server stays on its host', () => {

@@ -61,9 +61,9 @@ it.each([
 });
 
 it.each([
-  ['another volume', db('shop_new'), on('shop_data'), 'would start on shop_new'],
-  ['another folder', db('/opt/data'), on('/srv/data'), 'would start on /opt/data'],
-  ['no volume', db(null), on('shop_data'), 'would start on an empty folder'],
+  ['another volume', db('shop_new'), on('shop_data'), 'would start with shop_new'],
+  ['another folder', db('/opt/data'), on('/srv/data'), 'would start with /opt/data'],
+  ['no volume', db(null), on('shop_data'), 'would start with an empty folder'],
   ['a name for an unnamed volume', db('shop_data'), on(UNNAMED), `name: ${UNNAMED}`],
   ['a volume for each replica', db('shop_data', 2), on('shop_data'), 'same_host'],
   ['a constraint against this host', db('shop_data', 1, ['node.hostname==h1']), on('shop_data'), 'rule out'],

@@ -178,7 +178,7 @@ it('the hosts that it had admitted stay and may invite, and later ones are void'
   // Without its first certificate, a chain is that of the host's invite.
   expect([isVoid(child, 0), isVoid(child, 1), isVoid(grandchild, 1)]).toEqual([false, true, false]);
   expect(isVoid(madeUp, 0)).toBe(true);
-  expect(agentFaults(stateOf(madeUp)).join()).toContain('this host was admitted through h3');
+  expect(agentFaults(stateOf(madeUp)).join()).toContain('this host was invited by h3');
 });
 
 it('removing the host that deployed everything restarts no container, also after a restart', () => {
@@ -207,7 +207,7 @@ describe('of two dead hosts', () => {
 
   it('one is removed after the other without --force, and the first removal warns', () => {
     const remove = withTwoDead();
-    expect(remove('h3')).toEqual([expect.stringContaining('h2 does not answer, and changes by h3'), 2]);
+    expect(remove('h3')).toEqual([expect.stringContaining('h2 does not answer, so changes made on h3'), 2]);
     expect(remove('h2')).toEqual([expect.not.stringContaining('not answer'), 1]);
   });
 

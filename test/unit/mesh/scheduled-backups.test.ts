@@ -160,7 +160,7 @@ describe('backups on a schedule', () => {
       [{ password: 'other' }, '`shoal secret set --standalone other FILE`'],
       [{ schedule: 'daily' }, 'is not a cron expression'],
       [{ kep: { last: 1 } }, 'has a key that is not a backup setting'],
-      [{ keep: {} }, 'keep has no rule'],
+      [{ keep: {} }, '`keep` has no rule'],
       [{ volume: 'shop_other' }, 'does not mount this volume'],
       [{ to: 's3:there/bucket' }, 'need credentials'],
     ];

@@ -199,8 +199,8 @@ describe('the rollback of a stack', () => {
     expect(rollBack(mesh).stays.map(({ service: name, why }) => `${name}: ${why}`)).toEqual([
       'migrate: a job keeps its version, so that it does not run again',
       'app: it keeps: replicas 1 -> 2',
-      'db: it was changed since',
-      'web: the deploy has added it',
+      'db: it was changed again after this deploy',
+      'web: this deploy added it, so it has no previous version',
     ]);
     expect([images(mesh), starts(mesh) - before]).toEqual([['web:1', 'app:1', 'app:1', 'db:3'], 2]);
   });

@@ -67,7 +67,7 @@ describe('two live hosts with one key (rule V6)', () => {
   }
 
   it.each([
-    ['says that it has counted to, its clock being ahead', 20],
+    ['is not known to have counted to, its clock being ahead', 20],
     ['may have counted to since it wrote what comes late', undefined],
   ])(
     'let the original count its starts from above those that a copy %s, so that others accept its heartbeats',

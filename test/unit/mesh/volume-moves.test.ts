@@ -33,7 +33,8 @@ const ownerOf = ({ hosts }: Mesh, volume: string): Host =>
 it('data stays if max_replicas_per_node keeps its task from every other host', () => {
   const mesh = meshWith(withVolume('ring', 3, { Placement: { MaxReplicas: 1 } }));
   const state = stateOf(ownerOf(mesh, 'ring'));
-  const why = 'ring cannot run on \\w+: already runs 1 of its tasks, and max_replicas_per_node is 1';
+  const why =
+    "ring cannot run on \\w+: already runs 1 of this service's tasks, and max_replicas_per_node is 1";
   expect(planMove(state, 'ring', ownerOf(mesh, 'ring.2').id)).toMatchObject({
     message: expect.stringMatching(why),
   });

@@ -44,7 +44,7 @@ function restartAll(mesh: Mesh): void {
 
 it.each([
   ['another service', {}],
-  ['a command of `shoal run`', { Labels: { [ONE_OFF_LABEL]: 'x' } }],
+  ['the temporary container of `shoal run`', { Labels: { [ONE_OFF_LABEL]: 'x' } }],
 ])('replicas keep their own volumes when %s uses the first one', (_, over) => {
   const mesh = readyMesh(3);
   deploy(mesh, hostOf(mesh, 1), using('db', 3));

@@ -139,7 +139,7 @@ it('a restore refuses volumes with data, and says which backups there are', asyn
 it('a backup names the stack that saves a volume, and creates no repository in place of one that is gone', async () => {
   const { bed, answerTo } = await shopWithBackup();
   const run = (name: string) => answerTo({ route: 'POST /backups/:name/run', params: { name }, body: {} });
-  await expect(run(DB)).resolves.toContain('shop_db is in the backups of shop');
+  await expect(run(DB)).resolves.toContain('shop_db is backed up as part of shop');
   bed.repository.snapshots = null;
   expect(await run('shop')).toMatch(/^failed: .*is gone: .*`shoal backups run --init shop`/);
   expect(bed.repository.snapshots).toBeNull();

@@ -62,7 +62,7 @@ function expectTrue(
   const answer = said.at(-1) ?? '';
   if (end === 'done') assert.equal(result, 'new', 'the answer is a success');
   if (end !== 'failed' || unknown?.test(answer)) return;
-  assert(old?.test(answer), `the answer does not say what has become of the data: ${answer}`);
+  assert(old?.test(answer), `the answer does not say what uses become of the data: ${answer}`);
   assert.equal(result, 'old', `the data is new, and the answer is: ${answer}`);
 }
 

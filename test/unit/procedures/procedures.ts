@@ -71,8 +71,8 @@ const deployWithBackups = (bed: Bed, shop: Shop) =>
 
 const move: Procedure = {
   mesh: { hosts: 3 },
-  old: /^the data stays where it is:/,
-  unknown: /stays where it is, unless/,
+  old: /^the data stays on its current host:/,
+  unknown: /stays on its current host, unless/,
   async begin(bed, shop) {
     const { home, others } = await deploy(bed, shop);
     const [asker = '', to] = others;

@@ -66,7 +66,7 @@ it('takes no empty volume for the standby that an earlier try has installed', as
   const member = { engine, standby: { takeoversFile } } as Parameters<typeof install>[0];
   const again = () => install(member, { do: 'install', id: 7, volume: 'data', aside: 'aside' });
   await engine.volumeFolder('data');
-  await expect(again()).rejects.toThrow('the standby of data is gone');
+  await expect(again()).rejects.toThrow('the standby copy of data is missing');
   fill('data', 'installed');
   expect(await again()).toEqual({ isKept: false });
 });
@@ -74,6 +74,6 @@ it('takes no empty volume for the standby that an earlier try has installed', as
 it('leaves both volumes alone if the new name has files', async () => {
   fill('data', 'new');
   fill('aside', 'old');
-  await expect(setAside(engine, 'data', 'aside')).rejects.toThrow('has other files');
+  await expect(setAside(engine, 'data', 'aside')).rejects.toThrow('already contains files');
   expect([rowsOf('data'), rowsOf('aside')]).toEqual(['new', 'old']);
 });

@@ -138,7 +138,9 @@ it('a lone survivor stays frozen until it is chosen, and is fenced again once th
   const { mesh, owner, keeper, other } = story(3, FENCED);
   for (const host of [keeper, other]) cutPower(host);
   expect(watch(mesh, 90_000)).toEqual([owner.name, 'nobody']);
-  expect(choiceWarning(stateOf(owner), 'data', owner.id)).toEqual([expect.stringContaining('both hosts write')]);
+  expect(choiceWarning(stateOf(owner), 'data', owner.id)).toEqual([
+    expect.stringContaining('both hosts accept writes'),
+  ]);
   commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
   runFor(mesh, 3_000);
   restart(owner);
@@ -172,7 +174,7 @@ describe('a deploy', () => {
 
   it('says that two hosts freeze nothing, and they do not', () => {
     const { mesh, owner, keeper } = story(2, FENCED);
-    expect(JSON.stringify(plan(mesh, database(FENCED)))).toContain('nothing is paused');
+    expect(JSON.stringify(plan(mesh, database(FENCED)))).toContain('fencing is off');
     split(mesh, [owner], [keeper]);
     expect(watch(mesh, 60_000)).toEqual([owner.name]);
   });

@@ -44,7 +44,7 @@ it.skipIf(hasReflinks(tmpdir()))('advises by the cause', () => {
   expect(pauseAdvice({ ...paused, volumes: ['/srv/data'] }, 1_500)).toMatch(
     /^on \w+ .*put \/srv\/data on xfs or btrfs$/,
   );
-  expect(pauseAdvice({ ...paused, lookMs: 1_200 }, 1_500)).toContain('fewer files');
+  expect(pauseAdvice({ ...paused, lookMs: 1_200 }, 1_500)).toContain('reduce the number of files');
 });
 
 it('doubles the wait after each pause that was given up, up to an hour', () => {

@@ -68,7 +68,9 @@ it('is a trouble while its host lacks the image, and does not take over by itsel
   startAgent(keeper);
   runUntilTrue(mesh, 30_000, () => troubles(owner).length > 0);
   const cause = `${keeper.name} cannot get the image of db: the registry does not answer`;
-  expect(troubles(owner)).toMatchObject([{ text: 'the standby of data could not start its task', cause }]);
+  expect(troubles(owner)).toMatchObject([
+    { text: 'the standby host of data would not be able to start the task after a failover', cause },
+  ]);
   expect(lines(owner)).toEqual(['standby, no image']);
   expect(whyOf(owner, [owner])).toContain(`failover would not be possible: ${cause}`);
   cutPower(owner);

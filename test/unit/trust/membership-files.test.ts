@@ -73,7 +73,7 @@ test('a chain of too many invites is refused in one line', () => {
       text = makeInvite(identity, createNodeCrypto(identity.signing.seed), options).text;
     }
   };
-  expect(deepest).toThrow(/too many invites away/);
+  expect(deepest).toThrow(/the chain of invites/);
   expect(identity.chain.length).toBe(15);
 });
 

@@ -63,7 +63,9 @@ export function refuseEmpty({ folder, tree }: Source): void {
   const { origin } = tree.top.entry;
   if (origin === '' || origin === identityOf(lstatSync(folder, { bigint: true }))) return;
   if (isEmptyFolder(folder, opendirSync))
-    throw new Error(`${folder} is a new, empty folder, so it was not synced and the standby keeps its files: is the disk mounted?`);
+    throw new Error(
+      `${folder} is a new, empty folder, so it was not synced and the standby keeps its files: is the disk mounted?`,
+    );
 }
 
 export function isChanged({ tree }: Source, path: string, found: Found): boolean {

@@ -99,7 +99,9 @@ async function exitCode(connection: Connection, execId: string, callMs: number):
     );
     if (!Running && ExitCode !== null) return ExitCode;
   }
-  throw new CallFailed("the command's output has ended, but Docker reports that the command is still running");
+  throw new CallFailed(
+    "the command's output has ended, but Docker reports that the command is still running",
+  );
 }
 
 /** Sets the size of the terminal. If that fails, the command goes on with the wrong size. */

@@ -196,8 +196,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
     const still = users.find(
       ({ Id, State }) => freezer.fenced.has(Id) && (means === 'stop' || State !== 'paused'),
     );
-    if (still)
-      throw new CallFailed(`${nameOf(still)} is paused, because ${volume} is fenced on this host`);
+    if (still) throw new CallFailed(`${nameOf(still)} is paused, because ${volume} is fenced on this host`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));

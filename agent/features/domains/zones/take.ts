@@ -24,7 +24,10 @@ const without = (all: DnsRecord[], others: DnsRecord[]): DnsRecord[] =>
 
 function targetOf(state: State, name: string) {
   const [zone, open] = [zoneOf(state, name), openZoneOf(state, name)];
-  if (!zone) throw new Error(`${name} is not in any DNS zone that shoal manages: add its zone with \`shoal domain zone add\``);
+  if (!zone)
+    throw new Error(
+      `${name} is not in any DNS zone that shoal manages: add its zone with \`shoal domain zone add\``,
+    );
   if (!open)
     throw new Error(`this host has no key for the zone ${zone.name}: run the command on an operator host`);
   const memory = memoryOfZone(state, zone);

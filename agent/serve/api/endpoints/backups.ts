@@ -29,7 +29,11 @@ function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan
   const found = plans.find((plan) => plan.name === name);
   if (found) return found;
   const outer = plans.find((plan) => contentsOf(state, plan).volumes.some((one) => one.name === name));
-  if (outer) throw new ApiError('NOT_FOUND', `${name} is backed up as part of ${outer.name}: specify ${outer.name} instead`);
+  if (outer)
+    throw new ApiError(
+      'NOT_FOUND',
+      `${name} is backed up as part of ${outer.name}: specify ${outer.name} instead`,
+    );
   const near = hint(name, new Set(plans.map((plan) => plan.name)));
   throw new ApiError(
     'NOT_FOUND',

@@ -117,7 +117,8 @@ export const domains = {
     const held = read(request, settingsOf);
     // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
     const { root: text = (given.authority ?? held.authority) === held.authority ? held.root : null } = given;
-    const root = text === null ? null : checked(() => certificatesIn(text, 'the root certificate file').join(''));
+    const root =
+      text === null ? null : checked(() => certificatesIn(text, 'the root certificate file').join(''));
     const { email = held.email } = given;
     const change = read(request, (state) => changingSettings(state, { ...given, root, email }));
     const answer = await command(request, change);

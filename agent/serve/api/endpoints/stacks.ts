@@ -42,7 +42,10 @@ export const stacks = {
   'GET /stacks/:stack/config': (request) =>
     ofStack(request, (state, stack) => {
       if (state.identity.role === 'operator') return stackConfig(state, stack);
-      throw new ApiError('NOT_ALLOWED', 'a worker host cannot read the compose file: run the command on an operator host');
+      throw new ApiError(
+        'NOT_ALLOWED',
+        'a worker host cannot read the compose file: run the command on an operator host',
+      );
     }),
   'POST /stacks/:stack/config': (request) =>
     command(request, {

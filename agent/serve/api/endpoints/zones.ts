@@ -43,7 +43,10 @@ export const zones = {
     // A new object has a new seal, so the old key in it would no longer count as exposed (rule S2).
     const exposed = read(request, (state) => exposedObjects(state, dnsZone));
     const readers = exposed.find((one) => one.value?.key === value.key)?.hosts.join(', ');
-    if (readers) refuse(`${readers} had access to this key before being removed from the mesh: revoke the key, and use a new one`);
+    if (readers)
+      refuse(
+        `${readers} had access to this key before being removed from the mesh: revoke the key, and use a new one`,
+      );
     const answer = await command(request, { command: 'putObject', type: dnsZone.type, name, value });
     await check(request, name);
     const faults = read(request, listZones).find((zone) => zone.name === name)?.faults ?? [];

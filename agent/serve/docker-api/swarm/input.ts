@@ -43,7 +43,10 @@ export const idIn = ({ params }: DockerRequest): string => params['id'] ?? '';
 export function versionIn({ query }: DockerRequest, kind: string): number {
   const text = query.get('version') ?? '';
   if (/^\d+$/.test(text)) return Number(text);
-  throw new DockerError(400, `invalid ${kind} version '${text}': use the Version.Index from inspecting the ${kind}`);
+  throw new DockerError(
+    400,
+    `invalid ${kind} version '${text}': use the Version.Index from inspecting the ${kind}`,
+  );
 }
 
 export const isAmong = (value: string | undefined, wanted: string[] | undefined): boolean =>

@@ -55,7 +55,10 @@ async function update(request: DockerRequest): Promise<Reply> {
   const version = versionIn(request, 'service');
   const held = namedService(request);
   if (held.conflict !== null)
-    throw new DockerError(409, `${held.name} has the same name as an older service: remove one of the two first`);
+    throw new DockerError(
+      409,
+      `${held.name} has the same name as an older service: remove one of the two first`,
+    );
   const rollback = request.query.get('rollback') || 'none';
   const isRollback = rollback === 'previous';
   if (!isRollback && rollback !== 'none')

@@ -91,7 +91,10 @@ export interface Subject {
 export function releaseEffects({ service, tasks, all }: Subject, how: ReplacementInfo): Effect[] {
   const others = dependants(service, all);
   if (service.desired === 0)
-    return [{ subject: 'Order', text: 'The service has no tasks. Tasks that start later will use this version.' }, ...others];
+    return [
+      { subject: 'Order', text: 'The service has no tasks. Tasks that start later will use this version.' },
+      ...others,
+    ];
   if (isJob(service)) {
     const text = 'The job starts over. A run that is in progress is stopped first.';
     return [{ subject: 'Order', text }, data(how), ...others];

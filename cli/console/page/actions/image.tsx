@@ -40,7 +40,8 @@ export function ChangeImage({ service, onClose }: ActionProps) {
       <Field
         label="Image"
         hint={
-          fault ?? `Currently ${change.read.image}. The next deploy resets it to the image in the compose file.`
+          fault ??
+          `Currently ${change.read.image}. The next deploy resets it to the image in the compose file.`
         }
       >
         <input

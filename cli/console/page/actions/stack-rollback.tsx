@@ -47,8 +47,8 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
           />
           {isRisky && (
             <Notice tone="warn">
-              {listed(plan.asks)} would get a different image or different mounts, but the data is not
-              rolled back.
+              {listed(plan.asks)} would get a different image or different mounts, but the data is not rolled
+              back.
             </Notice>
           )}
         </>

@@ -75,7 +75,10 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
   if (fault) return failure('BAD_SPEC', fault);
   const notes = containers
     .filter((container) => container.isRunning && !pairs.some((pair) => pair.container === container))
-    .map(({ name }) => `container ${name} stops, and the compose file has no task to replace it; its data is kept`);
+    .map(
+      ({ name }) =>
+        `container ${name} stops, and the compose file has no task to replace it; its data is kept`,
+    );
   const ordered = containers.map((container) => withNeeds(given.stack, container, specs));
   return {
     command,

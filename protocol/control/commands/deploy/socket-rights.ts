@@ -18,7 +18,10 @@ export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): s
   if (asksReadOnly(labelsOf(spec)))
     return binds
       .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))
-      .map(({ Source }) => `${spec.Name} has full access to the socket of Docker or shoal through its bind mount of ${Source}`);
+      .map(
+        ({ Source }) =>
+          `${spec.Name} has full access to the socket of Docker or shoal through its bind mount of ${Source}`,
+      );
   const sockets = binds.filter(isDockerSocket);
   if (sockets.length > 0 && held && asksReadOnly(labelsOf(held)))
     return [`the docker.sock of ${spec.Name} is no longer read-only, so it can deploy anything; ${REMEDY}`];

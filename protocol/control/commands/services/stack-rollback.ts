@@ -118,7 +118,10 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
     const rest = touched.rest.filter(
       (one) => one !== 'started' && (!isDropped || one.startsWith('replicas')),
     );
-    const whys = [...(typeof step === 'string' ? [step] : []), ...rest.map((one) => `this change is not rolled back: ${one}`)];
+    const whys = [
+      ...(typeof step === 'string' ? [step] : []),
+      ...rest.map((one) => `this change is not rolled back: ${one}`),
+    ];
     return whys.map((why) => ({ service: touched.service, why }));
   });
   steps.sort((a, b) => dependantsOf(a.service, all) - dependantsOf(b.service, all));

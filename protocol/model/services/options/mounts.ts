@@ -144,7 +144,9 @@ const mount: Check<Mount> = (value, path) => {
     path,
   );
   if (read.Type === 'volume' && isAnonymous(read) && (read.ReadOnly || read.VolumeOptions?.Subpath))
-    throw new ShapeError(`${path}.Source: expected a name, since an anonymous volume starts empty and cannot be read-only or have a subpath`);
+    throw new ShapeError(
+      `${path}.Source: expected a name, since an anonymous volume starts empty and cannot be read-only or have a subpath`,
+    );
   return read;
 };
 

@@ -46,7 +46,8 @@ export function findRule(state: State, name: string): Rule | string {
   const found = all.find((one) => one.name === name);
   if (found)
     return (
-      found.value ?? `this host has not received the key to decrypt the access rule ${name} yet: try again, or use another host`
+      found.value ??
+      `this host has not received the key to decrypt the access rule ${name} yet: try again, or use another host`
     );
   return `there is no access rule ${name}: create it with \`shoal access set ${name}\`${hint(
     name,

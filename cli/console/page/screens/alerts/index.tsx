@@ -44,7 +44,8 @@ function Status({ pausedUntil, error, waiting, exposedTo }: ListedTarget) {
       {exposedTo.length > 0 && (
         <div>
           <State tone="bad">
-            {listed(exposedTo)} could read this target's address before being removed from the mesh: replace the address
+            {listed(exposedTo)} could read this target's address before being removed from the mesh: replace
+            the address
           </State>
         </div>
       )}

@@ -70,7 +70,9 @@ export function Screen({ name }: ScreenProps) {
       <DrainProgress host={host.name} />
       <Section
         title="Load"
-        note={host.load && (isSilent ? 'as last reported' : 'the marker shows how much the tasks have reserved')}
+        note={
+          host.load && (isSilent ? 'as last reported' : 'the marker shows how much the tasks have reserved')
+        }
       >
         <div class="loads">
           <LoadBars host={host} />

@@ -43,7 +43,9 @@ function RouteState({ domain, route, checked }: Row) {
 function Certificate({ domain: { isPlain, certificate, orderedBy } }: Row) {
   if (!certificate)
     return (
-      <span class="muted">{isPlain ? 'plain HTTP' : orderedBy ? `being requested by ${orderedBy}` : 'none'}</span>
+      <span class="muted">
+        {isPlain ? 'plain HTTP' : orderedBy ? `being requested by ${orderedBy}` : 'none'}
+      </span>
     );
   const { issuer, until, isOwn } = certificate;
   const leftMs = Date.parse(until) - now.value;

@@ -22,7 +22,11 @@ const COLUMNS: Column<UserInfo>[] = [
   { title: 'User', cell: ({ name }) => <strong>{name}</strong> },
   { title: 'Role', cell: ({ role }) => role },
   { title: 'Stacks', cell: ({ role, stacks }) => (role === 'admin' ? 'all' : stacks.join(', ')) },
-  { title: 'Domains and folders', isMinor: true, cell: ({ domains, mounts }) => [...domains, ...mounts].join(', ') },
+  {
+    title: 'Domains and folders',
+    isMinor: true,
+    cell: ({ domains, mounts }) => [...domains, ...mounts].join(', '),
+  },
   { title: 'Expires', isMinor: true, cell: ({ expiresAt }) => expiresAt?.slice(0, 10) ?? 'never' },
   { title: 'Allowed on', isMinor: true, cell: ({ hosts }) => listed(hosts) || 'no host' },
 ];
@@ -34,7 +38,9 @@ export function Screen() {
   const remove = async (name: string) => {
     const answer = await call('DELETE /users/:name', { params: { name } });
     setLate(
-      answer.data.unconfirmed.map((host) => `${name} may still be able to log in to ${host} until that host receives the change`),
+      answer.data.unconfirmed.map(
+        (host) => `${name} may still be able to log in to ${host} until that host receives the change`,
+      ),
     );
     reload();
   };

@@ -41,7 +41,9 @@ export const beginMove = (volume: string, to: string, limit: number): Promise<vo
           else if ('result' in line) note({ outcome: 'moved' });
           else if ('error' in line) note({ outcome: new Error(line.error.message) });
         },
-        end(error = new Error('the host did not report a result: check the list to see where the volume is')) {
+        end(
+          error = new Error('the host did not report a result: check the list to see where the volume is'),
+        ) {
           if (!move) refused(error);
           else if (move.outcome === null) note({ outcome: error });
         },
