@@ -76,7 +76,7 @@ function succeed({ engine, driver, plan, done }: Attempt, container: Container):
 }
 
 const isUnwanted = ({ driver, plan }: Attempt): boolean => driver.stopping.has(plan.name);
-const UNWANTED = 'it was stopped before it had started';
+const UNWANTED = 'the task was stopped before it had started';
 
 const unfit = ({ name, image }: ContainerPlan): string | null => {
   if (!/^[a-zA-Z0-9][\w.-]+$/.test(name)) return `"${name}" is not a valid container name`;
@@ -109,7 +109,7 @@ function begin(attempt: Attempt): void {
       driver.underWay.add(plan);
       if (holder?.seen.state !== 'running') return createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);
-      fail(attempt, `container ${plan.name} is still running for another placement (${holder.seen.claim})`);
+      fail(attempt, `container ${plan.name} is still running for another task (${holder.seen.claim})`);
     },
     lost: (reason) => fail(attempt, reason),
   });

@@ -24,7 +24,7 @@ afterEach(() => agent.close());
 const ask = (...args: string[]) => shoal(args, { socket: agent.socket });
 
 const FRESH =
-  'answered by alpha; data from 1 other host, at most 0.8 s old; no answer from gamma (failed, heard 12 s ago)';
+  'answered by alpha; data from 1 other host, at most 0.8 s old; no answer from gamma (failed, last reached 12 s ago)';
 
 describe('lists', () => {
   it('print a table, and below it how fresh it is and which hosts did not answer', async () => {
@@ -108,7 +108,7 @@ describe('changes', () => {
 
   it('of several services name those that were removed before a failure', async () => {
     agent.answers['DELETE /services/:service'] = ({ path }) =>
-      path.endsWith('/a') ? { removed: ['a'] } : refuse('READ_ONLY', 'the disk is');
+      path.endsWith('/a') ? { removed: ['a'] } : refuse('READ_ONLY', 'the disk is full');
     const { code, out, err } = await ask('rm', 'a', 'b');
     expect({ code, out, err }).toEqual({ code: 1, out: '', err: 'removed a\nshoal: the disk is full\n' });
   });
@@ -326,7 +326,7 @@ describe('an operation of the agent', () => {
     expect(await ask('host', 'drain', '--timeout', '300ms', 'alpha')).toMatchObject({
       code: 1,
       out: expect.stringMatching(/^alpha is drained: /),
-      err: 'shoal: after 0.3 s alpha: 2 containers are still stopping\n',
+      err: 'shoal: alpha is not empty after 0.3 s: 2 containers are still stopping\n',
     });
     expect(agent.asked[0]?.body).toEqual({ withData: false, timeoutMs: 300 });
     const { out } = await ask('host', 'drain', '--json', 'alpha');
@@ -337,7 +337,7 @@ describe('an operation of the agent', () => {
     answerWith();
     expect(await ask('host', 'drain', '--with-data', 'alpha')).toMatchObject({
       code: 1,
-      err: expect.stringMatching(/^shoal: the connection broke: .* operation abc /),
+      err: expect.stringMatching(/^shoal: the connection was lost: .* operation abc /),
     });
     expect(agent.asked).toHaveLength(1);
     answerWith(refuse('UNREACHABLE', 'beta is down'));

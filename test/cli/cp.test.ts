@@ -110,7 +110,7 @@ describe.each(['first', 'second'])('shoal cp with a task on %s', (host) => {
       expect({ code, out, err }).toEqual({ code: 1, out: '', err: expect.stringContaining(words) });
       expect(err.trimEnd().split('\n')).toHaveLength(1);
     };
-    await refused('nothing', `${task}${there}`, `this machine has no ${here}/nothing`);
+    await refused('nothing', `${task}${there}`, `${here}/nothing does not exist on this machine`);
     await refused(`${task}${there}/nothing`, '.', `has no ${there}/nothing`);
     await refused(
       'site',

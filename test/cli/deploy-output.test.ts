@@ -24,8 +24,7 @@ const WARNING = 'shop_cache: each update deletes what tasks have written in /dat
 const INFO = 'shop_mail: next run at 02:30';
 const FILE_INFO = [
   'is copied to the hosts with the service',
-  'names the containers itself',
-  'stay on the host',
+  'stay on the first host',
 ];
 const PROGRESS = 'shop_search.1 on alpha: pulling';
 const GOOD: TaskState[] = ['pulling', 'pulling', 'starting', 'running'];
@@ -86,6 +85,7 @@ it('a good first deploy of eight services prints at most 20 lines, with each war
   expect(lines.length).toBeLessThanOrEqual(20);
   expect(detailsIn(err)).toEqual([]);
   expect(lines.filter((line) => line.startsWith('note: '))).toEqual([
+    expect.stringContaining('scripts need `shoal exec`'),
     expect.stringMatching(/API_KEY: the variable KEY is not set.*also services\.api\.command/),
     `note: ${WARNING}`,
   ]);

@@ -171,9 +171,9 @@ describe('the wait after a deploy', () => {
     const erase = (lines: number): string => `\r\x1b[2K${'\x1b[1A\r\x1b[2K'.repeat(lines)}`;
     expect(err).toBe(
       [
-        'NAME        HOST   STATE       MESSAGE\n',
+        'NAME        HOST   STATE           MESSAGE\n',
         'shop_web    -      1 of 2 running  -\n',
-        `shop_web.2  alpha  starting    why starting\n${erase(3)}`,
+        `shop_web.2  alpha  starting        why starting\n${erase(3)}`,
         `NAME      HOST  STATE\nshop_web  -     2 of 2 running\n${erase(2)}`,
       ].join(''),
     );

@@ -80,7 +80,7 @@ it('content at the limit reaches all hosts, and above it nothing is stored', asy
   for (const kind of ['config', 'secret'] as const) {
     const text = 'x'.repeat(MAX_BYTES[kind]);
     const refused = await set(first, kind, 'big', `${text}x`);
-    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(`at most ${text.length}`) });
+    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(`the limit is ${text.length}`) });
     expect((await on(first, kind, 'ls')).out).not.toContain('big');
     expect(await set(first, kind, 'big', text)).toMatchObject({ code: 0 });
   }

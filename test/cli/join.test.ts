@@ -86,7 +86,7 @@ it('join goes on while the member is busy, and gives up meanwhile where nobody a
   try {
     const { err } = await on(astray, 'join', formatInvite({ ...parsed.invite, addresses }, sha256));
     expect(err).toContain(
-      `no host of the mesh answered within 10 s: ${addresses[0]}: nothing is listening on that port`,
+      `no host of the mesh answered within 10 s: ${addresses[0]}: nothing is listening there`,
     );
     // Three handshakes time out in this time, which would end the other join too if they counted as failures.
     await sleep(8_000);

@@ -50,5 +50,5 @@ it.each([[[]], [['--json']]])('ends with 1 and names a pair that has not changed
 
 it('ends with 1 if somebody turns encryption off meanwhile', async () => {
   const { code, err } = await encrypt([{ ...DONE, isOn: false, traffic: 'plain' }]);
-  expect([code, err]).toEqual([1, expect.stringContaining('turned off meanwhile')]);
+  expect([code, err]).toEqual([1, expect.stringContaining('turned off in the meantime')]);
 });

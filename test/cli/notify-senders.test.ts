@@ -20,10 +20,10 @@ const LOSS: AlertItem = {
 };
 const WORDS = `Critical: h2 has failed
 Cause: it sends no heartbeats
-Done: its task runs on another host
+Done: its task is running on another host
 See: shoal events --host h2
 
-Told by h1 at 2026-01-31 12:00:00 UTC`;
+Sent by h1 at 2026-01-31 12:00:00 UTC`;
 
 const messageOf = (...items: AlertItem[]): AlertMessage => ({
   id: 'a-1',
@@ -155,7 +155,7 @@ describe('mail', async () => {
     expect(envelope).toMatchObject({ from: 'shoal@example.test', to: ['a@example.test', 'b@example.test'] });
     expect(head).not.toMatch(/^Bcc/im);
     expect(head).toMatch(/^Content-Type: text\/plain/m);
-    expect(body).toContain('Told by h1');
+    expect(body).toContain('Sent by h1');
   });
 
   it('needs no login, and has the same Message-ID when it is sent again', async () => {

@@ -183,7 +183,7 @@ it.each<OutgoingHttpHeaders>([
     await own('DELETE /services/web', { headers }),
     await ask('DELETE /services/web', { headers }),
   ])
-    expect(answer).toMatch(/^400 .*header x-shoal-\w+: write/);
+    expect(answer).toMatch(/^400 .*header x-shoal-\w+: /);
 });
 
 it('events name the user of the command, a client that names itself, and a container', async () => {

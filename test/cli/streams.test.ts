@@ -156,7 +156,7 @@ describe('a followed log', () => {
     await endAgent(other, 'SIGKILL');
     await readTo(() => said().length > 0);
     expect(said()[0]?.line).toMatch(
-      /^second cannot be read \(.*\): the logs of its tasks will continue when it answers$/,
+      /^cannot read logs from second \(.*\): the logs of its tasks will continue when it answers$/,
     );
     const before = numbers().length;
     other = await startAgent(second);

@@ -64,7 +64,7 @@ it('uninstall keeps them while containers run on, and prints how to remove them'
   expect(uninstall('yes')).toEqual({
     status: 0,
     said: [
-      'shoal: containers still use the overlay network, so it stays with its firewall; run these commands once they have ended:',
+      'shoal: containers still use the overlay network, so it stays with its firewall; run these commands once they have stopped:',
       'docker network rm shoal',
       ...FIREWALL,
     ],

@@ -17,7 +17,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['help', 'depoy'], 'no such command: depoy; did you mean deploy?'],
     [['frobnicate'], 'no such command: frobnicate; `shoal --help` lists them'],
     [['kill', 'web'], 'no such command: kill; in shoal, use `shoal stop`'],
-    [['export', 'shop'], 'no such command: export; here it is `shoal stack config STACK`'],
+    [['export', 'shop'], 'no such command: export; in shoal, use `shoal stack config STACK`'],
     [['stat'], 'no such command: stat; `shoal --help` lists them'],
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
     [
@@ -136,7 +136,7 @@ describe('help', () => {
     async (words) => {
       const { out } = await shoal(['help', ...words.split(' ')]);
       expect(out).toContain(`Usage: shoal ${words}`);
-      expect(out).not.toMatch(/the same as|\|(list|remove|show)\b|shoal host rm/);
+      expect(out).not.toMatch(/the same as|\|(list|remove|show)\b|shoal host remove/);
       expect(out).not.toMatch(new RegExp(`shoal (${OTHER_SPELLINGS.join('|')})\\b`));
     },
   );

@@ -98,7 +98,7 @@ beforeAll(async () => {
   done(await on(second, 'join', await inviteOf(first)));
   for (const stack of ['shop', 'bank']) done(await on(first, 'deploy', '-f', stackFile(), stack));
   for (const name of Object.keys(USERS) as Name[]) {
-    expect(done(await add(name))).toContain('admitted on first, second');
+    expect(done(await add(name))).toContain('can log in to first, second');
     sockets[name] = await socketOfKey(first.dir, keyFor(name));
   }
 });
@@ -271,6 +271,6 @@ it('events outlive their host, and a removal names the host that has not confirm
     /a command was run in shop_web.1, by the user ci through first/,
   );
   expect(await on(second, 'user', 'rm', 'ci')).toMatchObject(
-    refused('first may still give ci the previous access'),
+    refused('ci may keep their previous access on first'),
   );
 });

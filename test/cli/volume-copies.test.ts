@@ -108,7 +108,7 @@ it('a standby that is asked for is listed with its age, is not deleted, and take
 
 it('the standby of a volume that its owner has lost is kept, and takes over', async () => {
   expect(await lose(first, 'pg')).toContain('shoal volume use pg_data second');
-  expect(await shoal('volume', 'rm', 'pg_data')).toMatch(/^exit 1.*last data/);
+  expect(await shoal('volume', 'rm', 'pg_data')).toMatch(/^exit 1.*last copy/);
   expect(await shoal('volume', 'use', 'pg_data', 'second')).toMatch(/^exit 0/);
   await expect.poll(() => shoal('ps', 'pg_db'), POLL).toMatch(/second +running/);
   expect(readFileSync(join(volumeFolder(second, 'pg_data'), 'rows'), 'utf8')).toBe('copied');

@@ -78,7 +78,7 @@ it('commands in the task take the place of the pause, and the second one always 
   expect(failed).toMatchObject({
     code: 1,
     out: '',
-    err: expect.stringContaining('ended with code 3: no disk'),
+    err: expect.stringContaining('exited with code 3: no disk'),
   });
   expect(existsSync(join(volumeFolder(second, 'shop_db'), 'quiet'))).toBe(false);
 });

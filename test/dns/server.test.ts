@@ -83,7 +83,7 @@ test('a dead thread is replaced on the same port with the whole zone', async () 
   await expect.poll(() => rcode(port)).toBe('NOERROR');
   await threads[0]!.terminate();
   await expect.poll(() => rcode(port), { interval: 5 }).toBe('NOERROR');
-  expect(said).toEqual([expect.stringContaining('is replaced')]);
+  expect(said).toEqual([expect.stringContaining('is being restarted')]);
 });
 
 test('no port is lost when threads die one after the other', async () => {

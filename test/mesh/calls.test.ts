@@ -231,7 +231,7 @@ describe('a peer refuses a call', () => {
       code: 'NOT_ALLOWED',
       message: expect.stringContaining('joined as a worker'),
     });
-    const failing = context(() => Promise.reject(new Error('container box does not run')));
+    const failing = context(() => Promise.reject(new Error('container box is not running')));
     const stopped = await refusal((served) => void serveCall(failing, 'caller', served));
     expect(stopped).toMatchObject({ code: 'NOT_RUNNING', message: 'container box is not running' });
   });

@@ -19,7 +19,7 @@ it('a drain is done only when the containers of the host have ended', async () =
     converged: true,
   });
   expect(told).toEqual([
-    { progress: ['alpha: 1 to move, shop_web.1', '  shop_web.1  alpha  running'] },
+    { progress: ['alpha: 1 still to move (shop_web.1)', '  shop_web.1  alpha  running'] },
     { progress: ['alpha: 1 container is still stopping'] },
   ]);
 });

@@ -24,7 +24,7 @@ describe('the name of an image', () => {
   it.each([
     ['Nginx', "capital letters are not allowed: write 'nginx'"],
     ['reg:5000/My/App:1', "write 'reg:5000/my/app'"],
-    ['nginx:', "there is not a valid tag after ':': write 'nginx' or 'nginx:TAG'"],
+    ['nginx:', "there is no tag after ':': write 'nginx' or 'nginx:TAG'"],
     ['a//b', "write 'a/b'"],
     ['/nginx', "write 'nginx'"],
     ['web:tag:tag', "there is more than one tag: write 'web:tag'"],

@@ -46,7 +46,7 @@ it('a silent log delays the others only for a moment', async () => {
 });
 
 it('the last lines of several containers include every remark of shoal', async () => {
-  const logs = [log(lineAt(1), lineAt(2)), log(lineAt(null, 'h2 is silent'), lineAt(3))];
+  const logs = [log(lineAt(1), lineAt(2)), log(lineAt(null, 'h2 is not responding'), lineAt(3))];
   expect(await textsOf(lastLines(inOrder(logs), 2))).toEqual(['h2 is not responding', '2', '3']);
   expect(await textsOf(lastLines(log(lineAt(1)), 0))).toEqual([]);
 });

@@ -31,7 +31,7 @@ it.each(Object.entries(DAMAGES))('a store that is %s is repaired or set aside', 
   await fill();
   expect(logged).toEqual([
     "the agent's database is damaged and is being repaired",
-    expect.stringMatching(/^the store (was repaired|cannot be repaired)/),
+    expect.stringMatching(/^the agent's database (was repaired|cannot be repaired)/),
   ]);
   const store = await open();
   expect((await store.held()).rows).toHaveLength(ROWS.length);

@@ -22,7 +22,7 @@ export async function install(
   { id, volume, aside, labels, from }: Extract<StandbyAction, { do: 'install' }>,
 ): Promise<{ isKept: boolean }> {
   const { engine, standby } = member;
-  const gone = new Error(`${from ?? `the standby of ${volume}`} is gone from this host's disk`);
+  const gone = new Error(`${from ?? `the standby copy of ${volume}`} is missing from this host's disk`);
   const isHeld = from
     ? await hasVolume(engine, from)
     : (await listHeld(member)).some((one) => one.volume === volume);

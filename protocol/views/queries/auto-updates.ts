@@ -33,7 +33,7 @@ export function standingOf(state: State, set: UpdateSet, last: LastCheck | null)
   if (state.wall < ripeAt)
     return {
       state: 'waiting',
-      message: `for min_age of ${timeWord(set.minAgeMs)}, until ${minuteText(ripeAt)}`,
+      message: `the new image reaches its min_age of ${timeWord(set.minAgeMs)} at ${minuteText(ripeAt)}`,
     };
   if (busy) return { state: 'waiting', message: `for the update of ${busy}` };
   return { state: 'waiting', message: 'for one more check', due: behind };

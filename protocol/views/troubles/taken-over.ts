@@ -14,7 +14,7 @@ export const takenOver: Check<Taken> = (_, { volume, from, to, since, until, asi
       kind: 'taken-over',
       severity: 'warning',
       text: `${volume} has failed over from ${from} to ${to}, and is missing ${spanText(since, until ?? 0)}`,
-      cause: `if ${from} kept running after that, it has later writes too`,
+      cause: `those writes are only on ${from}, as are any later ones if that host kept running`,
       done: `shoal sets the data of ${from} aside when that host is back; \`${shoal('volume', 'accept', volume)}\` clears this alert`,
       command: shoal('volume', 'ls'),
     };

@@ -16,7 +16,7 @@ export function cases(bed: () => Bed): void {
     await createClient(bed().hosts[0]!.socket).call('POST /deploy', { body });
     for (const address of ['#/services/follower_app', '#/stacks/follower']) {
       const page = await bed().open(address);
-      const name = /app:1 follower_app 1h never .*pulls no images blocked .*no health check/;
+      const name = /app:1 follower_app 1h never .*cannot pull images blocked .*no health check/;
       await page.getByRole('row', { name }).waitFor();
     }
     expect(await seriousFindings(bed().page)).toEqual([]);

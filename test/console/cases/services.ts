@@ -33,7 +33,7 @@ function screens(bed: () => Bed): void {
     await page.getByRole('table', { name: 'Tasks' }).getByText('running').waitFor();
     expect(await seriousFindings(page)).toEqual([]);
     await page.getByRole('link', { name: 'store_web.1', exact: true }).click();
-    await page.getByText(/^h[12] won$/).waitFor();
+    await page.getByText(/^h[12] was chosen$/).waitFor();
     await page.getByText('h3 refused').waitFor();
     expect(await seriousFindings(page)).toEqual([]);
   });

@@ -22,7 +22,7 @@ export function cases(bed: () => Bed): void {
       await page.getByText(`${done}: done`).waitFor();
     };
     await page.getByRole('table', { name: 'Deploys' }).getByText(/LEVEL/).waitFor();
-    await press('Roll back', 'Roll back depot', /goes back: .*LEVEL/);
+    await press('Roll back', 'Roll back depot', /rolls back: .*LEVEL/);
     await page.getByRole('link', { name: 'Compose file' }).click();
     await page.getByRole('button', { name: 'Show the file' }).click();
     expect(await page.locator('main pre').textContent()).toMatch(/LEVEL: debug\n +DB_PASSWORD: \(hidden\)/);

@@ -36,7 +36,7 @@ export function cases(bed: () => Bed): void {
       .getByRole('img', { name: /CPU: mean 50 %, peak 50 %.* 1 of / })
       .locator('canvas')
       .waitFor();
-    await page.getByRole('img', { name: /Restarts: 4 in all/ }).waitFor();
+    await page.getByRole('img', { name: /Restarts: 4 in total/ }).waitFor();
     await page.getByText('Not measured in this period').waitFor();
     expect(await seriousFindings(page)).toEqual([]);
   });

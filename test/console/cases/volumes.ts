@@ -74,7 +74,7 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('row', { name: /store\.test.*192\.0\.2\.9/ }).waitFor();
     await page.getByText('shoal domain zone take store.test').waitFor();
     await bed().shoal('expose', '--detach', 'store_site', 'http://new.store.test');
-    await page.getByText('DNS omits h2: it has no public address').waitFor();
+    await page.getByText('the DNS records do not point to h2: it has no public address').waitFor();
     await bed().shoal('unexpose', 'new.store.test');
     await bed().shoal('domains', 'zone', 'rm', 'store.test');
   });

@@ -24,7 +24,7 @@ it("hands Amazon's name of the region, and options for S3, on to restic", () => 
 it('refuses credentials that lack a key, and quotes none of them', () => {
   for (const text of ['AWS_ACCESS_KEY_ID=hush', 'hush', null])
     expect(() => accessTo(at('s3:store.test/bucket', text))).toThrow(/^(?!.*hush).*include both/);
-  expect(() => accessTo(at('sftp:me@store.test:/b', 'ssh-ed25519 AAAA'))).toThrow('a private key');
+  expect(() => accessTo(at('sftp:me@store.test:/b', 'ssh-ed25519 AAAA'))).toThrow('an SSH private key');
 });
 
 it("checks an SFTP server's key if the credentials name one", () => {

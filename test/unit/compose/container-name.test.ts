@@ -31,7 +31,7 @@ describe('container_name', () => {
 
   it('gives a note that containers have other names', () => {
     expect(notesOf(withKeys('container_name: site'))).toEqual([
-      'shoal names the containers itself; this name resolves to the service in DNS',
+      'this name works only in DNS: shoal names the containers itself, so scripts need `shoal exec` instead of `docker exec`',
     ]);
   });
 

@@ -139,7 +139,7 @@ describe('one line says what is wrong', () => {
     ['data:path', /expected NAME:\/PATH or .\/FOLDER:\/PATH, optionally with :ro, found 'data:path'$/],
     ['":/a"', /expected NAME:\/PATH or .\/FOLDER:\/PATH, optionally with :ro, found ':\/a'$/],
     ['data:/a:rx', /'rx' is not an option of a volume; use ro, or remove the option$/],
-    ['data:/a, data:/a:ro', /volumes\[1\]: \/a has two volumes; keep one$/],
+    ['data:/a, data:/a:ro', /volumes\[1\]: two volumes are mounted at \/a; keep one$/],
     ['./data:/a:nocopy', /'nocopy' is not an option of a bind mount; use ro, or remove the option$/],
     ['~other/data:/a', /write ~other\/data as an absolute path$/],
     ['~/data:/a', /write ~\/data as an absolute path$/],

@@ -175,7 +175,7 @@ describe('the event of a host that', () => {
     for (const host of observers) for (const event of told(host)) story.add(event, host.name);
     const failed = story.take().filter(({ kind }) => kind === 'host.failed');
     expect(failed).toMatchObject([
-      { host: 'd', seenBy: ['a', 'b', 'c'], cause: expect.stringContaining('(of 3 observers)') },
+      { host: 'd', seenBy: ['a', 'b', 'c'], cause: expect.stringContaining('(of 3 hosts that monitor it)') },
     ]);
   });
 });

@@ -139,7 +139,7 @@ it('encrypted networks need the setting, and keep it on', () => {
   expect(refusal(mesh, turn(true))).toBeNull();
   runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'encrypted');
   for (const what of [NETWORK, DEPLOY]) expect(refusal(mesh, what)).toBeNull();
-  expect(refusal(mesh, turn(false))).toContain('`encrypted` of back, vault');
+  expect(refusal(mesh, turn(false))).toContain('`encrypted` is set on back, vault');
   expect(refusal(mesh, { command: 'removeObject', type: 'encryption', name: 'overlay' })).not.toBeNull();
   expect(refusal(mesh, { command: 'removeNetwork', name: 'vault' })).toBeNull();
   expect(refusal(mesh, { command: 'removeServices', services: ['db'] })).toBeNull();

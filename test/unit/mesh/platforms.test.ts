@@ -58,7 +58,7 @@ it('tasks run where their image does, also after a rollback, and `why` says so',
   expect(whyService(state, [...state.services.values()][0]!, null)[0]?.refused).toContainEqual({
     host: 'h1',
     filter: 'constraint',
-    reason: 'without the CPU architecture of its image ( linux/arm64',
+    reason: 'without the CPU architecture of its image (linux/arm64)',
   });
   carryOut(mesh, deployOf('web:2', ['linux/386']));
   expect(hostsAtWork(mesh)).toEqual(['h1', 'h2']);

@@ -236,7 +236,7 @@ it('one reason names a label that no host has', () => {
   expect(shown(mesh)).toEqual(['web.1 pending: no host has the label disk=ssd']);
   cutPower(hostOf(mesh, 3));
   runFor(mesh, 10_000);
-  expect(shown(mesh)).toEqual(['web.1 pending: no host that is alive has the label disk=ssd']);
+  expect(shown(mesh)).toEqual(['web.1 pending: no reachable host has the label disk=ssd']);
 });
 
 it('a long text loses its middle', () => {

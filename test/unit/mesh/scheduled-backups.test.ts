@@ -162,7 +162,7 @@ describe('backups on a schedule', () => {
       [{ kep: { last: 1 } }, 'has a key that is not a backup setting'],
       [{ keep: {} }, '`keep` has no rule'],
       [{ volume: 'shop_other' }, 'does not mount this volume'],
-      [{ to: 's3:there/bucket' }, 'need credentials'],
+      [{ to: 's3:there/bucket' }, 'need `credentials`'],
     ];
     for (const [settings, message] of wrong)
       expect(refusalOf(mesh, deployOf(db(settings)))).toContain(message);

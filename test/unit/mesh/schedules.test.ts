@@ -350,7 +350,7 @@ test('a wrong schedule is refused in one line', () => {
       /'61 \* \* \* \*' is not a cron expression \(Invalid value for minute: 61\)/,
     ],
     [jobSpec('2030-01-01T00:00:00', 'job:1'), /is not a cron expression/],
-    [jobSpec('0 0 31 2 *', 'job:1'), /never comes/],
+    [jobSpec('0 0 31 2 *', 'job:1'), /a date that does not exist/],
     [jobSpec(YEARLY, 'job:1', { timeout: 0 }), /shoal.timeout: expected a number of seconds/],
     [jobSpec(YEARLY, 'job:1', { Mode: { Replicated: { Replicas: 1 } } }), /needs the mode replicated-job/],
     [jobSpec(YEARLY, 'job:1', { Mode: { ReplicatedJob: { TotalCompletions: 51 } } }), /at most 50 tasks/],

@@ -198,7 +198,7 @@ describe('the rollback of a stack', () => {
     const before = starts(mesh);
     expect(rollBack(mesh).stays.map(({ service: name, why }) => `${name}: ${why}`)).toEqual([
       'migrate: a job keeps its version, so that it does not run again',
-      'app: it keeps: replicas 1 -> 2',
+      'app: this change is not rolled back: replicas 1 -> 2',
       'db: it was changed again after this deploy',
       'web: this deploy added it, so it has no previous version',
     ]);

@@ -202,7 +202,7 @@ describe('an update', () => {
     runFor(mesh, 20_000);
     deploy(mesh, a!, web('web:sick', 3, { UpdateConfig }));
     runUntilTrue(mesh, 60_000, () => infoOf(mesh).update === 'paused');
-    expect(infoOf(mesh).progress).toMatch(/^not rolling back yet, since h3 is missing/);
+    expect(infoOf(mesh).progress).toMatch(/^not rolling back yet, since h3 is unreachable/);
     heal(mesh);
     runUntilTrue(mesh, 30_000, () => infoOf(mesh).wentBack === true);
     atRest(mesh, 30_000);

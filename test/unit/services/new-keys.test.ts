@@ -133,7 +133,7 @@ describe('a new specification', () => {
 
   it('is refused for a resolver without an address', () => {
     expect(whyNot(web({ DNSConfig: { Nameservers: ['resolver'] } }))).toContain(
-      'DNSConfig.Nameservers[0]: expected the address of a resolver',
+      'DNSConfig.Nameservers[0]: expected the address of a DNS server',
     );
   });
 

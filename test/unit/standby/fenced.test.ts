@@ -51,7 +51,7 @@ describe('an owner that is cut off', () => {
     expect(taskAt(owner)).toMatchObject({
       state: 'pending',
       message: expect.stringMatching(
-        `^is paused: ${owner.name} has no lease on data, .*shoal volume use data ${owner.name}`,
+        `^is paused: ${owner.name} has fenced data, .*shoal volume use data ${owner.name}`,
       ),
     });
     expect(troublesAt(owner, 'frozen')).toMatchObject([{ severity: 'critical' }]);
@@ -124,7 +124,7 @@ describe('an owner that is cut off', () => {
     cutPower(owner);
     boot(owner);
     expect(watch(mesh, 60_000)).toEqual(['nobody', keeper.name]);
-    expect(taskAt(owner)?.message).toContain('has no lease');
+    expect(taskAt(owner)?.message).toContain('has fenced data');
   });
 
   it('writes on while it reaches every host that could take over', () => {

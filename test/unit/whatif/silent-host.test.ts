@@ -24,6 +24,6 @@ it('a host that does not list its images lacks them for the command, with a note
   onTestFinished(() => spy.mockRestore());
   const ask = async (isForAlert: boolean) =>
     JSON.stringify(await askWhatIf(member, [{ lose: [state.self], drain: [] }], { isForAlert }));
-  expect(await ask(false)).toMatch(/does not have the image app:1.*known/);
+  expect(await ask(false)).toMatch(/does not have the image app:1.*could not be listed/);
   expect(await ask(true)).not.toContain('has no image');
 });

@@ -214,7 +214,7 @@ it('a worker takes no task whose secret it cannot read', () => {
   // The worker gets the key a moment after it meets the constraint.
   label('web');
   expect(ask(operator, { lose: ['h1'] }).cases[0]).toMatchObject({
-    tasks: [{ outcome: 'no-host', why: expect.stringContaining('no key for secret key') }],
+    tasks: [{ outcome: 'no-host', why: expect.stringContaining('the key to decrypt secret key') }],
     notes: ['only workers would be left, so no host could change the mesh'],
   });
   runFor(mesh, 3_000);

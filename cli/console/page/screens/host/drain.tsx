@@ -56,7 +56,7 @@ export const drain = (host: string, withData: boolean, limit: number): Promise<v
           else if ('error' in line) finish('bad', line.error.message);
           else if (!('result' in line)) tell(Object.values(line).join(' '));
           else if (line.shortfall) finish('warn', line.shortfall.message);
-          else finish('ok', `${host} no longer runs any tasks`);
+          else finish('ok', `${host} has no tasks left`);
         },
         end(error) {
           if (isDraining(host)) finish('bad', error?.message ?? 'The drain ended without a result');
