@@ -64,7 +64,10 @@ const expose = async (
   };
   const answer = await context.call('POST /services/:service/expose', { params: { service }, body });
   for (const note of answer.data.notes ?? []) context.tell(`note: ${note}`);
-  const has = [...answer.data.routes.map((route) => `the domain ${route}`), ...(access === undefined ? [] : [`the access rule ${access}`])];
+  const has = [
+    ...answer.data.routes.map((route) => `the domain ${route}`),
+    ...(access === undefined ? [] : [`the access rule ${access}`]),
+  ];
   const [text, names] = [`${answer.data.service} now has ${has.join(', ')}`, routes.map(({ name }) => name)];
   if (names.length === 0) show(context, answer, () => text);
   const served = names.length === 0 ? 0 : await untilServed(context, { answer, text }, names, options);

@@ -126,6 +126,9 @@ it('sends and deploys nothing if the hosts cannot run what was built', async () 
     platforms: [],
     fault: Object(body).platform === 'linux/arm64' ? 'no host has that CPU architecture' : null,
   });
-  expect(await deploy()).toMatchObject({ code: 1, err: 'built 1\nshoal: no host has that CPU architecture\n' });
+  expect(await deploy()).toMatchObject({
+    code: 1,
+    err: 'built 1\nshoal: no host has that CPU architecture\n',
+  });
   expect(agent.asked.map(({ path }) => path).filter((path) => path !== '/images/fit')).toEqual(['/ping']);
 });

@@ -22,10 +22,7 @@ const FILE = `services:
 
 const WARNING = 'shop_cache: each update deletes what tasks have written in /data';
 const INFO = 'shop_mail: next run at 02:30';
-const FILE_INFO = [
-  'is copied to the hosts with the service',
-  'stay on the first host',
-];
+const FILE_INFO = ['is copied to the hosts with the service', 'stay on the first host'];
 const PROGRESS = 'shop_search.1 on alpha: pulling';
 const GOOD: TaskState[] = ['pulling', 'pulling', 'starting', 'running'];
 

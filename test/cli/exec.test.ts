@@ -161,7 +161,11 @@ describe('exec -it', () => {
         ),
       'h2 is gone',
     ],
-    ['the agent sends nonsense', (socket: Duplex) => void socket.write('HTTP/1.1 500 what'), 'was interrupted'],
+    [
+      'the agent sends nonsense',
+      (socket: Duplex) => void socket.write('HTTP/1.1 500 what'),
+      'was interrupted',
+    ],
   ])('restores the terminal when %s, and ends with one line and code 1', async (_, end, words) => {
     const place = terminal();
     const ended = onTerminal(place, 'exec', '-it', 'web', 'sh');

@@ -23,7 +23,10 @@ export function cases(bed: () => Bed): void {
     await page.getByText('If h2, h3 were drained').waitFor();
     await page.getByText('shoal whatif --drain h2,h3').waitFor();
     const told = await on(bed().hosts[0]!, 'whatif');
-    expect(told).toMatchObject({ code: 1, out: expect.stringMatching(/^h2 +whatif_pinned\.1 +no (reachable )?host/m) });
+    expect(told).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/^h2 +whatif_pinned\.1 +no (reachable )?host/m),
+    });
     await bed().shoal('rm', 'whatif_pinned');
   });
 }

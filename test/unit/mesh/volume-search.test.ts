@@ -79,7 +79,8 @@ it('a deploy is refused if a task could never reach its data', () => {
     TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts: [mount('a'), mount('b')] } },
   });
   const apart = { found: { a: [first.id], b: [second.id] }, silent: [] };
-  const both = 'service two: one task cannot mount both a on h1 and b on h2, since they are on different hosts';
+  const both =
+    'service two: one task cannot mount both a on h1 and b on h2, since they are on different hosts';
   expect(answerTo(mesh, { ...deployOf(two), volumes: apart })).toMatchObject({ failure: { message: both } });
 
   const elsewhere = { ...db.TaskTemplate, Placement: { Constraints: ['node.hostname==h1'] } };
