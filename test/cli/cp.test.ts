@@ -111,7 +111,7 @@ describe.each(['first', 'second'])('shoal cp with a task on %s', (host) => {
       expect(err.trimEnd().split('\n')).toHaveLength(1);
     };
     await refused('nothing', `${task}${there}`, `${here}/nothing does not exist on this machine`);
-    await refused(`${task}${there}/nothing`, '.', `has no ${there}/nothing`);
+    await refused(`${task}${there}/nothing`, '.', `${there}/nothing does not exist in`);
     await refused(
       'site',
       `${task}${there}/site/run.sh`,

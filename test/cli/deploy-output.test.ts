@@ -82,8 +82,8 @@ it('a good first deploy of eight services prints at most 20 lines, with each war
   expect(lines.length).toBeLessThanOrEqual(20);
   expect(detailsIn(err)).toEqual([]);
   expect(lines.filter((line) => line.startsWith('note: '))).toEqual([
-    expect.stringContaining('scripts need `shoal exec`'),
     expect.stringMatching(/API_KEY: the variable KEY is not set.*also services\.api\.command/),
+    expect.stringContaining('scripts need `shoal exec`'),
     `note: ${WARNING}`,
   ]);
 });

@@ -221,7 +221,7 @@ it('a deployer neither enters a privileged service nor reads its file, nor cance
   ])
     expect(await as('ci', ...line.split(' ')), line).toMatchObject(refused('pr-2_vpn, since it has'));
   done(await on(first, 'rm', 'pr-2_vpn'));
-  expect(await as('ci', 'stack', 'config', 'pr-2')).toMatchObject(refused('has the removed pr-2_vpn'));
+  expect(await as('ci', 'stack', 'config', 'pr-2')).toMatchObject(refused('the removed service pr-2_vpn'));
   expect((await on(first, 'stack', 'config', 'shop')).err).toContain('the user ci wrote this file');
   const running = await open('lead', `POST ${API_PREFIX}/run`, { service: 'bank_web' });
   const { id } = JSON.parse(String(await once(running, 'data')).split('\n')[0]!).operation;

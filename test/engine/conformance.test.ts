@@ -109,7 +109,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
   test('does not take a running container of another claim for the requested one', async () => {
     await start(plan('gen.1', 'sleep 1000'));
     expect(await failure(plan('gen.1', 'sleep 1000', { claim: 'gen.1|2' }))).toMatch(
-      /another claim \(gen\.1\|1\)/,
+      /another task \(gen\.1\|1\)/,
     );
     await stop('gen.1', 0, 'gen.1|2');
     expect(await bed.isRunning('gen.1')).toBe(true);

@@ -81,7 +81,7 @@ export function cases(bed: () => Bed): void {
 
   it('lists a domain with its fault and a secret without its value, and keeps markup as text', async () => {
     const page = await bed().open('#/names');
-    await page.getByRole('row', { name: /store\.test.*store_site.*no task/ }).waitFor();
+    await page.getByRole('row', { name: /store\.test.*store_site.*no running task/ }).waitFor();
     await page.getByRole('row', { name: /store_password.*store_site/ }).waitFor();
     expect(await page.content()).not.toContain(PASSWORD);
     expect(await seriousFindings(page)).toEqual([]);

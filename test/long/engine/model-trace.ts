@@ -74,7 +74,7 @@ const portsOf = (ports: PortPlan[]): string =>
 const CLASSES: [string, RegExp][] = [
   ['engine is down', /^the container engine is down: /],
   ['name taken', /^name \S+ is taken by a container that is not shoal's$/],
-  ['other claim', /is still running for another (task|placement)/],
+  ['other claim', /is still running for another task/],
   ['port taken', /^port \S+ is taken by/],
   ['no such image', /no such image/i],
   ['no image reference', /is not a valid image reference$/],
@@ -87,7 +87,7 @@ const CLASSES: [string, RegExp][] = [
   ['server error', /^server error/],
   ['no answer', /^the engine did not /],
   ['broken off', /^(socket hang up|read ECONNRESET)/],
-  ['stopped first', /^(the task|it) was stopped before it had started$/],
+  ['stopped first', /^the task was stopped before it had started$/],
 ];
 
 /** Returns the class of a reason. One without a class is shown as it is, and so differs. */
