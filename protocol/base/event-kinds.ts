@@ -103,7 +103,7 @@ export const EVENT_KINDS = {
     words: (it) => overwritten(`the mesh's settings (${it.detail})`, it),
   },
   'agent.started': {
-    when: 'The agent of a member has started. `detail` is `reboot`, `power-cut`, `killed`, `upgrade` or `restart`.',
+    when: 'The agent of a host has started. `detail` is `reboot`, `power-cut`, `killed`, `upgrade` or `restart`.',
     words: (it) => `the agent of ${it.host} has started`,
   },
   'engine.gone': {

@@ -91,7 +91,7 @@ export function disputeTexts(state: State): string[] {
     const removed = list.map((dispute) => name(dispute.removed)).sort();
     const why = isRevoked(state, by) ? 'was removed itself' : 'did not know of a removal by this host';
     return (
-      `${name(by)} has removed ${removed.join(', ')}, which is ignored here, since ${name(by)} ${why}: ` +
+      `${name(by)} has removed ${removed.join(', ')}, but this host ignores that removal, since ${name(by)} ${why}: ` +
       `while ${name(by)} is running there are two meshes, and each runs every service. ` +
       'Choose one side, and run `shoal leave --force` and `shoal join INVITE` on the hosts of the other'
     );

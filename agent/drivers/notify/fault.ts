@@ -13,7 +13,7 @@ export class Refusal extends Error {
 }
 
 const FAULTS: [code: RegExp, words: string][] = [
-  [/^ENOTFOUND$/, 'the name of its server does not resolve in DNS'],
+  [/^ENOTFOUND$/, 'its hostname does not resolve'],
   [/^ECONNREFUSED$/, 'its server refused the connection'],
   [/^(ECONNRESET|EPIPE|ECONNECTION)$/, 'its server closed the connection'],
   [/^(EHOSTUNREACH|ENETUNREACH|ETIMEDOUT)$/, 'its server cannot be reached'],

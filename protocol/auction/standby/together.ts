@@ -57,7 +57,9 @@ function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
   const otherHosts = presentHosts(state).filter((host) => host !== owner);
   const copiesTogether = possibleCopies(state, mergeSets(sets), otherHosts);
   const wouldLoseCopies = sets.some((set) => possibleCopies(state, set, otherHosts) !== copiesTogether);
-  return wouldLoseCopies ? 'no other host meets the constraints of all their services' : null;
+  return wouldLoseCopies
+    ? 'no other host meets the constraints of every service that uses these volumes'
+    : null;
 }
 
 const hasOwnerAndSettings = (

@@ -43,7 +43,7 @@ export const pauseWarning = ({ name, lastPause }: VolumeInfo): string | null =>
     : null;
 
 const ASIDE = {
-  owner: (of: string) => `${of} from its previous primary, with the writes until`,
+  owner: (of: string) => `${of} as it was on its previous primary, as of`,
   copy: (of: string) => `an older copy of ${of}, as of`,
   standby: (of: string) => `a standby of ${of}, as of`,
   restore: (of: string) => `${of} before the restore of`,

@@ -210,7 +210,7 @@ describe('a takeover by command', () => {
     runFor(mesh, 15_000);
     expect([runners(mesh), asideOn(owner)]).toEqual([[], []]);
     expect(ps(other)).toContain(
-      `cannot be installed: no standby of data; to go back to the previous data, run \`shoal volume use data ${owner.name}\` and`,
+      `the standby copy of data failed: no standby of data; to go back to the previous data, run \`shoal volume use data ${owner.name}\` and`,
     );
     for (const volume of ['data', 'logs'])
       commandOk(mesh, other, { command: 'useVolume', volume, host: owner.name, isThere: true });

@@ -47,7 +47,7 @@ it.each([
   expect([until - cutAt > least, until - cutAt < most]).toEqual([true, true]);
   const info = volumeInfo(stateOf(other), aside);
   expect(copyText(info, info.copies[0]!)).toMatch(
-    /^set aside: data from its previous primary, with the writes until \d/,
+    /^set aside: data as it was on its previous primary, as of \d/,
   );
 });
 

@@ -37,7 +37,7 @@ export class Journal {
   apply(change: Change, data: Buffer): void {
     // A change that cannot be made must fail now, while the former copy is still whole.
     if (placeOf(dataIn(this.home), change.path).length >= MAX_PATH_BYTES)
-      throw new Error(`a path in ${change.path.slice(1, 60)}… is too long for the copy: shorten it`);
+      throw new Error(`a path in ${change.path.slice(1, 60)}… is too long to copy: shorten it`);
     if (!IS_ROOT && change.kind === 'put' && isDevice(change.entry))
       throw new Error(
         `${change.path.slice(1)} is a device, which only root can create: run the agent as root`,

@@ -187,7 +187,9 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
         ? users.length === 0
         : still.size === users.length && [...own].every((id) => still.has(id));
     if (own.size > 0 && list.lapses() > lapses)
-      throw new CallFailed(`the agent was stalled, so the tasks that use ${volume} were resumed: try again`);
+      throw new CallFailed(
+        `the copy of ${volume} was aborted, because the agent stalled while it had paused the tasks; they are running again, so try again`,
+      );
     if (!isStill) throw new CallFailed(`a task that uses ${volume} was changed in the meantime: try again`);
   };
   try {

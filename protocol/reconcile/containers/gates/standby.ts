@@ -23,6 +23,6 @@ export const standby: Gate = (state, { service, work }) => {
     return former ? `\`shoal volume use ${name} ${hostWord(state, former)}\`` : [];
   });
   const back = commands.length > 0 ? `; to go back to the previous data, run ${commands.join(' and ')}` : '';
-  const text = `the standby copy of ${volume} cannot be installed: ${shorten(error, MAX_ERROR)}${back}`;
+  const text = `the failover to the standby copy of ${volume} failed: ${shorten(error, MAX_ERROR)}${back}`;
   return { wait: { kind: 'other-writer', text } };
 };
