@@ -24,16 +24,49 @@ function split(credentials: string | null): { blocks: string[]; lines: string[] 
   return { blocks: text.match(PEM) ?? [], lines: lines.filter((line) => line && !line.startsWith('#')) };
 }
 
+const HEADING = /^\[\s*(?:profile\s+)?(.*?)\s*\](?:\s*[#;].*)?$/;
+
+/** Returns the lines that count in the form of `~/.aws/credentials`: those above all profiles, and those of the only or default one. */
+function ofOneProfile(lines: readonly string[]): string[] {
+  const profiles = new Set(lines.flatMap((line) => HEADING.exec(line)?.[1] ?? []));
+  if (profiles.size > 1 && !profiles.has('default'))
+    throw new Error('the credentials for S3 have several profiles, and none is [default]: keep only one');
+  const chosen: string[] = [];
+  let isChosen = true;
+  for (const line of lines) {
+    const profile = HEADING.exec(line)?.[1];
+    if (profile !== undefined) isChosen = profiles.size === 1 || profile === 'default';
+    else if (isChosen && !line.startsWith(';')) chosen.push(line);
+  }
+  return chosen;
+}
+
+/** Reads `KEY=VALUE`. A comment after the value begins with a space, as in a shell. */
+function pairOf(line: string): [key: string, value: string] | null {
+  const [, key, written = ''] = /^(?:export\s+)?([\w.-]+)\s*=(.*)$/.exec(line) ?? [];
+  const quoted = /^\s*(["'])(.*?)\1(?:\s+[#;].*)?$/.exec(written)?.[2];
+  return key === undefined ? null : [key, quoted ?? written.replace(/(?<=\S)\s+[#;].*/, '').trim()];
+}
+
+/** Returns the variable for a key, which Amazon's files write in lower case. Undefined if restic has no use for it. */
+const variableOf = (key: string): string | undefined =>
+  /^aws_[a-z_]+$/i.test(key) ? key.toUpperCase() : key === 'region' ? 'AWS_REGION' : undefined;
+
 /** Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the host. */
 function forS3(credentials: string | null): Access {
   const { blocks, lines } = split(credentials);
-  const options = lines.filter((line) => /^s3\.[a-z-]+=\S+$/.test(line));
-  const flags = options.flatMap((option) => ['--option', option]);
-  const pairs = lines
-    .filter((line) => !options.includes(line))
-    .map((line) => /^(?:export +)?(AWS_[A-Z_]+) *= *(["']?)(.*)\2$/.exec(line));
-  const env = Object.fromEntries(pairs.flatMap((pair) => (pair ? [[pair[1], pair[3]]] : [])));
-  if (pairs.includes(null) || !env.AWS_ACCESS_KEY_ID || !env.AWS_SECRET_ACCESS_KEY)
+  const env: Record<string, string> = {};
+  const flags: string[] = [];
+  let hasUnknown = false;
+  for (const line of ofOneProfile(lines)) {
+    const [key = '', value = ''] = pairOf(line) ?? [];
+    const variable = variableOf(key);
+    if (variable !== undefined) env[variable] = value;
+    else if (/^s3\.[a-z-]+$/.test(key)) flags.push('--option', `${key}=${value}`);
+    // `aws configure` writes `output`, which concerns only Amazon's own program.
+    else if (key !== 'output') hasUnknown = true;
+  }
+  if (hasUnknown || !env.AWS_ACCESS_KEY_ID || !env.AWS_SECRET_ACCESS_KEY)
     throw new Error(
       'the credentials for S3 must be lines such as AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..., and include both',
     );

@@ -21,6 +21,26 @@ it("hands Amazon's name of the region, and options for S3, on to restic", () => 
   });
 });
 
+it.each([
+  'AWS_ACCESS_KEY_ID=a  # note\nAWS_SECRET_ACCESS_KEY="b#c" # it\'s "old"',
+  'AWS_ACCESS_KEY_ID=a\t# note\nAWS_SECRET_ACCESS_KEY=b#c',
+  '\uFEFF[default]\r\n; note\r\naws_access_key_id = a ; note\r\naws_secret_access_key = b#c\r\noutput = json\r\n',
+  '[backups]\naws_access_key_id=a\naws_secret_access_key=b#c',
+  '[work]\nrole_arn = x\n[default]\naws_access_key_id=a\naws_secret_access_key=b#c\n[home]\naws_access_key_id=z',
+])('reads the keys in %j', (text) => {
+  expect(accessTo(at('s3:store.test/bucket', text)).env).toMatchObject({
+    AWS_ACCESS_KEY_ID: 'a',
+    AWS_SECRET_ACCESS_KEY: 'b#c',
+  });
+});
+
+it('does not guess among profiles, or ignore a line that it does not know', () => {
+  const keys = 'aws_access_key_id=a\naws_secret_access_key=b\n';
+  const reading = (text: string) => () => accessTo(at('s3:store.test/bucket', text));
+  expect(reading(`[work]\n${keys}[home]\n${keys}`)).toThrow('several profiles');
+  expect(reading(`[default]\n${keys}role_arn = x`)).toThrow('must be lines such as');
+});
+
 it('refuses credentials that lack a key, and quotes none of them', () => {
   for (const text of ['AWS_ACCESS_KEY_ID=hush', 'hush', null])
     expect(() => accessTo(at('s3:store.test/bucket', text))).toThrow(/^(?!.*hush).*include both/);
