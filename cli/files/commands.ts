@@ -28,6 +28,21 @@ export const tellIfExposed = (context: Context, { exposedTo }: StoredFile): void
     );
 };
 
+/** Describes bytes that an editor or a shell has added, and that would become part of a password. They are stored all the same. */
+const unseenBytes = (content: Buffer, isPiped: boolean): string | undefined => {
+  const text = content.toString('latin1');
+  const mend = 'if that is not intended, save it as UTF-8 without a BOM and set it again';
+  if (/^(\xff\xfe|\xfe\xff|\0?([ -~]\0){3})/.test(text))
+    return `is in UTF-16, which few programs can read; ${mend}`;
+  if (text.startsWith('\xef\xbb\xbf'))
+    return `starts with a byte order mark (BOM), which is part of its value; ${mend}`;
+  if (text.endsWith('\r\n'))
+    return 'ends with a Windows line break (CRLF), which is part of its value; if that is not intended, remove it and set the secret again';
+  if (isPiped && /^[^\n]+\n$/.test(text))
+    return 'ends with a line break, since the input does; use `printf %s` instead of `echo` to avoid that';
+  return undefined;
+};
+
 const set = async (
   context: Context,
   { kind, name: given, file }: { kind: Kind; name: string; file: string | undefined },
@@ -38,11 +53,8 @@ const set = async (
   const name = standalone ? given : await meantName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
   const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
-  // `echo` adds a line break, which would become part of the password.
-  if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
-    context.tell(
-      `note: ${name} ends with a line break, since the input does; use \`printf %s\` instead of \`echo\` to avoid that`,
-    );
+  const extra = kind === 'secret' ? unseenBytes(content, (file ?? '-') === '-') : undefined;
+  if (extra !== undefined) context.tell(`note: ${name} ${extra}`);
   tellIfDeclared(context, envelope.data);
   tellIfExposed(context, envelope.data);
   const { updated } = envelope.data;

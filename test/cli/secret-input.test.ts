@@ -42,6 +42,24 @@ it('a secret that is typed is stored, and not shown', async () => {
   expect(agent.asked.at(-1)?.body).toEqual({ kind: 'secret', name: 'db', content });
 });
 
+it.each([
+  ['starts with a byte order mark', Buffer.from('\uFEFFhush')],
+  ['is in UTF-16', Buffer.from('\uFEFFhush\r\n', 'utf16le')],
+  ['is in UTF-16', Buffer.from('hush', 'utf16le').swap16()],
+  ['ends with a Windows line break', Buffer.from('hush\r\n')],
+  ['ends with a line break', Buffer.from('hush\n')],
+  [null, Buffer.from('hush')],
+  [null, Buffer.from([0x41, 0, 0x9c, 0xff, 0x0a, 0x03])],
+])('a secret is stored as it is, with the note: %s', async (note, bytes) => {
+  agent.answers = { 'GET /files/:kind': () => [], 'POST /files': () => ({ updated: [] }) };
+  const { err } = await shoal(['secret', 'set', 'db'], {
+    socket: agent.socket,
+    stdin: Readable.from([bytes]),
+  });
+  expect(err).toMatch(note === null ? /^$/ : `note: db ${note}`);
+  expect(agent.asked.at(-1)?.body).toMatchObject({ content: bytes.toString('base64') });
+});
+
 it('the end of the input cancels a question', async () => {
   const stdin = Object.assign(new PassThrough(), { isTTY: true });
   stdin.end();
