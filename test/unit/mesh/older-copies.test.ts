@@ -75,12 +75,24 @@ it('a renamed volume is refused, and a renamed stack or service names the data t
     planned('store', db('store_db', 'store_data')),
     planned('shop', db('shop_pg', 'shop_pg')),
   ];
-  expect(renames()).toEqual([expect.stringContaining(note), expect.stringContaining(note)]);
+  const ofLiveStack = 'is new and starts empty, while the data in shop_data on h1 stays with the stack shop"';
+  expect(renames()).toEqual([expect.stringContaining(ofLiveStack), expect.stringContaining(note)]);
   expect(planned('blog', db('blog_cache', 'blog_data'))).not.toContain(note);
   expect(planned('store', db('store_db', 'shop_data'))).not.toContain(note);
   said(mesh, { command: 'removeStack', stack: 'shop' });
   expect(renames()).toEqual([expect.stringContaining(note), expect.stringContaining(note)]);
   expect(planned('blog', db('blog_db', 'blog_files'))).not.toContain(note);
+});
+
+it('a new stack is not advised to mount the volume of a drill, or an unused one of a stack that exists', () => {
+  const mesh = readyMesh(1);
+  deployed(mesh, 'drill-0123abcd', db('drill-0123abcd_db', 'drill-0123abcd_data'));
+  expect(deployed(mesh, 'shop', db('shop_db', 'shop_data'))).toContain('"notes":[]');
+  deployed(mesh, 'shop', db('shop_files', 'uploads'));
+  said(mesh, { command: 'removeServices', services: ['shop_db'] });
+  expect(deployed(mesh, 'pr1', db('pr1_db', 'pr1_data'))).toContain(
+    'shop_data on h1 stays with the stack shop"',
+  );
 });
 
 it('a swap of two volumes that exist says so, also by a rollback', () => {

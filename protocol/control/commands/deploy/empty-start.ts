@@ -9,12 +9,13 @@ import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
+import { isDrillStack } from '../../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../../membership/verdict/view.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { imageIn } from '../../../model/services/image.ts';
 import { isGlobal, type Service, shortName } from '../../../model/services/read.ts';
 import { homeOf, isCreated } from '../../../model/volumes/home.ts';
-import { sourcesByTarget, sourcesOf } from '../../../model/volumes/of-slot.ts';
+import { sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { listVolumes } from '../../../views/queries/volumes.ts';
 import { howToKeep } from '../../guards/other-folder.ts';
@@ -33,8 +34,9 @@ export function formerNameNotes(state: State, command: Command): Map<string, str
     const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, volumes));
     const lines = fresh.flatMap(([target, source]) => {
       const former = formerNames(state, { spec, stack, target, source }, specs, volumes);
-      if (former.length === 0) return [];
-      return `${spec.Name}: ${source} is new and starts empty, while there is data in ${listed(former)}. If you renamed something, ${howToKeep(former[0]!.name)}`;
+      return former.length === 0
+        ? []
+        : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
     });
     const swaps = held ? swapNotes(state, held.spec, spec, new Set(fresh.map(([target]) => target))) : [];
     notes.set(spec.Name, [...lines, ...swaps]);
@@ -71,6 +73,28 @@ interface NewMount {
 interface Former {
   name: string;
   host: string;
+  /** another stack that still exists, and whose volume this is */
+  owner: string | undefined;
+}
+
+/** Never advises the volume of another stack: to a preview, that would offer the database of production. */
+function dataElsewhere(former: readonly Former[]): string {
+  const free = former.filter(({ owner }) => owner === undefined);
+  if (free[0])
+    return `while there is data in ${listed(free)}. If you renamed something, ${howToKeep(free[0].name)}`;
+  const owners = [...new Set(former.flatMap(({ owner }) => owner ?? []))];
+  const stacks = owners.length === 1 ? 'stack' : 'stacks';
+  return `while the data in ${listed(former)} stays with the ${stacks} ${fewOf(owners, MAX_NAMED)}`;
+}
+
+/** Returns the other stack that uses a volume, or else the one that it is named after. */
+function otherOwner(state: State, volume: string, own: string | null): string | undefined {
+  const users = usersOf(state, volume).flatMap(({ stack }) => stack ?? []);
+  if (users.length > 0) return users.find((stack) => stack !== own);
+  const stacks = [own, ...[...state.services.values()].map(({ stack }) => stack)];
+  const prefixes = stacks.flatMap((stack) => (stack !== null && volume.startsWith(`${stack}_`) ? stack : []));
+  const [longest] = prefixes.sort((a, b) => b.length - a.length);
+  return longest === own ? undefined : longest;
 }
 
 /** Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all services of the deploy. */
@@ -97,8 +121,8 @@ function formerNames(
     ({ name }) => key !== null && name.endsWith(key) && !isCreated(state, name),
   );
   return [...known, ...ofCompose]
-    .filter(({ name }) => !kept.includes(name))
-    .map(({ name, host }) => ({ name, host: hostName(state, host) }));
+    .filter(({ name }) => !kept.includes(name) && !isDrillStack(name.split('_')[0] ?? ''))
+    .map(({ name, host }) => ({ name, host: hostName(state, host), owner: otherOwner(state, name, stack) }));
 }
 
 /** True for the service itself, and for one of the same image that has left the file or has the same name in another stack. */
