@@ -4,10 +4,11 @@ import { Command, CommanderError, Help } from 'commander';
 import { wordHint } from '../protocol/base/text/nearest.ts';
 import { firstHelp, fullHelp } from './arguments/first-help.ts';
 import { addSynonyms, OTHER_WORDS, withGuess } from './arguments/other-words.ts';
+import { settleNames } from './arguments/service-names.ts';
 import { usageText } from './arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
-import { createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
+import { type Context, createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './failure.ts';
 import { escaped } from './output/harmless.ts';
 import { endNow } from './process/ending.ts';
@@ -115,14 +116,15 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
   }
   const globals: GlobalOptions = {};
   let code: number = EXIT.done;
+  let context: Context | undefined;
+  const open = (reach: Reach): Context => {
+    context ??= createContext(io, globals, reach);
+    return context;
+  };
   const program = createProgram(io, globals, async (job, reach) => {
-    const context = createContext(io, globals, reach);
-    try {
-      code = (await job(context)) ?? EXIT.done;
-    } finally {
-      context.close();
-    }
+    code = (await job(open(reach))) ?? EXIT.done;
   });
+  program.hook('preAction', (_, command) => settleNames(command, () => open('mesh')));
   program.on('command:*', ([name = '']: string[]) => {
     throw unknownCommand(name);
   });
@@ -137,6 +139,8 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
     if (isUnknownRoute(error)) return explain(io, agentTooOld(), globals);
     if (error instanceof CommandError || error instanceof UsageError) return explain(io, error, globals);
     throw error;
+  } finally {
+    context?.close();
   }
 };
 

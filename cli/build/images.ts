@@ -6,7 +6,7 @@
 import { Readable } from 'node:stream';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { sharedLayers } from '../../protocol/base/formats/image-archive.ts';
-import { familiarImage } from '../../protocol/base/formats/image-name.ts';
+import { familiarImage, repositoryOf, withoutDigest } from '../../protocol/base/formats/image-name.ts';
 import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/base/formats/labels.ts';
 import { isFor, machineOf } from '../../protocol/base/formats/platform.ts';
 import { exactName, type ImageBuild } from '../compose/resolve/builds.ts';
@@ -18,8 +18,14 @@ import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, askFit, otherPlatform } from './platform.ts';
 import { shownAsSent } from './sent.ts';
 
-/** `missing`: build only images that this machine does not have, as `docker compose up` does. `dry`: change nothing. */
-export type BuildMode = 'missing' | 'always' | 'never' | 'dry';
+/** `missing`: build only images that this machine does not have, as `docker compose up` does. */
+type BuildMode = 'missing' | 'always' | 'never';
+
+interface BuildChoice {
+  mode: BuildMode;
+  /** change nothing, and say what `mode` would build */
+  isDry: boolean;
+}
 
 interface Found {
   id: string;
@@ -29,6 +35,8 @@ interface Found {
   platform: string;
   /** a registry has the image, so hosts pull it themselves */
   isPublic: boolean;
+  /** its name with a digest, if it may have been pushed to the registry that the file names */
+  pushedAs: string | undefined;
   /** this command has built the image; otherwise a user may have loaded it */
   isNew?: boolean;
 }
@@ -43,7 +51,9 @@ const find = async (context: Context, { image, isNamed }: ImageBuild): Promise<F
     );
     const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
     const isPublic = isNamed && !isBuilt && (RepoDigests?.length ?? 0) > 0;
-    return { id: Id, layers: RootFS?.Layers ?? [], platform, isPublic };
+    const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
+    const pushedAs = digests.find((one) => repositoryOf(one) === repositoryOf(image));
+    return { id: Id, layers: RootFS?.Layers ?? [], platform, isPublic, pushedAs };
   }
   if (/no such (image|object)/i.test(err)) return null;
   throw new NoDocker(err.trim().split('\n')[0]);
@@ -105,13 +115,13 @@ const provide = async (
   context: Context,
   wanted: ImageBuild,
   users: ServiceSpec[],
-  mode: BuildMode,
+  { mode, isDry }: BuildChoice,
 ): Promise<Found | null> => {
   const { image, isNamed, isAlways } = wanted;
-  const isForced = mode === 'always' || (isAlways && mode === 'missing');
+  const isForced = !isDry && (mode === 'always' || (isAlways && mode === 'missing'));
   const held = await find(context, wanted);
   if (held && !isForced && (mode === 'never' || (await suits(context, wanted, users, held)))) return held;
-  if (mode === 'never' || mode === 'dry') return null;
+  if (mode === 'never' || isDry) return null;
   const mayPull = isNamed && !isForced && !held;
   const isPulled = mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0;
   if (!isPulled) await build(context, wanted, users);
@@ -141,6 +151,23 @@ const give = async (context: Context, image: string, layers: string[]): Promise<
   });
 };
 
+/**
+ * True if the caller may not send builds, as a deployer may not, and the registry has this very image. The containerd image store
+ * gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag.
+ */
+const mustComeFromRegistry = async (
+  context: Context,
+  image: string,
+  { pushedAs }: Found,
+): Promise<boolean> => {
+  if (pushedAs === undefined) return false;
+  const isRefused = await context.call('GET /images/:image', { params: { image } }).then(
+    () => false,
+    (error) => error instanceof CommandError && error.code === 'NOT_ALLOWED',
+  );
+  return isRefused && (await runDocker(context.io, { args: ['pull', '--quiet', pushedAs] })).code === 0;
+};
+
 /** Tells the agent that it may remove the image once nothing needs it. The image works without that. */
 const handOver = (context: Context, image: string, tag: string): Promise<unknown> =>
   context.call('POST /images/:image/built', { params: { image }, body: { tag } }).catch((error) => {
@@ -165,8 +192,12 @@ const withImage = (
     };
   });
 
-/** The image that a service runs now, if it was built. */
-const presentImage = async (context: Context, services: readonly ServiceSpec[], image: string) => {
+/** The build that a service runs now, unless the file names another image than the one that it was built as. */
+const presentImage = async (
+  context: Context,
+  services: readonly ServiceSpec[],
+  { image, isNamed }: ImageBuild,
+) => {
   const { data } = await context.call('GET /services', {});
   for (const { Name, TaskTemplate } of services) {
     const held = data.find(({ name }) => name === Name);
@@ -174,7 +205,8 @@ const presentImage = async (context: Context, services: readonly ServiceSpec[], 
     const { data: detail } = await context.call('GET /services/:service', { params: { service: held.id } });
     const { Image, Labels } = detail.spec.TaskTemplate.ContainerSpec;
     const id = Labels?.[BUILT_ID_LABEL];
-    if (id !== undefined) return { exact: Image, id };
+    if (id === undefined) continue;
+    if (!isNamed || familiarImage(withoutDigest(Image)) === exactName(image, id)) return { exact: Image, id };
   }
   return null;
 };
@@ -187,34 +219,34 @@ export const buildImages = async (
   context: Context,
   given: readonly ServiceSpec[],
   builds: readonly ImageBuild[],
-  mode: BuildMode,
+  choice: BuildChoice,
 ): Promise<ServiceSpec[]> => {
+  const { mode, isDry } = choice;
   let services = [...given];
   for (const wanted of builds) {
     const { image } = wanted;
-    const found = await provide(context, wanted, usersOf(services, image), mode).catch((error) => {
+    const found = await provide(context, wanted, usersOf(services, image), choice).catch((error) => {
       if (!(error instanceof NoDocker)) throw error;
-      if (mode === 'never' || mode === 'dry') return null;
+      if (mode === 'never' || isDry) return null;
       const names = builds.map((one) => one.image).join(', ');
       const advice =
-        'deploy from a machine with Docker, use --no-build to keep the current image, or push the image to a registry and refer to it with `image`';
+        'deploy from a machine with Docker, or use --no-build, which keeps the current build unless `image` names a new one in a registry';
       throw unbuilt(
         names,
         `must be built, but Docker is not reachable on this machine (${oneLine(error.message)}): ${advice}`,
       );
     });
-    if (found?.isPublic) continue;
-    const fault =
-      found && mode !== 'dry' ? await faultOf(context, wanted, usersOf(services, image), found) : null;
+    if (found && (found.isPublic || (await mustComeFromRegistry(context, image, found)))) continue;
+    const fault = found && !isDry ? await faultOf(context, wanted, usersOf(services, image), found) : null;
     if (fault) throw new CommandError({ code: 'BAD_SPEC', message: fault });
     const exact = found && exactName(image, found.id);
-    if (exact && mode !== 'dry') {
+    if (exact && !isDry) {
       await mustDocker(context.io, { args: ['tag', found.id, exact] }, image);
       await give(context, exact, found.layers);
       if (found.isNew) await handOver(context, exact, image);
     }
-    const held = found && exact ? { exact, id: found.id } : await presentImage(context, services, image);
-    if (!held && mode === 'dry') context.tell(`note: ${image} would be built`);
+    const held = found && exact ? { exact, id: found.id } : await presentImage(context, services, wanted);
+    if (!held && isDry && mode !== 'never') context.tell(`note: ${image} would be built`);
     else if (!held && wanted.isNamed) continue;
     else if (!held) throw unbuilt(image, 'was never built: omit --no-build');
     services = withImage(services, image, held?.exact ?? image, held?.id ?? 'none');

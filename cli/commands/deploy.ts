@@ -18,6 +18,7 @@ import { checkExternalNetworks } from '../deploy/external-networks.ts';
 import { tellFileNotes } from '../deploy/file-notes.ts';
 import { foldNotes } from '../deploy/fold-notes.ts';
 import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
+import { tellLeftovers, tellPruned } from '../deploy/left-out.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
 import { refuseOldAgent } from '../deploy/old-agent.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
@@ -90,15 +91,6 @@ export const resultTable = (context: Context, results: readonly DeployResult[]):
   return table(['service', 'result', 'changed'], rows, context.style);
 };
 
-/** Names services of the stack that the file no longer has. They go on running, since another file may deploy them. */
-const tellLeftovers = (context: Context, names: readonly string[]): void => {
-  if (names.length === 0) return;
-  const [are, run, them] = names.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
-  context.tell(
-    `note: ${names.join(', ')} ${are} no longer in the file but still ${run}: repeat the command with --prune to remove ${them}`,
-  );
-};
-
 /** Builds images only if the files ask for any. A dry run builds none. */
 const withBuilt = async (
   context: Context,
@@ -109,7 +101,7 @@ const withBuilt = async (
   if (builds.length === 0) return services;
   const { buildImages } = await import('../build/images.ts');
   const mode = build === undefined ? 'missing' : build ? 'always' : 'never';
-  return buildImages(context, services, builds, dryRun ? 'dry' : mode);
+  return buildImages(context, services, builds, { mode, isDry: dryRun });
 };
 
 const carryOut = async (
@@ -139,6 +131,7 @@ const carryOut = async (
   const locked = services.flatMap((spec) => (lockText(spec) === undefined ? [] : spec.Name));
   const confirm = () =>
     locked.length > 0 ? untilLocked(context, ({ name }) => locked.includes(name)) : EXIT.done;
+  if (prune) await tellPruned(context, stack, loaded.inactive);
   if (options.replaceCompose) {
     const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
     const code = await replaceCompose(context, request, options.detach ?? false, (results) =>
@@ -151,7 +144,7 @@ const carryOut = async (
   const unnamed = options.detach ? null : await listUnnamed(context);
   const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
   if (!context.json) tellDeployed(context, details, envelope.data);
-  tellLeftovers(context, envelope.notInFile ?? []);
+  tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
   await store();
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
@@ -208,9 +201,15 @@ export const define: CommandModule['define'] = (command, act) => {
       'file with variables for the compose files, instead of .env (repeatable)',
       collect,
     )
-    .option('--prune', 'remove services of this stack that the files no longer have')
+    .option(
+      '--prune',
+      'remove services of this stack that the files no longer have, or whose profile is not active',
+    )
     .option('--build', 'build all images, even those that already exist on this machine')
-    .option('--no-build', 'build no images, and use the existing ones')
+    .option(
+      '--no-build',
+      'build no images: keep the current build, or run the named `image` if that has changed',
+    )
     .addOption(pullOption())
     .option(
       '--replace-compose',

@@ -1,6 +1,5 @@
-/** Reads compose files and returns the services to deploy. Other folders use only this file. */
+/** Reads compose files and returns the services to deploy. Other folders use only this file and `names.ts`. */
 
-import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
@@ -11,13 +10,13 @@ import { convertService } from './convert/service.ts';
 import type { ProjectDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';
 import { TOP_KEYS } from './keys/top.ts';
-import { type Layer, type Origin, scopeOf } from './merge/layer.ts';
+import { type Layer, scopeOf } from './merge/layer.ts';
 import { readLayers } from './merge/layers.ts';
 import { mergeProjects } from './merge/projects.ts';
+import { folderStack, type LoadOptions, originOf, stackOf } from './names.ts';
 import { mergedFile } from './print/file.ts';
-import { type Choice, chooseProject, type Given } from './read/choice.ts';
+import { type Choice, chooseProject } from './read/choice.ts';
 import { readTree } from './read/files.ts';
-import { interpolate, type Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
 import { parseTree, type Value } from './read/tree.ts';
 import { ComposeError, createReport, joined, problem, type Remark, type Report } from './report.ts';
@@ -38,11 +37,6 @@ import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
 import { resolveVolumes } from './resolve/volumes.ts';
 
-export interface LoadOptions extends Given {
-  /** name of the stack; wins over `name:` in the files */
-  stack?: string | undefined;
-}
-
 export interface Loaded {
   stack: string;
   /** in the order of the files */
@@ -54,6 +48,8 @@ export interface Loaded {
   binds: BindSource[];
   /** names of the `external` networks */
   externalNetworks: string[];
+  /** the services that were left out for their profiles, by full name, each with one of its profiles */
+  inactive: Map<string, string>;
   notes: Remark[];
   /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
   merged(deployed: readonly ServiceSpec[]): string | null;
@@ -67,25 +63,6 @@ const readLayer = ({ tree, origin }: Layer): ProjectDraft => {
   return draft;
 };
 
-/** The `name:` of the last file that has one. */
-const writtenName = (trees: readonly Value[], lookup: Lookup): string | undefined => {
-  const names = trees.map((tree) => (tree.kind === 'map' ? tree.entries.get('name')?.value : undefined));
-  const last = names.findLast((name) => name !== undefined);
-  try {
-    return last?.kind === 'scalar' ? interpolate(last.text, lookup).text : undefined;
-  } catch {
-    // The reader of the key `name` reports this mistake.
-    return undefined;
-  }
-};
-
-/** The name that Docker Compose would give a project in this folder. */
-const folderStack = (folder: string): string =>
-  basename(folder)
-    .toLowerCase()
-    .replace(/[^a-z0-9_-]/g, '')
-    .replace(/^[_-]+/, '');
-
 /** A service without an image was reported already, and is left out. */
 const convertAll = (stack: string, project: ProjectDraft, report: Report): ServiceSpec[] =>
   [...project.services].flatMap(([name, draft]) => {
@@ -95,10 +72,8 @@ const convertAll = (stack: string, project: ProjectDraft, report: Report): Servi
 
 /** Merges the files into one project, with the services that the chosen profiles have. */
 const readProject = (trees: readonly Value[], choice: Choice, stack: string, cwd: string, report: Report) => {
-  const lookup: Lookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? stack : choice.lookup(name));
-  const origin: Origin = { report, folder: choice.folder, lookup, cwd, path: [] };
   const empty: ProjectDraft = { services: new Map() };
-  const layers = readLayers(trees, origin);
+  const layers = readLayers(trees, originOf(choice, stack, cwd, report));
   const project = layers.map(readLayer).reduce(mergeProjects, empty);
   selectProfiles(project, choice.profiles);
   return { layers, project };
@@ -130,8 +105,8 @@ const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpe
   });
 
 const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions, report: Report): Loaded => {
-  const named = choice.lookup('COMPOSE_PROJECT_NAME') || writtenName(trees, choice.lookup);
-  const stack = options.stack ?? (named || folderStack(choice.folder));
+  // The reader of the key `name` reports a mistake in it.
+  const stack = options.stack ?? tryOr(folderStack(choice.folder), () => stackOf(trees, choice));
   const { layers, project } = readProject(trees, choice, stack, options.cwd, report);
   const isRead = report.problems.length === 0;
   const home = options.env['HOME'];
@@ -163,6 +138,9 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions
     binds,
     externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
       external ? (name ?? key) : [],
+    ),
+    inactive: new Map(
+      [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),
     notes: joined(report, report.notes),
     merged(deployed) {

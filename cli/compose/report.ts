@@ -23,6 +23,8 @@ export interface Report {
   definitions: Set<string>;
   /** size of the project so far, for `read/limits.ts` */
   size: { values: number; characters: number };
+  /** pipes count as unreadable: one could block, and standard input belongs to the command */
+  refusesPipes?: boolean;
 }
 
 /** A wrong indent can make every line wrong, so only this many mistakes are shown. */

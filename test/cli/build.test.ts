@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
+import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
 /** Keeps images as files, and writes down what it was asked for. */
@@ -13,9 +13,10 @@ echo "$*" >> "$IMAGES/log"
 case "$1 $2" in
   "image inspect")
     test -f "$IMAGES/$3" || { echo "Error: No such image: $3" >&2; exit 1; }
+    test -s "$IMAGES/$3" && exec cat "$IMAGES/$3"
     echo '[{"Id": "sha256:0123456789abcdef", "RepoDigests": [], "Config": {}, "Os": "linux", "Architecture": "arm64"}]';;
   version*) echo linux/arm64;;
-  "pull --quiet") echo "denied" >&2; exit 1;;
+  "pull --quiet") test "$3" = "$PUSHED" && exit; echo "denied" >&2; exit 1;;
   build*) touch "$IMAGES/$3"; cat > "$IMAGES/stdin"; echo "built $LEVEL";;
   tag*) touch "$IMAGES/$3";;
 esac
@@ -131,4 +132,43 @@ it('sends and deploys nothing if the hosts cannot run what was built', async () 
     err: 'built 1\nshoal: no host has that CPU architecture\n',
   });
   expect(agent.asked.map(({ path }) => path).filter((path) => path !== '/images/fit')).toEqual(['/ping']);
+});
+
+it.each([
+  ['image: site:1', 'site:1-0123456789ab'],
+  ['', 'site:1-0123456789ab'],
+  ['image: site:2', 'site:2'],
+  ['image: site', 'site:latest'],
+  ['image: other:1', 'other:1'],
+])('--no-build with `%s` after a build of site:1 runs %s', async (line, image) => {
+  const ContainerSpec = {
+    Image: 'site:1-0123456789ab',
+    Labels: { 'shoal.built': `sha256:${'0123456789abcdef'.repeat(4)}` },
+  };
+  agent.answers['GET /services'] = () => [service()];
+  agent.answers['GET /services/:service'] = () => ({ spec: { TaskTemplate: { ContainerSpec } } });
+  writeFileSync(join(cwd, 'compose.yaml'), `services:\n  web:\n    build: .\n    ${line}\n`);
+  env['PATH'] = join(cwd, 'images');
+  for (const flags of [[], ['--dry-run']]) {
+    const { code, err } = await deploy('--no-build', ...flags);
+    expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('would be built') });
+    expect(images()).toEqual([image]);
+  }
+});
+
+it('a deployer deploys an image that Compose has built from its registry, if it was pushed', async () => {
+  const digest = `site@sha256:${'a'.repeat(64)}`;
+  const Config = { Labels: { 'com.docker.compose.service': 'web' } };
+  const inspected = [{ Id: 'sha256:0123456789abcdef', RepoDigests: [digest], Config }];
+  writeFileSync(join(cwd, 'images', 'site:2'), JSON.stringify(inspected));
+  writeFileSync(join(cwd, 'compose.yaml'), 'services: {web: {build: ., image: "site:2"}}');
+  env['PUSHED'] = digest;
+  // An admin still sends it, since the hosts may have no login for the registry.
+  await deploy();
+  expect(images()).toEqual(['site:2-0123456789ab']);
+  agent.answers['GET /images/:image'] = () => refuse('NOT_ALLOWED', 'push the image to a registry');
+  expect((await deploy()).code).toBe(0);
+  expect(images()).toEqual(['site:2']);
+  env['PUSHED'] = '';
+  expect(await deploy()).toMatchObject({ code: 1, err: 'shoal: push the image to a registry\n' });
 });

@@ -2,11 +2,10 @@
  * Decides which files, variables and profiles a command means, as Docker Compose does: flags win, then the caller's `COMPOSE_*`
  * variables, then those of `.env`.
  */
-import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
-import { UsageError } from '../../failure.ts';
 import { STDIN } from '../../text/text-file.ts';
 import type { Report } from '../report.ts';
+import { defaultFiles } from './default-files.ts';
 import { type Source, withFiles } from './files.ts';
 import type { Lookup } from './interpolate.ts';
 
@@ -28,21 +27,6 @@ export interface Choice {
   lookup: Lookup;
   profiles: string[];
 }
-
-/** Names in the order in which Docker Compose looks for them. */
-const DEFAULT_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'];
-
-/** The override file, for changes that belong to one machine. It is merged only if the user names no files. */
-const OVERRIDES = DEFAULT_FILES.map((name) => name.replace('.', '.override.'));
-
-const defaultFiles = (cwd: string): string[] => {
-  const find = (names: string[]): string | undefined => names.find((name) => existsSync(join(cwd, name)));
-  const found = find(DEFAULT_FILES);
-  if (!found)
-    throw new UsageError(`this folder has no ${DEFAULT_FILES.join(', ')}: specify a file with -f FILE`);
-  const override = find(OVERRIDES);
-  return override ? [found, override] : [found];
-};
 
 const listed = (text: string | undefined, separator: string): string[] | undefined => {
   const parts = text?.split(separator).map((part) => part.trim());

@@ -1,6 +1,8 @@
 /** Reads the text files that belong to a project. Faults become problems, with the name that the user gave the file. */
 
-import { readTextFile, type STDIN, TextFileError } from '../../text/text-file.ts';
+import { statSync } from 'node:fs';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { readTextFile, STDIN, TextFileError } from '../../text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { parseDotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';
@@ -16,9 +18,13 @@ export interface Source {
   from?: { at: Position; key: string };
 }
 
+const isPipe = (path: Source['path']): boolean =>
+  path === STDIN || path === '/dev/stdin' || tryOr(false, () => statSync(path).isFIFO());
+
 /** Reads a file. If that fails, the result is undefined, with a problem unless the file is optional. */
 const readSource = ({ path, name, from }: Source, report: Report, isOptional = false): string | undefined => {
   try {
+    if (report.refusesPipes && isPipe(path)) throw new TextFileError('a pipe, not a file');
     return readTextFile(path, MAX_FILE_BYTES);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;

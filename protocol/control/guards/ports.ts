@@ -45,6 +45,6 @@ export function ports(state: State, change: Change, checked = change.services): 
 function adviceOn(holder: Service, { origin, stack }: Change): string {
   if (origin === 'rollback' || origin === 'restore') return ': deploy one of the two with another port';
   if (stack && holder.stack === stack && !isOneOff(holder))
-    return ', which is no longer in the file: repeat the command with --prune to remove it';
+    return ', which is not part of this deploy: repeat the command with --prune to remove it';
   return ': choose another port';
 }

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import { type Loaded, type LoadOptions, loadCompose } from '../../../cli/compose/load.ts';
+import { type Loaded, loadCompose } from '../../../cli/compose/load.ts';
+import type { LoadOptions } from '../../../cli/compose/names.ts';
 import { ComposeError } from '../../../cli/compose/report.ts';
 import { checkSpec } from '../../../protocol/model/services/check.ts';
 

@@ -80,7 +80,7 @@ describe('a port on every host', () => {
     expect(as('shop_new', false)).toMatchObject({
       failure: {
         message: expect.stringContaining(
-          'shop_old, which is no longer in the file: repeat the command with --prune',
+          'shop_old, which is not part of this deploy: repeat the command with --prune',
         ),
       },
     });

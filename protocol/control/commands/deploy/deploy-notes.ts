@@ -11,6 +11,7 @@ import { lockNotes } from '../services/locks.ts';
 import { refusedNotes } from './auto-updates.ts';
 import { backupNotes } from './backups.ts';
 import { defaultPortNotes } from './default-port.ts';
+import { emptiedNotes } from './emptied-variables.ts';
 import { folderNotes } from './folders.ts';
 import { placementNotes } from './placement-notes.ts';
 import { setByHandNotes } from './set-by-hand.ts';
@@ -39,6 +40,7 @@ export function notesBefore(
   const ofEach = services.map((step, at) => [
     ...serviceNotes(state, change, step),
     ...(byHand[at] ?? []),
+    ...emptiedNotes(step),
     ...folderNotes(state, change, step),
   ]);
   return { ofEach, ofVolumes, ofAll: backupNotes(state, services) };

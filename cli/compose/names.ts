@@ -1,0 +1,62 @@
+/** Reads only the names of a project: its stack and its services. That needs no secret files, `env_file` or variables. */
+import { basename } from 'node:path';
+import { tryOr } from '../../protocol/base/failures/try-or.ts';
+import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { mapAt, type Origin } from './merge/layer.ts';
+import { readLayers } from './merge/layers.ts';
+import { type Choice, chooseProject, type Given } from './read/choice.ts';
+import { readTree } from './read/files.ts';
+import { interpolate, type Lookup } from './read/interpolate.ts';
+import type { Value } from './read/tree.ts';
+import { createReport, type Report } from './report.ts';
+
+export interface LoadOptions extends Given {
+  /** name of the stack; wins over `name:` in the files */
+  stack?: string | undefined;
+}
+
+export interface ProjectNames {
+  stack: string;
+  /** as the files write them, with those of all profiles */
+  services: string[];
+}
+
+/** The `name:` of the last file that has one. */
+const writtenName = (trees: readonly Value[], lookup: Lookup): string | undefined => {
+  const names = trees.map((tree) => (tree.kind === 'map' ? tree.entries.get('name')?.value : undefined));
+  const last = names.findLast((name) => name !== undefined);
+  return last?.kind === 'scalar' ? interpolate(last.text, lookup).text : undefined;
+};
+
+/** The name that Docker Compose would give a project in this folder. */
+export const folderStack = (folder: string): string =>
+  basename(folder)
+    .toLowerCase()
+    .replace(/[^a-z0-9_-]/g, '')
+    .replace(/^[_-]+/, '');
+
+/** Throws InterpolationError if `name:` has a mistake, or needs a variable that is not set. */
+export const stackOf = (trees: readonly Value[], { lookup, folder }: Choice): string =>
+  lookup('COMPOSE_PROJECT_NAME') || writtenName(trees, lookup) || folderStack(folder);
+
+/** The origin of the values in the project's own files. */
+export const originOf = (choice: Choice, stack: string, cwd: string, report: Report): Origin => {
+  const lookup: Lookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? stack : choice.lookup(name));
+  return { report, folder: choice.folder, lookup, cwd, path: [] };
+};
+
+const namesOf = (options: LoadOptions): ProjectNames | null => {
+  const report: Report = { ...createReport(), refusesPipes: true };
+  const choice = chooseProject(options, report);
+  const trees = choice.files.flatMap((file) => readTree(file, report) ?? []);
+  // A problem without a key concerns a file, which may be the one that names the stack.
+  if (report.problems.some(({ key }) => key === '')) return null;
+  const stack = options.stack ?? stackOf(trees, choice);
+  if (stackFault(stack) !== undefined) return null;
+  const layers = readLayers(trees, originOf(choice, stack, options.cwd, report));
+  const services = layers.flatMap(({ tree }) => [...(mapAt(tree, 'services')?.entries.keys() ?? [])]);
+  return { stack, services: [...new Set(services)] };
+};
+
+/** Never throws. Returns null if there is no project, or if the name of its stack is in doubt; `loadCompose` tells why. */
+export const readNames = (options: LoadOptions): ProjectNames | null => tryOr(null, () => namesOf(options));
