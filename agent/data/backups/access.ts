@@ -50,7 +50,7 @@ function pairOf(line: string): [key: string, value: string] | null {
 
 /** Returns the variable for a key, which Amazon's files write in lower case. Undefined if restic has no use for it. */
 const variableOf = (key: string): string | undefined =>
-  /^aws_[a-z_]+$/i.test(key) ? key.toUpperCase() : key === 'region' ? 'AWS_REGION' : undefined;
+  /^aws_[a-z_]+$/i.test(key) ? key.toUpperCase() : key.toLowerCase() === 'region' ? 'AWS_REGION' : undefined;
 
 /** Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the host. */
 function forS3(credentials: string | null): Access {
@@ -64,7 +64,7 @@ function forS3(credentials: string | null): Access {
     if (variable !== undefined) env[variable] = value;
     else if (/^s3\.[a-z-]+$/.test(key)) flags.push('--option', `${key}=${value}`);
     // `aws configure` writes `output`, which concerns only Amazon's own program.
-    else if (key !== 'output') hasUnknown = true;
+    else if (key.toLowerCase() !== 'output') hasUnknown = true;
   }
   if (hasUnknown || !env.AWS_ACCESS_KEY_ID || !env.AWS_SECRET_ACCESS_KEY)
     throw new Error(

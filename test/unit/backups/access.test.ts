@@ -24,7 +24,7 @@ it("hands Amazon's name of the region, and options for S3, on to restic", () => 
 it.each([
   'AWS_ACCESS_KEY_ID=a  # note\nAWS_SECRET_ACCESS_KEY="b#c" # it\'s "old"',
   'AWS_ACCESS_KEY_ID=a\t# note\nAWS_SECRET_ACCESS_KEY=b#c',
-  '\uFEFF[default]\r\n; note\r\naws_access_key_id = a ; note\r\naws_secret_access_key = b#c\r\noutput = json\r\n',
+  '\uFEFF[default]\r\n; note\r\naws_access_key_id = a ; note\r\naws_secret_access_key = b#c\r\nRegion = north\r\nOutput = json\r\n',
   '[backups]\naws_access_key_id=a\naws_secret_access_key=b#c',
   '[work]\nrole_arn = x\n[default]\naws_access_key_id=a\naws_secret_access_key=b#c\n[home]\naws_access_key_id=z',
 ])('reads the keys in %j', (text) => {
