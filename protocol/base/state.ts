@@ -20,6 +20,7 @@ import type { Written } from '../rows/records/written.ts';
 import type { HostCrypto } from '../rows/trust/sealing.ts';
 import type { Config } from './config.ts';
 import type { Effect, Meta } from './effect.ts';
+import type { Requirement } from './engine.ts';
 import type { HostId, MeshId } from './identity.ts';
 import type { Random } from './random.ts';
 import type { Slot } from './slot.ts';
@@ -85,6 +86,8 @@ export interface State {
   standbys: StandbysState;
   /** slots for which hosts may bid now */
   openSlots: Map<Slot, OpenSlot>;
+  /** only in the copy of a dry run: what hosts lack of its requirements, which their records cannot know yet */
+  foundLacks?: ReadonlyMap<HostId, readonly Requirement[]>;
   /** when the last news came, and whether the clock ticks slowly (`pace.ts`) */
   pace: { newsAt: Millis; isResting: boolean };
   nextReviewAt: Millis;

@@ -89,7 +89,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   const usage = (host === state.self ? sentLoad(state) : null) ?? load;
   return {
     ...describeHost(state, host),
-    lacks: body?.lacks ?? [],
+    lacks: state.foundLacks?.get(host) ?? body?.lacks ?? [],
     drained: isDrained(state, host),
     paused: availabilityOf(state, host) === 'pause',
     engineUp: body !== undefined && body.engineKind !== 'none',
@@ -176,6 +176,7 @@ export function itemOf(service: Service, slot: Slot): Item {
     service: service.id,
     host: isGlobal(service.spec) ? slotIndex(slot) : null,
     ...reservationsOf(service.spec.TaskTemplate),
+    limitNanoCpus: service.spec.TaskTemplate.Resources?.Limits?.NanoCPUs ?? 0,
     ports: hostPortsOf(service.spec)
       .filter((port) => (port.PublishedPort ?? 0) > 0)
       .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),

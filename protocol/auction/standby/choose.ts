@@ -8,6 +8,7 @@ import { hostName, hostState, liveHosts, presentHosts } from '../../membership/v
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
 import { bareCandidate, itemOf } from '../placement/candidates.ts';
+import { cores } from '../placement/constraints/cores.ts';
 import { expression } from '../placement/constraints/expression.ts';
 import { files } from '../placement/constraints/files.ts';
 import { requirements } from '../placement/constraints/requirements.ts';
@@ -23,7 +24,9 @@ const MAX_REASONS = 3;
 export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
   const candidate = bareCandidate(state, host);
   const refusals = users.flatMap(({ service, slot }) =>
-    [expression, requirements, files].flatMap((one) => one.refuse(candidate, itemOf(service, slot)) ?? []),
+    [expression, requirements, cores, files].flatMap(
+      (one) => one.refuse(candidate, itemOf(service, slot)) ?? [],
+    ),
   );
   return refusals[0] ?? null;
 }

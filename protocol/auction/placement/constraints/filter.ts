@@ -63,6 +63,8 @@ export interface Item {
   host: HostId | null;
   memoryBytes: number;
   nanoCpus: number;
+  /** the CPU limit; 0: none */
+  limitNanoCpus: number;
   /** absent: the emptiest host is best */
   packing?: Packing;
   /** fixed host ports, as `tcp/8080` */

@@ -3,6 +3,7 @@
  * here.
  */
 import { availability } from './availability.ts';
+import { cores } from './cores.ts';
 import { data } from './data.ts';
 import { disk } from './disk.ts';
 import { engine } from './engine.ts';
@@ -23,6 +24,7 @@ const FILTERS: Filter[] = [
   leader,
   expression,
   requirements,
+  cores,
   files,
   availability,
   engine,

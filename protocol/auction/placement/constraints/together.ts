@@ -1,3 +1,4 @@
+import { cores } from './cores.ts';
 import { expression } from './expression.ts';
 import type { Filter } from './filter.ts';
 import { ports } from './ports.ts';
@@ -15,7 +16,8 @@ export const followers: Filter = {
   refuse: (candidate, item) => {
     const coming = (item.followers ?? []).filter(({ slot }) => !candidate.slots.has(slot));
     for (const one of coming) {
-      const reason = expression.refuse(candidate, one) ?? ports.refuse(candidate, one);
+      const reason =
+        expression.refuse(candidate, one) ?? cores.refuse(candidate, one) ?? ports.refuse(candidate, one);
       if (reason !== null) return `${candidate.taskName(one.slot)} has to run there too: ${reason}`;
     }
     if (coming.length === 0) return null;
