@@ -194,6 +194,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withWaitOptions(onHost(command, 'drain', 'move all tasks off a host, and stop placing new ones on it'))
     .option('--with-data', 'first move the volumes of its tasks to other hosts')
     .addOption(bandwidthOption())
+    .option('--yes', 'do not ask before tasks leave the files of anonymous volumes behind')
     .action((name: string, options: DrainOptions) => act((context) => drain(context, name, options)));
   onHost(command, 'pause', 'stop placing new tasks on a host, but keep its current ones running').action(
     (name: string) => act((context) => setAvailability(context, name, 'pause')),

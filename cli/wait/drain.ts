@@ -2,25 +2,41 @@
 
 import type { Envelope, HostInfo } from '../../protocol/base/contract/api.ts';
 import type { Copied, Drain, Drained } from '../../protocol/base/contract/moves.ts';
-import { leftText } from '../../protocol/base/words/moves.ts';
+import { leftText, lossLines } from '../../protocol/base/words/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { watchMoves } from '../copy/moving.ts';
 import { untilOutOfDns } from '../domains/records.ts';
 import { CommandError, EXIT } from '../failure.ts';
+import { ask } from '../output/confirm.ts';
 import { showOperation } from '../output/operation.ts';
 import { span } from '../output/output.ts';
 import { watchDrain } from './drain-watch.ts';
 import { orLast } from './look.ts';
 import type { WaitOptions } from './settle.ts';
 
-export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number };
+export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
+
+/** Asks before tasks lose files, but only a person: a script's drain goes on. */
+async function isWanted(context: Context, host: string, withData: boolean): Promise<boolean> {
+  const { stdin, stderr } = context.io;
+  if (context.json || !stdin?.isTTY || !stderr.isTTY) return true;
+  const { id, name } = (await context.call('GET /hosts/:host', { params: { host } })).data;
+  const losses = lossLines((await context.call('GET /volumes', {})).data, id, withData);
+  if (losses.length === 0) return true;
+  for (const line of losses) context.tell(line);
+  return ask(context, 'leaves files behind', `Drain ${name} anyway?`);
+}
 
 /** Ctrl-C gives up the moves of data. Once the host is drained, it only ends the wait. */
 export async function drain(
   context: Context,
   host: string,
-  { withData = false, timeout, detach = false, bwlimit }: DrainOptions,
+  { withData = false, timeout, detach = false, bwlimit, yes = false }: DrainOptions,
 ): Promise<number> {
+  if (!yes && !(await isWanted(context, host, withData))) {
+    context.tell(`${host} was not drained`);
+    return EXIT.failed;
+  }
   const body = { withData, timeoutMs: detach ? 0 : timeout, bytesPerSecond: bwlimit };
   const moves = watchMoves(context);
   let drained: Envelope<HostInfo> | undefined;

@@ -99,6 +99,8 @@ export interface UnnamedVolume {
   isKept: boolean;
   /** `aof`: an append-only file of Redis or Valkey; absent: the agent cannot see the files */
   holds?: 'nothing' | 'files' | 'aof' | undefined;
+  /** Redis or Valkey has its snapshot here, or will write it here when it stops */
+  hasRdb?: boolean | undefined;
 }
 
 export interface UnnamedPlan {

@@ -27,8 +27,11 @@ export interface VolumeInfo {
   usedBy: string[];
   /** the volume is on a file server, which other hosts reach as well */
   isRemote: boolean;
-  /** only for a volume without a name; `isFormer`: its task has gone on without it, so `prune` deletes it; `isDatabase`: its task waits for it */
-  unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true };
+  /**
+   * Only for a volume without a name. `isFormer`: its task has gone on without it, so `prune` deletes it; `isDatabase`: its task waits for it;
+   * `losesFiles`: it has files, and a drain would not keep its task on their host for them.
+   */
+  unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true; losesFiles?: true };
   /**
    * Only for a set-aside volume: the data of the former `owner` of the volume `of`, a `copy` that a move had left, a `standby`, or the files
    * that a `restore` has replaced. It has the writes up to the ISO time `at`.

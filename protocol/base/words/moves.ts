@@ -74,6 +74,15 @@ export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
         : [],
   );
 
+/** Names the files that tasks would lose in a drain of this host. A task with a named volume stays, unless the drain moves data. */
+export function lossLines(volumes: readonly VolumeInfo[], host: string, withData: boolean): string[] {
+  const used = usedOn(volumes, host);
+  const staying = withData ? [] : used.flatMap(({ unnamed, usedBy }) => (unnamed ? [] : usedBy));
+  return leftBehind(
+    used.filter(({ unnamed, usedBy }) => unnamed?.losesFiles && !usedBy.some((one) => staying.includes(one))),
+  );
+}
+
 /** Names the tasks that wait until the host is active again, and what would move them. */
 export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }: HostInfo): string[] {
   const used = usedOn(volumes, id);

@@ -7,9 +7,12 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
+import { isDrained } from '../../membership/verdict/view.ts';
 import type { CopyBody, UnnamedUse } from '../../rows/records/copy.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import type { Entry } from '../../rows/records/kind.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
 import { ownerBody, unnamedOfSlot } from '../../rows/records/table.ts';
 import type { Service } from '../services/read.ts';
 import { configGroupOf } from '../services/update-policy.ts';
@@ -75,12 +78,27 @@ export const hasFiles = ({ path, holds }: Unnamed): boolean =>
 export const isGivenUp = (state: State, { volume, host }: Unnamed): boolean =>
   filledHome(state, volume) !== host && !holdersOf(state, volume).includes(host);
 
-/** Lists the volumes for which the slot waits as for named ones. One that it has left already, as under an older version, does not count. */
-export function databasesOf(state: State, slot: Slot): Unnamed[] {
+const isDatabase = (one: Unnamed): boolean =>
+  one.holds === 'aof' || (DATABASE.test(one.path) && hasFiles(one));
+
+/**
+ * Lists the volumes for which the slot waits as for named ones. Most snapshots of Redis are of caches, so these count only while their
+ * host is drained. That includes the reboot for which it was drained.
+ */
+export const databasesOf = (state: State, slot: Slot): Unnamed[] =>
+  keptInDrain(state, slot).filter(
+    (one) => isDatabase(one) || (isDrained(state, one.host) && !isRemovedHost(state.table, one.host)),
+  );
+
+/**
+ * Lists the volumes that no drain or move takes the slot away from. One that it has left already, as under an older version, does not
+ * count. Hosts of 0.4 would take a slot with a snapshot all the same.
+ */
+export function keptInDrain(state: State, slot: Slot): Unnamed[] {
   const all = unnamedFor(state, slot);
   return all.filter(
     (one) =>
-      (one.holds === 'aof' || (DATABASE.test(one.path) && hasFiles(one))) &&
+      (isDatabase(one) || (one.hasRdb && meshLevel(state) >= LEVEL)) &&
       all.findLast(({ path }) => path === one.path) === one &&
       !isGivenUp(state, one),
   );

@@ -35,12 +35,12 @@ export function recordUnnamed(
   state: State,
   slot: Slot,
   generation: Generation,
-  volumes: readonly Pick<UnnamedVolume, 'path' | 'volume' | 'holds'>[],
+  volumes: readonly Pick<UnnamedVolume, 'path' | 'volume' | 'holds' | 'hasRdb'>[],
   isFormer = false,
 ): void {
   const task = taskName(state, slot);
-  for (const { path, volume, holds } of volumes)
-    write(state, volume, { slot, task, path, generation, isFormer, holds });
+  for (const { path, volume, holds, hasRdb } of volumes)
+    write(state, volume, { slot, task, path, generation, isFormer, holds, hasRdb });
 }
 
 /** Records the volumes of a container that was just started, and tells if it begins without the files of an earlier one. */

@@ -12,9 +12,11 @@ const unnamed = object({
   generation: text(200),
   isFormer: flag,
   holds: optional(oneOf('nothing', 'files', 'aof')),
+  /** no value of `holds`, since hosts of 0.4 would refuse the row */
+  hasRdb: optional(flag),
 });
 type Use = ReturnType<typeof unnamed>;
-export type UnnamedUse = Omit<Use, 'holds'> & Partial<Use>;
+export type UnnamedUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
 
 /**
  * Describes a set-aside volume. The volume holds the former owner's data after a `takeover`, a copy left by a move, a standby, or files

@@ -8,6 +8,8 @@ import { failoverOf } from '../../base/formats/standby.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
+import { slotsWith } from '../../model/services/groups.ts';
+import { isGlobal } from '../../model/services/read.ts';
 import { asideOf } from '../../model/volumes/aside.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
@@ -21,7 +23,7 @@ import {
   unnamedUseOf,
   usersOf,
 } from '../../model/volumes/of-slot.ts';
-import { databasesOf } from '../../model/volumes/unnamed.ts';
+import { databasesOf, keptInDrain } from '../../model/volumes/unnamed.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 
 /** Volumes that have data, or a host that is to create them. */
@@ -46,6 +48,11 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     copies.push({ host: found, since: homeSince(state, name) });
   const use = unnamedUseOf(state, name);
   const isAwaited = use && databasesOf(state, use.slot).some(({ volume }) => volume === name);
+  const losesFiles =
+    use?.isFormer === false &&
+    use.holds !== 'nothing' &&
+    !users.some(({ spec }) => isGlobal(spec)) &&
+    slotsWith(state, use.slot).every((slot) => keptInDrain(state, slot).length === 0);
   const aside = asideOf(state, name);
   const standby = standbyOf(state, name);
   return {
@@ -65,6 +72,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
         path: use.path,
         isFormer: use.isFormer,
         ...(isAwaited && { isDatabase: true }),
+        ...(losesFiles && { losesFiles: true }),
       },
     }),
     ...(aside && { aside: { of: aside.of, kind: aside.kind, at: isoText(aside.at) } }),

@@ -1,7 +1,9 @@
 // Redis declares VOLUME /data, and no file names it. The tests are the steps of one story, in order (rules D18, D19).
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shoal as atTerminal } from '../../cli/run.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { type Container, happeningsOf, running } from '../../hosts/containers.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
@@ -259,5 +261,39 @@ describe.skipIf(!ready.ok)('volumes without a name', () => {
       `${redis(3, 'volumes: [data:/data]')}volumes:\n  data: {external: true, name: ${volume}}\n`,
     );
     expect(await value(await next('shop_db', copied))).toBe('pruned');
+  });
+
+  it('with the snapshot of a queue wait through a drain, and a terminal is asked about other files', async () => {
+    // Run alone, this step would meet the agents of the previous release.
+    for (const index of [1, 2]) {
+      await bed.stopAgent(index);
+      await bed.startAgent(index);
+      await scene.untilAllAlive(bed);
+    }
+    const app = `{image: ${BUSYBOX_IMAGE}, command: [sh, -c, 'touch /files/own; exec sleep 9999'], stop_grace_period: 0s, volumes: [/files], deploy: {replicas: 2}}`;
+    await deploy('queue', `services: {redis: {image: 'redis:7'}, files: ${app}}`);
+    const redis = await next('queue_redis');
+    const host = `h${redis.host}`;
+    await inside(redis, 'redis-cli', 'rpush', 'jobs', 'a', 'b', 'c');
+    await until('the files are known', STEP_MS, async () =>
+      (await volumesAt(bed.host(1))).some((one) => one.host === host && one.unnamed?.losesFiles),
+    );
+    const stdin = Object.assign(Readable.from(['n\n']), { isTTY: true });
+    const declined = await atTerminal(['host', 'drain', host], {
+      socket: bed.host(1).shoalSocket,
+      isTerminal: true,
+      stdin,
+    });
+    expect(declined).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/queue_files.* an empty \/files.*anyway\?/s),
+    });
+    expect(await next('queue_redis')).toEqual(redis);
+    const drained = await scene.cli(bed.host(1), 'host', 'drain', host);
+    expect(drained).toMatchObject({ code: 0 });
+    expect(drained.out + drained.err).toContain('queue_redis.1 stops');
+    expect(await running(bed, 'queue_redis')).toEqual([]);
+    await shoal('host', 'activate', host);
+    expect(await inside(await next('queue_redis', redis), 'redis-cli', 'llen', 'jobs')).toBe('3');
   });
 });

@@ -1,9 +1,12 @@
 /** Volumes without a name are not deleted unsaid (rule D18), against stubs of Docker and of the agent. */
 
-import { expect, it } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
 import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
-import { borrowsData, withUnnamed } from '../../../agent/drivers/engine/docker/unnamed.ts';
+import { borrowsData, unnamedIn, withUnnamed } from '../../../agent/drivers/engine/docker/unnamed.ts';
 import { withUnnamedNotes } from '../../../agent/features/gather/unnamed-notes.ts';
 import type { Member } from '../../../agent/startup/parts.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
@@ -51,4 +54,28 @@ it('a deploy that makes new containers names the paths that the image fills, unl
     expect.stringContaining('each update deletes what tasks have written in /var/lib/mysql'),
   ]);
   expect(await notesOf('Mode')).toEqual([]);
+});
+
+it.each([
+  [['redis-server'], 'other', true],
+  [['valkey-server', '--save', '60', '1'], 'other', true],
+  [['sh', '-c', 'exec redis-server --requirepass "$PASSWORD"'], 'other', true],
+  [['redis-server', '/etc/redis.conf'], 'dump.rdb', true],
+  [['redis-server', '/etc/redis.conf'], 'other', undefined],
+  [['redis-server', '--save', '', '--maxmemory', '1g'], 'other', undefined],
+  [['sh', '-c', 'redis-server --save ""'], 'other', undefined],
+  [['redis-server', '--dir', '/tmp'], 'other', undefined],
+  [['minio', 'server'], 'other', undefined],
+])('a volume of %j with the file %s has or gets a snapshot: %s', async (Cmd, file, hasRdb) => {
+  const Source = mkdtempSync(join(tmpdir(), 'shoal-unnamed-'));
+  onTestFinished(() => rmSync(Source, { recursive: true }));
+  writeFileSync(join(Source, file), 'x');
+  const lookup = { connection: {} as Connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 };
+  const [volume] = await unnamedIn(lookup, {
+    Image: 'db',
+    Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Source, Destination: '/data' }],
+    Config: { Labels: { 'shoal.unnamed': '{"/data":true}' }, Cmd, WorkingDir: '/data' },
+    HostConfig: {},
+  });
+  expect([volume?.holds, volume?.hasRdb]).toEqual(['files', hasRdb]);
 });

@@ -1,8 +1,9 @@
 /** A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19, D24, C46). */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { stayingLines } from '../../../protocol/base/words/moves.ts';
+import { lossLines, stayingLines } from '../../../protocol/base/words/moves.ts';
 import { quorumNotes } from '../../../protocol/control/whatif/quorum.ts';
+import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
 import { allUnnamed } from '../../../protocol/model/volumes/unnamed.ts';
 import { hostInfo } from '../../../protocol/views/queries/hosts.ts';
@@ -94,8 +95,8 @@ describe('the hostname of a task with a volume', () => {
 
 describe('a volume without a name', () => {
   const at = (Target: string): ServiceSpec => withMounts('db', [{ Type: 'volume', Target }]);
-  const holding = (holds: string) => (seen: ReturnType<typeof running>[number]) => ({
-    unnamed: seen.unnamed?.map((one) => ({ ...one, holds })),
+  const holding = (holds: string, hasRdb?: true) => (seen: ReturnType<typeof running>[number]) => ({
+    unnamed: seen.unnamed?.map((one) => ({ ...one, holds, hasRdb })),
   });
 
   it.each([
@@ -140,6 +141,66 @@ describe('a volume without a name', () => {
     boot(home);
     runFor(mesh, 20_000);
     expect(troublesAt(other, 'began-empty')).toEqual([]);
+  });
+
+  const drain = (mesh: Mesh, by: Host, host: Host, availability: 'drain' | 'active' = 'drain'): void => {
+    commandOk(mesh, by, { command: 'setAvailability', host: host.name, availability });
+    runFor(mesh, 15_000);
+  };
+  const lossesOf = (by: Host, host: Host, withData = false): string[] =>
+    lossLines(listVolumes(stateOf(by)), host.id, withData);
+
+  it("with a snapshot of Redis stays through a drain and its host's reboot", () => {
+    const { mesh, home, other } = started(at('/data'));
+    show(mesh, home, holding('nothing', true));
+    const volume = running(home.engine)[0]?.unnamed?.[0]?.volume;
+    expect(lossesOf(other, home)).toEqual([]);
+    drain(mesh, other, home);
+    expect(taskAt(other)?.message).toContain(`its data is on ${home.name}`);
+    cutPower(home);
+    runFor(mesh, 30_000);
+    expect(runners(mesh)).toEqual([]);
+    boot(home);
+    runFor(mesh, 10_000);
+    drain(mesh, other, home, 'active');
+    expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(volume);
+  });
+
+  it.each(['is lost', 'is drained, lost and removed'])(
+    'with a snapshot of Redis begins empty with an alert if its host %s',
+    (fate) => {
+      const { mesh, home, other } = started(at('/data'));
+      show(mesh, home, holding('files', true));
+      if (fate !== 'is lost') drain(mesh, other, home);
+      cutPower(home);
+      runFor(mesh, 15_000);
+      if (fate !== 'is lost') commandOk(mesh, other, { command: 'removeHost', host: home.id });
+      runFor(mesh, 15_000);
+      expect([runners(mesh).length, troublesAt(other, 'began-empty').length]).toEqual([1, 1]);
+    },
+  );
+
+  it('with a snapshot of Redis counts as other files while a host has the previous release', () => {
+    const { mesh, home, other } = started(at('/data'));
+    show(mesh, home, holding('files', true));
+    stateOf(other).facts.level = LEVEL - 1;
+    other.agent?.loop.post({ kind: 'address', address: other.address });
+    runFor(mesh, 3_000);
+    expect(lossesOf(home, home)).toHaveLength(1);
+    drain(mesh, other, home);
+    expect(runners(mesh)).toHaveLength(1);
+  });
+
+  it('is named before a drain if it has files and its task would leave', () => {
+    const { mesh, home, other } = started(withMounts('db', [DATA, { Type: 'volume', Target: '/uploads' }]));
+    show(mesh, home, holding('nothing'));
+    expect(lossesOf(other, home, true)).toEqual([]);
+    show(mesh, home, holding('files'));
+    expect(lossesOf(other, home, true)).toEqual([
+      expect.stringMatching(/^db.1 starts with an empty \/uploads/),
+    ]);
+    // Its named volume keeps the task on this host.
+    expect(lossesOf(other, home)).toEqual([]);
   });
 
   it('is a trouble below a volume with a standby, once it has files', () => {

@@ -23,7 +23,7 @@ export interface WithMounts {
   /** id of the image */
   Image: string;
   Mounts?: MountPoint[] | null;
-  Config: { Labels: Labels | null };
+  Config: { Labels: Labels | null; Cmd?: string[] | null; WorkingDir?: string };
   HostConfig: MountOptions;
 }
 
@@ -90,8 +90,24 @@ async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string
     .filter((path) => !anonymous.includes(path));
 }
 
-function holdsOf({ Mounts }: WithMounts, volume: string): Pick<UnnamedVolume, 'holds'> {
-  const folder = Mounts?.find(({ Name }) => Name === volume)?.Source;
+const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
+  Mounts?.find(({ Name }) => Name === volume)?.Source;
+
+const REDIS = /\b(?:redis|valkey)-server\b/;
+/** Arguments after which the command does not show that snapshots go to the working directory. */
+const OTHER_SETTINGS = /\.conf\b|--(?:dir|sentinel)\b|--save(?!\s+['"]?\d)/;
+
+/** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
+function rdbOf(found: WithMounts, path: string, volume: string): Pick<UnnamedVolume, 'hasRdb'> {
+  const { Cmd, WorkingDir = '' } = found.Config;
+  const command = (Cmd ?? []).join(' ');
+  const willSave = clean(WorkingDir) === path && REDIS.test(command) && !OTHER_SETTINGS.test(command);
+  const folder = folderOf(found, volume);
+  return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
+}
+
+function holdsOf(found: WithMounts, volume: string): Pick<UnnamedVolume, 'holds'> {
+  const folder = folderOf(found, volume);
   if (!folder || !existsSync(folder)) return {};
   if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`)))
     return { holds: 'aof' };
@@ -101,7 +117,7 @@ function holdsOf({ Mounts }: WithMounts, volume: string): Pick<UnnamedVolume, 'h
 /** Lists the volumes without a name of one of our containers. Containers of older agents have no label, so their image is asked. */
 export async function unnamedIn(lookup: Lookup, found: WithMounts): Promise<UnnamedVolume[]> {
   const volumes = generated(found.Mounts)
-    .map((one) => ({ ...one, ...holdsOf(found, one.volume) }))
+    .map((one) => ({ ...one, ...holdsOf(found, one.volume), ...rdbOf(found, one.path, one.volume) }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
   if (volumes.length === 0) return [];
   const labelled = pathsIn(found.Config.Labels?.[UNNAMED_LABEL]);

@@ -15,7 +15,7 @@ import { hostName, hostState, liveHosts } from '../../../membership/verdict/view
 import { isFailure } from '../../../model/services/find.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
 import { mustInstall } from '../../../model/volumes/takeover.ts';
-import { databasesOf } from '../../../model/volumes/unnamed.ts';
+import { keptInDrain } from '../../../model/volumes/unnamed.ts';
 import { refuseUnnamed } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
@@ -43,7 +43,7 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (unnamed) return unnamed;
   const users = usersWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
-  const [database] = users.flatMap(({ slot }) => databasesOf(state, slot));
+  const [database] = users.flatMap(({ slot }) => keptInDrain(state, slot));
   const unmovable = database && refuseUnnamed(state, database.volume);
   if (unmovable) return unmovable;
   const folder = volumes.find(isFolder);
