@@ -52,7 +52,7 @@ import { resumeWhenReady } from './reconcile/containers/adopt.ts';
 import { writeGatheredIfDue } from './reconcile/containers/gather.ts';
 import { isTight } from './reconcile/containers/kept.ts';
 import { moveContainers } from './reconcile/containers/move.ts';
-import { onContainer } from './reconcile/containers/observe.ts';
+import { onContainer, reviewChecks } from './reconcile/containers/observe.ts';
 import { rebalance } from './reconcile/containers/rebalance.ts';
 import { settleUnnamed } from './reconcile/containers/record-unnamed.ts';
 import { rejoin } from './reconcile/containers/rejoin.ts';
@@ -346,6 +346,7 @@ function review(state: State): void {
   runDuties(state);
   reviewStandbys(state, carryOut);
   for (const container of keepFences(state)) onContainer(state, container);
+  reviewChecks(state);
   reviewRuns(state);
   if (isUnsettled(state)) state.dirty.all = true;
 }

@@ -249,6 +249,8 @@ export interface ServiceDraft {
   pullPolicy?: string;
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
+  /** what happens to a container that fails its health check */
+  unhealthy?: 'restart' | 'keep';
   /** `x-shoal: {update: ...}`, as the value of its label */
   autoUpdate?: string;
   /** the entries of its label for backups */

@@ -187,8 +187,12 @@ export const EVENT_KINDS = {
     when: 'A task has passed its health check, or runs without one.',
     words: (it) => `${it.task} is ready on ${it.host}`,
   },
+  'task.unhealthy': {
+    when: 'A task has failed its health check, and its container keeps running.',
+    words: (it) => `${it.task} is unhealthy on ${it.host}`,
+  },
   'task.failed': {
-    when: 'A container has exited, turned unhealthy or could not start, and the task is tried again.',
+    when: 'A container has exited, was stopped for its health check or could not start, and the task is tried again.',
     words: (it) => `${it.task} failed on ${it.host}`,
   },
   'task.out-of-memory': {

@@ -5,7 +5,7 @@ import { compareRows } from '../../protocol/rows/records/merge.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import { REMOVED } from '../../protocol/rows/records/service.ts';
 import { isRemoved } from '../checks/truth.ts';
-import { recover } from '../engine/engine.ts';
+import { cure, recover, running } from '../engine/engine.ts';
 import type { EngineModel } from '../engine/model.ts';
 import { syncTruly } from '../machine/disk.ts';
 import { boot, cutPower, type Host, startAgent } from '../machine/host.ts';
@@ -98,6 +98,9 @@ function mendHost(host: Host, staysDown: boolean): void {
   host.clockOffsetMs = 0;
   host.clockDrift = 0;
   recover(host.engine);
+  // An unhealthy container is not always replaced (rules C53, C54), so its fault has to end like the others.
+  for (const { name } of running(host.engine))
+    if (host.engine.containers.get(name)?.isSick) cure(host.engine, name);
   host.engine.foreign.clear();
   // When the agent goes on, it reads waiting messages, and these may end it: for example, if another host has
   // its key.

@@ -63,16 +63,21 @@ async function keepChecking(
     fromNanos(Timeout) || USUAL.timeoutMs,
   ];
   const startEndsAt = performance.now() + (fromNanos(StartPeriod) || USUAL.startMs);
-  let [isHealthy, failures] = [wasHealthy, 0];
-  const isStarting = (): boolean => !isHealthy && performance.now() < startEndsAt;
+  let health: ObservedContainer['health'] = wasHealthy ? 'healthy' : 'starting';
+  let failures = 0;
+  const isStarting = (): boolean => health === 'starting' && performance.now() < startEndsAt;
   do {
     const where = checked();
     if (!where || isPaused()) continue;
     const fault = await faultOf(where.address, port ?? HTTP_PORT, path, timeoutMs);
     failures = fault === null || isStarting() || isPaused() ? 0 : failures + 1;
-    if (failures >= (Retries || USUAL.retries)) return tell({ health: 'unhealthy', probe: fault ?? '' });
-    if (fault === null && !isHealthy) tell({ health: 'healthy' });
-    isHealthy ||= fault === null;
+    if (fault === null && health !== 'healthy') {
+      health = 'healthy';
+      tell({ health });
+    } else if (fault !== null && failures >= (Retries || USUAL.retries) && health !== 'unhealthy') {
+      health = 'unhealthy';
+      tell({ health, probe: fault });
+    }
   } while (
     await delay(isStarting() ? STARTING_EVERY_MS : intervalMs, signal, false).then(() => !signal.aborted)
   );

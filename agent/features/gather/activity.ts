@@ -33,7 +33,7 @@ export function withActivity(member: Watching, tasks: TaskInfo[]): TaskInfo[] {
   const now = performance.now();
   return tasks.map((task) => {
     const { hostId, state, serviceId } = task;
-    if (hostId === null || (state !== 'pulling' && state !== 'starting')) return task;
+    if (hostId === null || !['pulling', 'starting', 'unhealthy'].includes(state)) return task;
     const heard = hosts.get(hostId) ?? { askAt: now, heardAt: now, tasks: [] };
     hosts.set(hostId, heard);
     if (now >= heard.askAt) void ask(member, hostId, heard);

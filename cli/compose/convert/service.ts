@@ -28,6 +28,7 @@ import {
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
+  UNHEALTHY_LABEL,
   UPDATE_LABEL,
   WATCH_REQUESTS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
@@ -281,6 +282,7 @@ export const convertService = (
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
+    ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...selinuxLabel(draft),

@@ -67,6 +67,16 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       addOption(draft, `ContainerSpec.Labels.${CHECK_LABEL}`, `${check.port ?? ''}${check.path}`);
     },
   },
+  unhealthy: {
+    about:
+      '`restart`: an [unhealthy](../guides/updates.md#write-a-health-check) container is replaced at once, even if it writes to a volume or no replica is healthy. ' +
+      '`keep`: it is never stopped for its health check, even in an update.',
+    read: (value, draft, scope) => {
+      const parse = (text: string) => (text === 'restart' || text === 'keep' ? text : undefined);
+      const setting = readParsed(value, scope, 'restart or keep', parse);
+      if (setting !== undefined) draft.unhealthy = setting;
+    },
+  },
   built: {
     about:
       'The id of an image that a deploy built, and that the hosts have. `shoal stack config` writes it in place of `build`.',

@@ -31,6 +31,8 @@ export interface Work {
   awaited?: string | undefined;
   /** the old container, which serves until the new one is healthy, as after a change of address */
   replaces?: string | undefined;
+  /** when the unhealthy container is replaced, if it is still its turn then (rule C54) */
+  replacedAt?: Millis | undefined;
   /** when the phase times out; infinite if something else must happen first */
   dueAt: Millis;
   bidDelayMs: Millis;

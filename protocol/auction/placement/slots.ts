@@ -13,6 +13,7 @@ import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isAwaited, isLastResort } from '../claims/status.ts';
+import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import { bareCandidate, itemOf } from './candidates.ts';
 import { expression } from './constraints/expression.ts';
 import { isAtWork } from './one-off.ts';
@@ -157,12 +158,15 @@ export function publishedClaim(state: State, slot: Slot): ClaimEntry | undefined
   return best;
 }
 
-/** Returns the best claim of the slot whose container runs but is not healthy yet (rule N11). */
+/** Returns the best claim of the slot whose container runs but is not healthy (rule N11). One that was healthy before comes first (rule C54). */
 export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
   entriesOf(state.table, 'claim', slot)
     .filter(({ body }) => body.run === RUN.started && body.container !== null && !body.finished)
     .filter((entry) => claimStatus(state, entry).serves)
-    .sort(compareClaims)[0];
+    .sort(
+      (a, b) =>
+        Number(hasTurnedUnhealthy(b.body)) - Number(hasTurnedUnhealthy(a.body)) || compareClaims(a, b),
+    )[0];
 
 /** Returns the claim of the slot that names lead to although it counts no more (rule V21). */
 export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {

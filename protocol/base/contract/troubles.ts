@@ -15,6 +15,7 @@ export type TroubleKind =
   | 'overlay-fault'
   | 'tasks-missing'
   | 'crashing'
+  | 'unhealthy'
   | 'not-listening'
   | 'slow-crashes'
   | 'out-of-memory'

@@ -43,6 +43,8 @@ export const SELINUX_LABEL = 'shoal.selinux';
 export const METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
+/** `x-shoal: {unhealthy: ...}`: `restart` or `keep` */
+export const UNHEALTHY_LABEL = 'shoal.unhealthy'; // rule C53
 /** `x-shoal: {watch_requests: ...}`: `true` or `false` */
 export const WATCH_REQUESTS_LABEL = 'shoal.watch-requests'; // rule C29
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */

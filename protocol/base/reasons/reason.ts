@@ -24,7 +24,8 @@ const FAILURES = {
   /** without a limit the whole host was out of memory */
   'out-of-memory': { limitBytes: optional(integer()), ...wrote },
   unhealthy: wrote,
-  'never-healthy': wrote,
+  /** `afterMs`: how long the container had run. Hosts of 0.4 write none. */
+  'never-healthy': { afterMs: optional(integer()), ...wrote },
   'container-removed': {},
   /** the container was gone when the agent looked again */
   'container-lost': {},

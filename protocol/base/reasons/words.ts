@@ -29,6 +29,9 @@ const GOALS: Record<Condition, string> = {
 
 const last = ({ output }: { output?: string | undefined }): string => (output ? `: ${output}` : '');
 
+const within = ({ afterMs = 0 }: ReasonOf<'never-healthy'>): string =>
+  afterMs < 1_000 ? 'in time' : `within ${Math.round(afterMs / 1_000)} s`;
+
 const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => string } = {
   'image-failed': ({ text }, { tries }) => `image cannot be pulled${tries}: ${text}`,
   'start-failed': ({ text }, { tries }) => `start failed${tries}: ${text}`,
@@ -37,7 +40,8 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'out-of-memory': (it) =>
     `out of memory${it.limitBytes ? `: limit ${Math.round(it.limitBytes / MIB)} MiB` : ''}${last(it)}`,
   unhealthy: (it) => `became unhealthy${last(it)}`,
-  'never-healthy': (it) => `did not become healthy in time${last(it)}`,
+  'never-healthy': (it) =>
+    `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`,
   'container-removed': () => 'its container was removed',
   'container-lost': () => 'its container was gone when the agent checked',
   told: ({ text }) => text,

@@ -30,6 +30,7 @@ import { shape } from './shape.ts';
 import { socket } from './socket.ts';
 import { standbys } from './standbys.ts';
 import { startOrder } from './start-order.ts';
+import { unhealthySetting } from './unhealthy.ts';
 import { volumeSearch } from './volume-search.ts';
 import { wayBack } from './way-back.ts';
 
@@ -75,6 +76,7 @@ export const GUARDS: readonly Line[] = [
   [startOrder,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [ports,             REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [agentChecks,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [unhealthySetting,  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoUpdates,       REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
   [folders,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [backups,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],

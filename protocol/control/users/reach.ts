@@ -41,6 +41,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.STOPPED_LABEL,
       label.TIMEOUT_LABEL,
       label.TIMEZONE_LABEL,
+      label.UNHEALTHY_LABEL,
     ],
     ...[label.WATCH_REQUESTS_LABEL, label.EXPOSED_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
     // The things that these labels name or set are judged in their place.

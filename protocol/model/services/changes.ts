@@ -26,6 +26,7 @@ import {
   SOCKET_LABEL,
   STANDBY_LABEL,
   STOPPED_LABEL,
+  UNHEALTHY_LABEL,
   UPDATE_LABEL,
 } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../base/formats/spec.ts';
@@ -148,6 +149,7 @@ const LABELS: Record<string, string> = {
   [DEPENDS_ON_LABEL]: 'start order',
   [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
+  [UNHEALTHY_LABEL]: 'handling of unhealthy tasks',
   [STANDBY_LABEL]: 'standby copies',
   [FENCED_LABEL]: 'failover',
   [MAX_PAUSE_LABEL]: 'max_pause',

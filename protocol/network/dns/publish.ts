@@ -2,6 +2,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { isLastResort } from '../../auction/claims/status.ts';
+import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
 import { isOutOfService } from '../../auction/placement/rollout-rows.ts';
 import { isDesired, publishedClaim, startingClaim } from '../../auction/placement/slots.ts';
 import { addressIn, type Block, blockWith, isInRange } from '../../base/addresses/range.ts';
@@ -120,8 +121,9 @@ function changedHosts(state: State): readonly ZoneHost[] | null {
 function zoneService(state: State, service: Service): ZoneService {
   const own = claimsOfHost(state, state.self).filter(({ row }) => slotService(row.id) === service.id);
   const listed = hasNoNetwork(service.spec) ? [] : tasksOf(state, service, own);
-  const tasks = listed.filter(({ isStarting }) => !isStarting).map(({ task }) => task);
-  const starting = listed.filter(({ isStarting }) => isStarting).map(({ task }) => task);
+  const inService = listed.some(({ health }) => health === 'healthy') ? 'healthy' : 'unhealthy';
+  const tasks = listed.filter(({ health }) => health === inService).map(({ task }) => task);
+  const starting = listed.filter(({ health }) => health !== inService).map(({ task }) => task);
   const addresses = addressesOf(
     state,
     service,
@@ -163,11 +165,16 @@ function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): re
   const list = revised(TASKS, isValid ? last.list : [], slots, (slot) => {
     const claim = publishedClaim(state, slot) ?? startingClaim(state, slot);
     return claim && !isLeftOver(state, service, claim)
-      ? { slot, task: zoneTask(state, service, claim), isStarting: claim.body.run !== RUN.healthy }
+      ? { slot, task: zoneTask(state, service, claim), health: healthOf(claim) }
       : undefined;
   });
   state.zone.tasks.set(service.id, { view, list, changed: new Set() });
   return list;
+}
+
+function healthOf({ body }: ClaimEntry): SlotTask['health'] {
+  if (body.run === RUN.healthy) return 'healthy';
+  return hasTurnedUnhealthy(body) ? 'unhealthy' : 'starting';
 }
 
 /**

@@ -28,7 +28,8 @@ interface Tasks {
 export interface SlotTask {
   slot: Slot;
   task: ZoneTask;
-  isStarting: boolean;
+  /** `unhealthy`: the container was healthy before */
+  health: 'healthy' | 'unhealthy' | 'starting';
 }
 
 /** `named`: services that an earlier core has sent to DNS, which are all sent again. */

@@ -51,8 +51,9 @@ export interface ZoneService {
   aliases?: string[];
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */
   resolvers?: string[];
+  /** the healthy tasks; while there is none, those that were healthy before (rule C54) */
   tasks: ZoneTask[];
-  /** tasks that run but are not healthy yet, in slots that have no healthy one (rule N11) */
+  /** the other tasks that run, in slots that have no healthy one (rule N11) */
   starting?: ZoneTask[];
   /** this host's containers that are in neither list, since they start or will end soon; they ask for names too */
   clients?: [address: string, slot: string][];

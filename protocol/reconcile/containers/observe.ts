@@ -1,6 +1,7 @@
 /** Updates own claims when their containers start, change, end or disappear. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { containerName } from '../../auction/placement/auction.ts';
@@ -25,7 +26,7 @@ import { noteHostname } from './hostname.ts';
 import { joinedBy } from './joined.ts';
 import { serviceOfWork } from './put-back.ts';
 import { noteStarted } from './record-unnamed.ts';
-import { setDeadline } from './work.ts';
+import { failedCheckOf, isStoppedFor } from './unhealthy.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {
   noteFetched(state, image, reason);
@@ -70,6 +71,18 @@ export function onContainer(state: State, container: ObservedContainer): void {
   else if (container.state === 'exited') onEnded(state, found.service, work, found.entry, container);
 }
 
+/** Looks again at containers that fail their check, since time passes and other replicas change without an event of the engine. */
+export function reviewChecks(state: State): void {
+  if (!state.local.hasInventory) return;
+  for (const work of [...state.local.work.values()]) {
+    const seen = state.local.containers.get(work.container);
+    const found = work.phase === 'up' && seen?.state === 'running' ? context(state, work) : undefined;
+    if (!seen || !found || found.entry.body.run === RUN.released) continue;
+    if (failedCheckIn(found.entry.body) || failedCheckOf(state, found.service, work, found.entry, seen))
+      onContainer(state, seen);
+  }
+}
+
 /**
  * Removes an old container from its claim if it has ended before its successor is healthy. Otherwise DNS
  * would answer with it for as long as the successor takes.
@@ -106,19 +119,20 @@ function onRunning(
     const reason = { kind: 'other-writer', text: whyFrozen(state, seen) } as const;
     return updateClaim(state, entry, { run: RUN.started, ran: true, container: seen.name, reason });
   }
-  if (seen.health === 'unhealthy') {
-    failWork(state, work, entry, { kind: 'unhealthy', output: seen.probe });
-    return;
-  }
   noteVolumes(state, service, work, seen);
-  const healthy = seen.health !== 'starting';
+  const healthy = seen.health === 'healthy' || seen.health === 'none';
   // After a thaw it has the whole time again to become healthy.
   const hasBegun = work.phase !== 'up' || entry.body.reason?.kind === 'other-writer';
   const isFormerServing = work.replaces !== undefined && !healthy;
   if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
   if (hasBegun) work.startedAt = state.now;
   if (hasBegun) setPhase(work, 'up');
-  if (hasBegun || healthy !== (entry.body.run === RUN.healthy)) setDeadline(state, service, work, healthy);
+  const wasHealthy = !hasBegun && entry.body.run === RUN.healthy && entry.body.container === seen.name;
+  if (!healthy) work.dueAt = Number.POSITIVE_INFINITY;
+  else if (!wasHealthy) work.dueAt = state.now + state.config.tunables.steadyMs;
+  const failure = failedCheckOf(state, service, work, entry, seen);
+  if (!failure) work.replacedAt = undefined;
+  else if (isStoppedFor(state, service, work, entry, failure)) return failWork(state, work, entry, failure);
   if (isFormerServing) return;
   updateClaim(state, entry, {
     run: healthy ? RUN.healthy : RUN.started,
@@ -134,8 +148,10 @@ function onRunning(
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),
     ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(service)],
-    reason: healthy ? offerIn(entry) : { kind: 'not-healthy-yet' },
+    reason: healthy ? offerIn(entry) : (failure ?? { kind: 'not-healthy-yet' }),
     ...(healthy && { lastFailure: undefined }),
+    // An update reads from this field that its new task has failed.
+    ...(failure && { lastFailure: { host: state.self, times: 1, reason: failure } }),
     why: work.reasons ?? entry.body.why,
   });
 }

@@ -193,10 +193,18 @@ const HEALTHCHECK = { intervalMs: 30_000, timeoutMs: 30_000, retries: 3 };
  * of the image; the deadline is for an engine that never decides.
  */
 export function startAllowanceMs(state: State, service: Service, container: string): Millis {
-  const seen = state.local.containers.get(container);
-  const check = seen?.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
-  const intervalMs = fromNanos(check?.Interval ?? 0) || HEALTHCHECK.intervalMs;
-  const timeoutMs = fromNanos(check?.Timeout ?? 0) || HEALTHCHECK.timeoutMs;
-  const probesMs = (check?.Retries || HEALTHCHECK.retries) * (intervalMs + timeoutMs);
+  const check = healthcheckOf(state, service, container);
+  const probesMs = (check?.Retries || HEALTHCHECK.retries) * checkRoundMs(state, service, container);
   return state.config.tunables.startDeadlineMs + fromNanos(check?.StartPeriod ?? 0) + probesMs;
 }
+
+/** Returns the longest time from one result of a container's health check to the next. */
+export function checkRoundMs(state: State, service: Service, container: string): Millis {
+  const check = healthcheckOf(state, service, container);
+  const intervalMs = fromNanos(check?.Interval ?? 0) || HEALTHCHECK.intervalMs;
+  const timeoutMs = fromNanos(check?.Timeout ?? 0) || HEALTHCHECK.timeoutMs;
+  return intervalMs + timeoutMs;
+}
+
+const healthcheckOf = ({ local }: State, { spec }: Service, container: string) =>
+  local.containers.get(container)?.healthcheck ?? spec.TaskTemplate.ContainerSpec.Healthcheck;

@@ -26,10 +26,8 @@ export function putBack(
   entry: ClaimEntry,
   reason: Failure,
 ): boolean {
-  // The service asks for the new version whatever happens.
-  if (updatePolicyOf(service).onFailure === 'continue') return false;
-  const former = work.generation === service.generation ? formerClaim(state, work) : undefined;
-  if (!former || specOf(state.table, service, former.row.group) === null) return false;
+  const former = claimToPutBack(state, service, work);
+  if (!former) return false;
   const { group } = former.row;
   log(
     state,
@@ -56,6 +54,14 @@ export function putBack(
     reasons: null,
   });
   return true;
+}
+
+/** Returns the claim of the old version that starts again if this task fails now. */
+export function claimToPutBack(state: State, service: Service, work: Work): ClaimEntry | undefined {
+  // The service asks for the new version whatever happens.
+  if (updatePolicyOf(service).onFailure === 'continue') return undefined;
+  const former = work.generation === service.generation ? formerClaim(state, work) : undefined;
+  return former && specOf(state.table, service, former.row.group) !== null ? former : undefined;
 }
 
 /** The latest claim of this host whose container has made way for the new version. */

@@ -18,9 +18,7 @@ import { answeredBy, isUnconfirmedBy } from '../../gossip/bid-delay.ts';
 import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
 import { RUN } from '../../rows/records/claim.ts';
-import { failWork } from './failed.ts';
 import { resetPause } from './failures.ts';
-import { startAllowanceMs } from './plan.ts';
 import { keepNew, serviceOfWork } from './put-back.ts';
 import { startWhenClear } from './start.ts';
 
@@ -56,7 +54,7 @@ function advance(state: State, service: Service, work: Work, entry: ClaimEntry):
       startWhenClear(state, service, work);
       break;
     case 'up':
-      checkRunning(state, work, entry);
+      noteSteady(state, work, entry);
       break;
     case 'pulling':
     case 'starting':
@@ -200,21 +198,10 @@ export function onPulled(state: State, image: string): void {
   }
 }
 
-/**
- * Looks at a running container when its time is over. If it is healthy, it has been steady for long enough, and its failures
- * are forgotten. If not, it has failed, since it should be healthy by now.
- */
-function checkRunning(state: State, work: Work, entry: ClaimEntry): void {
+/** Forgets the failures of a container that has been healthy for long enough. */
+function noteSteady(state: State, work: Work, entry: ClaimEntry): void {
   work.dueAt = Number.POSITIVE_INFINITY;
-  if (entry.body.run === RUN.healthy && work.replaces === undefined) {
-    resetPause(state, claimId(work.slot, work.generation));
-    keepNew(state, work);
-  } else failWork(state, work, entry, { kind: 'never-healthy' });
-}
-
-/** Sets when `checkRunning` looks at a running container. */
-export function setDeadline(state: State, service: Service, work: Work, healthy: boolean): void {
-  work.dueAt = healthy
-    ? state.now + state.config.tunables.steadyMs
-    : work.startedAt + startAllowanceMs(state, service, work.container);
+  if (entry.body.run !== RUN.healthy) return;
+  resetPause(state, claimId(work.slot, work.generation));
+  keepNew(state, work);
 }

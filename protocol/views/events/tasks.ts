@@ -3,6 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
+import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { offerIn } from '../../auction/placement/moves.ts';
 import { ofTask } from '../../auction/placement/task-name.ts';
 import type { Reason } from '../../base/reasons/reason.ts';
@@ -42,6 +43,8 @@ export function tellClaim(state: State, before: ClaimBody | undefined, entry: Cl
   if (isBegun) happened(state, { kind: 'task.started', ...about, cause });
   if (body.run === RUN.healthy && (isBegun || before?.run !== RUN.healthy || before.finished))
     happened(state, { kind: 'task.healthy', ...about });
+  if (failedCheckIn(body) && !(before && failedCheckIn(before)))
+    happened(state, { kind: 'task.unhealthy', ...about, cause: claimText(state, body) });
 }
 
 /** True if this step has already reported a failure, which then also stands for the release. */

@@ -3,6 +3,7 @@
 import { type ClaimEntry, compareClaims } from '../../auction/claims/order.ts';
 import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
+import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { formerInSlot, isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, viewSlot } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
@@ -193,6 +194,7 @@ function stateOf(state: State, entry: ClaimEntry): TaskState {
   if (!claimStatus(state, entry).counts && !isLastResort(state, entry)) return 'lost';
   if (body.finished) return body.exitCode === 0 ? 'finished' : 'failed';
   if (body.run === RUN.healthy) return 'running';
+  if (failedCheckIn(body)) return 'unhealthy';
   if (body.run === RUN.started && body.container === null && isFailed(body.reason)) return 'failed';
   if (body.run === RUN.started && ['waits-for', 'other-writer'].includes(body.reason?.kind ?? ''))
     return 'pending';

@@ -85,7 +85,14 @@ const movedText = (state: State, kept: ClaimReasons | undefined): string | null 
     ? null
     : `moved from ${hostName(state, kept.movedFrom)} to rebalance the hosts`;
 
-const BEFORE_RUNNING = new Set<TaskState>(['pending', 'bidding', 'pulling', 'starting', 'failed']);
+const BEFORE_RUNNING = new Set<TaskState>([
+  'pending',
+  'bidding',
+  'pulling',
+  'starting',
+  'unhealthy',
+  'failed',
+]);
 
 const triedText = ({ image, state, message }: TaskInfo): string =>
   `the new task with image ${image} is ${state}${message === null ? '' : `: ${message}`}`;

@@ -51,6 +51,7 @@ import { takenOver } from './taken-over.ts';
 import { targetFails } from './targets.ts';
 import { tasksMissing } from './tasks-missing.ts';
 import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
+import { unhealthy } from './unhealthy.ts';
 import { beganEmpty, unsavedData } from './unnamed-data.ts';
 import { updateStopped } from './update-stopped.ts';
 import { waitsForData } from './waits-for-data.ts';
@@ -74,7 +75,7 @@ const OF_HOSTS = {
 };
 const OF_SERVICES = {
   access: [serviceAccess],
-  tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
+  tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, unhealthy, crashing, tasksMissing],
   listening: [notListening],
   crashes: [slowCrashes],
   memory: [outOfMemory],

@@ -40,7 +40,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
     environment: VARIABLES,
     extends: WHICH_FILES,
     gpus: DEVICES,
-    healthcheck: `An unhealthy container is replaced. ${see('Write a health check', 'updates.md#write-a-health-check')}`,
+    healthcheck: `An unhealthy container is replaced, unless it writes to a volume or no replica is healthy. ${see('Write a health check', 'updates.md#write-a-health-check')}`,
     'healthcheck.start_interval': 'Needs Docker 25 and `start_period`. The deploy lists older hosts.',
     image: see('Pull from a registry', 'images.md#pull-from-a-registry'),
     ipc: TOGETHER,

@@ -36,6 +36,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'tasks-missing':
     'A service runs too few tasks. A task that starts without a failure has 60 s for each step before it counts.',
   crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
+  unhealthy: 'A task fails its health check, and its container is still running.',
   'waits-for-data': 'The host with the volume of a task is away or drained, or the volume is lost.',
   'standby-late': 'A volume has too few standby copies that are younger than three intervals.',
   'long-pause': 'The pauses for a standby copy take half of their limit or more.',

@@ -184,6 +184,11 @@ describe('a key that begins with x- is ignored on every level', () => {
     },
   );
 
+  it.each(['restart', 'keep'])('except x-shoal: {unhealthy: %s}, which is a label too', (setting) => {
+    const { services, notes } = load(`services: {web: {image: b, x-shoal: {unhealthy: ${setting}}}}`);
+    expect([services[0]?.Labels?.['shoal.unhealthy'], notes]).toEqual([setting, []]);
+  });
+
   it('x-shoal without a known setting gives a note that it has no effect', () => {
     expect(load(LEVELS.service!.file('x-shoal')).notes[0]?.message).toContain('no effect here');
   });

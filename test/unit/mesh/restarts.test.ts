@@ -142,7 +142,7 @@ describe('restart policy', () => {
     runFor(mesh, 60_000);
     expect(starts(mesh)).toBe(times);
     expect(mesh.hosts.flatMap(({ engine }) => running(engine))).toEqual([]);
-    expect(told(hostOf(mesh, 1))[0]).toContain('failed: became unhealthy');
+    expect(told(hostOf(mesh, 1))[0]).toContain('failed: did not become healthy');
   });
 
   it('the health check of an image gets its own start period, like that of a service', () => {

@@ -87,7 +87,7 @@ describe('an update', () => {
     expect(idsOf(mesh)).toEqual(before);
     expect(infoOf(mesh)).toMatchObject({ update: null, wentBack: true });
     expect(infoOf(mesh).progress).toMatch(
-      /^rolled back to the previous version: web\.\d on h\d: became unhealthy/,
+      /^rolled back to the previous version: web\.\d on h\d: did not become healthy/,
     );
     const [now, failed, first] = historyOf(stateOf(hostOf(mesh, 3)), infoOf(mesh).id);
     expect([now?.image, failed?.image, first]).toEqual(['web:1', 'web:sick', undefined]);

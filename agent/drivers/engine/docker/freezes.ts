@@ -150,7 +150,7 @@ async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise
   // The end of a brief freeze would thaw it behind Docker's back.
   await freezer.brief;
   // Docker calls a container unhealthy that an earlier agent has paused.
-  observer.pauses.begin(id, health === 'unhealthy' ? 'healthy' : health);
+  observer.pauses.begin(id, health === 'unhealthy' && found.container.isPaused ? 'healthy' : health);
   if (!isFrozen) return unpause(freezer, id);
   await act(freezer, id, 'pause').catch((error) =>
     // Status 409: it is paused already, or has ended.

@@ -29,6 +29,7 @@ const WAITS: Partial<Record<TroubleKind, Millis>> = {
   'target-fails': 0,
   // A single crash is healed by then.
   'tasks-missing': 30_000,
+  unhealthy: 30_000,
   'domain-fault': 30_000,
   'requests-fail': 30_000,
   'host-silent': 30_000,

@@ -1,0 +1,110 @@
+/** Decides whether a running container has failed its health check, and whether it is stopped for that (rules C53 to C55). */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { claimStatus } from '../../auction/claims/status.ts';
+import { type FailedCheck, failedCheckIn, hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
+import type { Work } from '../../auction/claims/work.ts';
+import { serviceInSlot } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots, publishedClaim } from '../../auction/placement/slots.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import type { Service } from '../../model/services/read.ts';
+import { writesData } from '../../model/volumes/of-slot.ts';
+import { unnamedFor } from '../../model/volumes/unnamed.ts';
+import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { checkRoundMs, startAllowanceMs } from './plan.ts';
+import { claimToPutBack } from './put-back.ts';
+import { mayRestart, restartPolicyOf } from './restart-policy.ts';
+
+/** The time allowed for a start doubles up to this limit. */
+const MAX_START_MS = 3_600_000;
+
+/** Returns undefined if the container is healthy, or still has time for its start. */
+export function failedCheckOf(
+  state: State,
+  service: Service,
+  work: Work,
+  { body }: ClaimEntry,
+  { name, health, probe: output }: ObservedContainer,
+): FailedCheck | undefined {
+  if (health === 'healthy' || health === 'none') return undefined;
+  const isClaimed = body.container === name;
+  // After a restart of the agent its own check begins with `starting` again.
+  const known = isClaimed ? failedCheckIn(body) : undefined;
+  if (known) return { ...known, output: output ?? known.output };
+  if (health === 'unhealthy' && isClaimed && body.run === RUN.healthy) return { kind: 'unhealthy', output };
+  const usualMs = health === 'unhealthy' ? 0 : startAllowanceMs(state, service, name);
+  const afterMs = Math.round(state.now - work.startedAt);
+  if (afterMs < Math.max(usualMs, doubledStartMs(body))) return undefined;
+  return { kind: 'never-healthy', afterMs, output };
+}
+
+/** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0. */
+function doubledStartMs({ lastFailure }: ClaimBody): Millis {
+  const lastMs = lastFailure?.reason.kind === 'never-healthy' ? lastFailure.reason.afterMs : undefined;
+  return Math.min(MAX_START_MS, 2 * (lastMs ?? 0));
+}
+
+/** Returns true if the container is to be stopped now. */
+export function isStoppedFor(
+  state: State,
+  service: Service,
+  work: Work,
+  entry: ClaimEntry,
+  failure: FailedCheck,
+): boolean {
+  const setting = service.spec.Labels?.[UNHEALTHY_LABEL];
+  // The task's previous container still runs, and takes over again.
+  if (setting === 'restart' || work.replaces !== undefined) return true;
+  if (setting !== 'keep' && claimToPutBack(state, service, work)) return true;
+  if (whyKept(state, service, entry, failure) !== null) return false;
+  if (failure.kind === 'never-healthy') return true;
+  if (!isNextToReplace(state, service, entry)) {
+    work.replacedAt = undefined;
+    return false;
+  }
+  // Replicas notice a common cause, and its end, up to one check apart.
+  work.replacedAt ??= state.now + checkRoundMs(state, service, work.container);
+  return state.now >= work.replacedAt;
+}
+
+export type Keeping = 'setting' | 'data' | 'restart-policy';
+
+/** Says why a task is not stopped for its check, whatever the other replicas do. Null: it may be stopped. */
+export function whyKept(
+  state: State,
+  service: Service,
+  { row, body }: ClaimEntry,
+  failure: FailedCheck,
+): Keeping | null {
+  if (service.spec.Labels?.[UNHEALTHY_LABEL] === 'keep') return 'setting';
+  if (writesData(serviceInSlot(state, service, row.id)) || unnamedFor(state, row.id).length > 0)
+    return 'data';
+  const startsAgain = mayRestart(restartPolicyOf(service.spec), null, body.attempts ?? 0);
+  return failure.kind === 'unhealthy' && !startsAgain ? 'restart-policy' : null;
+}
+
+export const hasHealthyReplica = (state: State, service: Service): boolean =>
+  desiredSlots(state, service).some((slot) => publishedClaim(state, slot) !== undefined);
+
+/**
+ * True if another replica is healthy, none is starting, and this is the first one that waits for its replacement. All hosts
+ * read that from the same claims.
+ */
+function isNextToReplace(state: State, service: Service, own: ClaimEntry): boolean {
+  if (!hasHealthyReplica(state, service)) return false;
+  const unwell = desiredSlots(state, service)
+    .filter((slot) => slot === own.row.id || publishedClaim(state, slot) === undefined)
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .filter((claim) => claim.body.run === RUN.started && claimStatus(state, claim).counts)
+    .filter(({ row }) => !isUnattended(state, row.origin));
+  if (unwell.some(({ body }) => !failedCheckIn(body))) return false;
+  const first = unwell.find(
+    (claim) => hasTurnedUnhealthy(claim.body) && !whyKept(state, service, claim, { kind: 'unhealthy' }),
+  );
+  return first?.row.id === own.row.id;
+}

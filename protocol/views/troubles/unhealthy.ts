@@ -1,0 +1,47 @@
+/** A task fails its health check, and its container runs on (rules C53, C54). */
+
+import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
+import type { TaskInfo } from '../../base/contract/services.ts';
+import { slotOf } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { Service } from '../../model/services/read.ts';
+import { hasHealthyReplica, type Keeping, whyKept } from '../../reconcile/containers/unhealthy.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, severityOf, shoal, taskText } from './finding.ts';
+import { missingTasks } from './late.ts';
+import { withWayBack } from './way-back.ts';
+
+const WHY_KEPT: Record<Keeping, string> = {
+  setting: 'the service has `unhealthy: keep`',
+  data: 'it writes to a volume and may be recovering its data',
+  'restart-policy': 'its restart policy would not start it again',
+};
+
+export const unhealthy: Check<ServiceReport> = (state, report) => {
+  const { service, info } = report;
+  const [task, ...others] = missingTasks(report).filter(({ state: is }) => is === 'unhealthy');
+  if (!task) return null;
+  return {
+    kind: 'unhealthy',
+    severity: severityOf(info),
+    text:
+      others.length === 0
+        ? `${task.name} is failing its health check`
+        : `${others.length + 1} tasks of ${info.name} are failing their health check`,
+    cause: taskText(task),
+    done: withWayBack(state, service, whatFollows(state, service, task)),
+    command: shoal('logs', info.name),
+  };
+};
+
+function whatFollows(state: State, service: Service, task: TaskInfo): string {
+  const [kept] = entriesOf(state.table, 'claim', slotOf(service.id, task.slot)).flatMap((claim) => {
+    const failure = claim.row.origin === task.hostId ? failedCheckIn(claim.body) : undefined;
+    return (failure && whyKept(state, service, claim, failure)) ?? [];
+  });
+  const byHand = `\`${shoal('restart', service.name)}\` replaces the containers`;
+  if (kept) return `shoal leaves ${task.name} running, since ${WHY_KEPT[kept]}; ${byHand}`;
+  if (hasHealthyReplica(state, service)) return 'shoal replaces unhealthy tasks one at a time';
+  return `no replica is healthy, so shoal keeps them in service: the cause may be something that they depend on; ${byHand}`;
+}

@@ -1,0 +1,103 @@
+// A failing health check causes no outage of its own: a database finishes its recovery, and an application serves on (rules C53 to C55).
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { postgresFile, postgresOn } from '../data/postgres.ts';
+import { eventsAt, troublesAt } from './answers.ts';
+
+const WAIT = { timeout: scene.HEAL_MS, interval: 200 };
+const ROWS = 1_500_000;
+
+describe.skipIf(!available().ok)('a failing health check', () => {
+  let bed: Bed;
+
+  const statesOf = async (service: string): Promise<string[]> =>
+    (await scene.tasksAt(bed.host(1))).filter((task) => task.service === service).map(({ state }) => state);
+
+  function deploy(stack: string, file: object, ...flags: string[]) {
+    const path = join(bed.host(1).dir, `${stack}.yml`);
+    writeFileSync(path, JSON.stringify(file));
+    return scene.cli(bed.host(1), 'deploy', '-f', path, ...flags, stack);
+  }
+
+  beforeAll(async () => {
+    bed = await scene.mesh('slow-recovery', 1, { apps: ['postgres'] });
+  });
+
+  afterAll(() => bed?.down());
+
+  it('lets PostgreSQL finish a crash recovery that outlasts it', async () => {
+    const db = postgresOn(bed);
+    const service = {
+      // Without a checkpoint, the recovery has to replay every row.
+      command: ['postgres', '-c', 'max_wal_size=10GB', '-c', 'checkpoint_timeout=1h'],
+      healthcheck: { test: 'pg_isready -h 127.0.0.1 -U postgres', interval: '200ms', retries: 2 },
+    };
+    await db.deploy(postgresFile({ service }));
+    await db.sql(`insert into ledger select generate_series(1, ${ROWS})`);
+    const kindsOf = async () =>
+      (await eventsAt(bed.host(1), '--service', db.service)).map(({ kind }) => kind);
+    const known = (await kindsOf()).length;
+
+    const [crashed] = await running(bed, db.service);
+    ok(await bed.docker(1, 'kill', crashed!.id));
+    const story = async () => (await kindsOf()).slice(known).filter((kind) => kind.startsWith('task.'));
+    await expect.poll(story, WAIT).toEqual(['task.failed', 'task.started', 'task.unhealthy', 'task.healthy']);
+    const { out, err } = await scene.cli(bed.host(1), 'logs', db.service);
+    expect(out + err).toContain('redo done');
+    expect(await db.sql('select count(*) from ledger')).toBe(String(ROWS));
+  });
+
+  it('of the agent leaves the only replica in service, and notices its recovery', async () => {
+    const web = {
+      image: BUSYBOX_IMAGE,
+      init: true,
+      command: ['sh', '-c', 'echo hello >/tmp/page; touch /tmp/healthz; exec httpd -f -h /tmp'],
+      ports: ['8081:80'],
+      healthcheck: { interval: '500ms' },
+      'x-shoal': { check: '/healthz' },
+    };
+    expect(await deploy('site', { services: { web } })).toMatchObject({ code: 0 });
+    const [{ id } = { id: '' }] = await running(bed, 'site_web');
+
+    ok(await bed.docker(1, 'exec', id, 'rm', '/tmp/healthz'));
+    await expect.poll(() => statesOf('site_web'), WAIT).toEqual(['unhealthy']);
+    expect(await troublesAt(bed.host(1), 'site')).toMatchObject([
+      { kind: 'unhealthy', cause: expect.stringContaining('404') },
+    ]);
+    const page = `http://${bed.host(1).address}:8081/page`;
+    expect(
+      ok(await bed.docker(1, 'run', '--rm', '--network', 'host', BUSYBOX_IMAGE, 'wget', '-qO-', page)),
+    ).toBe('hello');
+
+    ok(await bed.docker(1, 'exec', id, 'touch', '/tmp/healthz'));
+    await expect.poll(() => statesOf('site_web'), WAIT).toEqual(['running']);
+    expect(await running(bed, 'site_web')).toMatchObject([{ id }]);
+  });
+
+  const sleeper = (test: string, more: object) => ({
+    image: BUSYBOX_IMAGE,
+    init: true,
+    command: ['sleep', '1000'],
+    healthcheck: { test, interval: '2s' },
+    ...more,
+  });
+
+  it('ends the first deploy of a task with a volume with 1, and leaves it running', async () => {
+    const file = { services: { db: sleeper('exit 7', { volumes: ['data:/data'] }) }, volumes: { data: {} } };
+    const { code, err } = await deploy('sick', file, '--timeout', '15s');
+    expect([code, err]).toEqual([1, expect.stringContaining('start_period')]);
+    expect(await statesOf('sick_db')).toEqual(['unhealthy']);
+  });
+
+  it('still rolls a bad release back', async () => {
+    const more = { deploy: { replicas: 3, update_config: { failure_action: 'rollback' } } };
+    expect(await deploy('shop', { services: { web: sleeper('true', more) } })).toMatchObject({ code: 0 });
+    const { code, err } = await deploy('shop', { services: { web: sleeper('exit 7', more) } });
+    expect([code, err]).toEqual([1, expect.stringContaining('rolled back to the previous version')]);
+  });
+});
