@@ -2,9 +2,11 @@
  * `shoal restart NAME...`: gives each task a new container, one after the other. The old container serves until the new
  * one is ready, unless the two must not run side by side.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/base/contract/api.ts';
 import { type Context, sayJson, show } from '../context.ts';
+import { tellEditedFiles } from '../deploy/edited-files.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { orLast } from '../wait/look.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
@@ -41,6 +43,7 @@ const restartAll = async (
     const message = `no task of ${names.join(', ')} is running: \`shoal ps ${names.join(' ')}\` shows their states`;
     throw new CommandError({ code: 'NOT_RUNNING', message });
   }
+  await tellEditedFiles(context, running);
   if (waitOptions.detach) {
     const [task] = running;
     if (!task || running.length > 1)

@@ -20,6 +20,8 @@ export interface ProjectDraft {
   services: Map<string, ServiceDraft>;
   /** services whose profiles are not chosen, with those profiles */
   unchosen?: Map<string, string[]>;
+  /** the drafts of those services */
+  unchosenDrafts?: Map<string, ServiceDraft>;
   networks?: Map<string, NetworkDraft> | undefined;
   volumes?: Map<string, VolumeDraft>;
   configs?: Map<string, FileDraft>;
@@ -270,6 +272,8 @@ export interface ServiceDraft {
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;
   volumes?: MountDraft[];
+  /** the written folders that it reads, as the value of their label */
+  readsFolders?: string;
   tmpfs?: MountDraft[];
   files?: FileUseDraft[];
   deploy?: DeployDraft;

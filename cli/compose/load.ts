@@ -27,7 +27,7 @@ import { checkService } from './resolve/check.ts';
 import { applyContainerNames, applyLinks } from './resolve/container-names.ts';
 import { resolveDrill } from './resolve/drill.ts';
 import { readEnvFiles } from './resolve/env-files.ts';
-import { readFiles } from './resolve/files.ts';
+import { pathsOfFiles, readFiles } from './resolve/files.ts';
 import { dropFixedResolvers } from './resolve/fixed-resolvers.ts';
 import { type BindSource, resolveFolders } from './resolve/folders.ts';
 import { resolvePorts } from './resolve/ports.ts';
@@ -36,6 +36,7 @@ import { resolveSchedules } from './resolve/schedules.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
 import { resolveVolumes } from './resolve/volumes.ts';
+import { findWriters, followWriters, writersOf } from './resolve/writers.ts';
 
 export interface Loaded {
   stack: string;
@@ -43,6 +44,8 @@ export interface Loaded {
   services: ServiceSpec[];
   /** content of the configs and secrets that they use */
   files: FileInput[];
+  /** paths of those that were read from disk, as the compose file has them, by `KIND NAME` */
+  filePaths: Map<string, string>;
   /** images to build first */
   builds: ImageBuild[];
   binds: BindSource[];
@@ -111,8 +114,10 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions
   const isRead = report.problems.length === 0;
   const home = options.env['HOME'];
   resolveVolumes(project, report);
-  takeFilesAlong(project, report);
-  const binds = resolveFolders(project, home, report);
+  const writers = findWriters(project, home);
+  const leftBehind = takeFilesAlong(project, writers, report);
+  const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
+  followWriters(project, writers, report);
   readEnvFiles(project, { cwd: options.cwd, home, report });
   resolveShares(project, report);
   resolvePorts(project, report);
@@ -134,8 +139,9 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions
     stack,
     services,
     files: contents,
+    filePaths: pathsOfFiles(project, stack),
     builds: buildsOf(project, stack),
-    binds,
+    binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
     externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
       external ? (name ?? key) : [],
     ),

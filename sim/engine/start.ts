@@ -1,6 +1,7 @@
 /** Starting a container in a simulated engine: the driver looks for the name, creates and starts. Each step may fail. */
 
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
+import { isBelow } from '../../protocol/base/formats/folder.ts';
 import { nextBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { deviceOf } from '../../protocol/model/services/options/mounts.ts';
@@ -126,7 +127,10 @@ function createVolumes(engine: EngineModel, { volumes = [], options }: Container
   const missing = volumes.find(({ name, mayCreate }) => !mayCreate && !engine.volumes.has(name));
   if (missing) return `volume ${missing.name} is missing`;
   const mounts = options.HostConfig?.['Mounts'];
-  const lacking = Array.isArray(mounts) && mounts.find(({ Source }) => engine.lacks.has(`path:${Source}`));
+  const isCreated = (path: string): boolean => volumes.some(({ name }) => isBelow(name, path));
+  const lacking =
+    Array.isArray(mounts) &&
+    mounts.find(({ Source }) => engine.lacks.has(`path:${Source}`) && !isCreated(Source));
   if (lacking) return `this host has no ${lacking.Source}`;
   const device = volumes
     .map(({ made }) => deviceOf(made))

@@ -1,6 +1,7 @@
 /** Translates mounts into Docker's form. */
 
 import {
+  READS_FOLDERS_LABEL,
   SAME_HOST_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
@@ -93,6 +94,10 @@ export const selinuxLabel = ({ volumes = [] }: ServiceDraft): [string, string][]
   const relabels = new Map(volumes.flatMap(({ source, relabel }) => (relabel ? [[source, relabel]] : [])));
   return relabels.size > 0 ? [[SELINUX_LABEL, JSON.stringify(sorted(relabels))]] : [];
 };
+
+/** The label that lists the written folders which the service reads, if there are any. */
+export const readsLabel = ({ readsFolders = '[]' }: ServiceDraft): [string, string][] =>
+  readsFolders === '[]' ? [] : [[READS_FOLDERS_LABEL, readsFolders]];
 
 /** The label that lists the folders which all hosts share, if there are any. */
 export const sharedLabel = (

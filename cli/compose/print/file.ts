@@ -1,4 +1,5 @@
 /** Writes one compose file that needs no other file, no variable and no build. What the drafts have resolved replaces what was written. */
+import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { FileUseDraft, MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Layer } from '../merge/layer.ts';
 import type { Value } from '../read/tree.ts';
@@ -40,6 +41,13 @@ function useOf({ source, target, uid, gid, mode }: FileUseDraft): Value {
   return use.entries.size === 1 ? textOf(source) : use;
 }
 
+/** States which written folders the service reads, since the paths of the printed file alone do not tell. */
+function deployOf(written: Value | undefined, { deploy, readsFolders }: ServiceDraft): Value | undefined {
+  if (readsFolders === undefined) return written;
+  const labels = new Map(deploy?.labels).set(READS_FOLDERS_LABEL, readsFolders);
+  return changed(written, { labels: textsOf(labels) });
+}
+
 function serviceOf(written: Value | undefined, draft: ServiceDraft, image: string, builtId?: string): Value {
   const keys = pairsOf(written);
   const uses = (kind: Kind) => someOf((draft.files ?? []).filter((use) => use.kind === kind).map(useOf));
@@ -54,6 +62,7 @@ function serviceOf(written: Value | undefined, draft: ServiceDraft, image: strin
     tmpfs: mountsOf(keys.get('tmpfs'), draft.tmpfs),
     configs: uses('config'),
     secrets: uses('secret'),
+    deploy: deployOf(keys.get('deploy'), draft),
     ...(draft.labelFiles?.length && { labels: textsOf(draft.labels) }),
     ...(draft.pullPolicy === 'build' && { pull_policy: undefined }),
     // An optional dependency may belong to a profile that was not chosen.

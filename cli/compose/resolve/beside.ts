@@ -1,19 +1,30 @@
 /**
  * Deploys files beside the compose file with their services. A read-only bind mount of a relative path becomes a
  * config, or a secret if only its owner may read it. Larger files stay bind mounts, and only hosts that have them can
- * run the service.
+ * run the service. So do files that a service writes, since a copy would never change.
  */
-import { resolve } from 'node:path';
+
+import { join, resolve } from 'node:path';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isPlaceholder } from '../../../protocol/base/formats/empty-folder.ts';
 import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { inform, note, type Report } from '../report.ts';
+import type { BindSource } from './folders.ts';
+import { type Writer, writersOf } from './writers.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;
 
-export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
+/** Returns the files that stay behind only because a service writes there, so that the deploy can look for them on the hosts. */
+export const takeFilesAlong = (
+  project: ProjectDraft,
+  writers: readonly Writer[],
+  report: Report,
+): BindSource[] => {
+  const leftBehind: BindSource[] = [];
   const declared = { config: new Map(project.configs), secret: new Map(project.secrets) };
   /** names by path, since several services may mount one file */
   const taken = new Map<string, { source: string; packed: Packed }>();
@@ -21,6 +32,13 @@ export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
   const take = (mount: MountDraft, service: string): boolean => {
     const path = resolve(mount.folder, mount.source);
     if (!canTravel(mount) || isSystemPath(path)) return false;
+    const isWritten = (one: string): boolean => writersOf(one, writers).length > 0;
+    const inside = writers.length > 0 ? entriesIn(path) : [];
+    // A symbolic link in the folder may lead to written files.
+    if (isWritten(path) || inside.some((entry) => isWritten(join(path, entry.path)))) {
+      leftBehind.push(...filesAmong(inside, path, mount.source));
+      return false;
+    }
     const packed = taken.get(path)?.packed ?? pack(path, room, mount, report);
     if (!packed) return false;
     const kind = packed.isPrivate ? 'secret' : 'config';
@@ -49,7 +67,22 @@ export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {
   }
   project.configs = declared.config;
   project.secrets = declared.secret;
+  return leftBehind;
 };
+
+type Entries = NonNullable<Packed['content']['folder']>;
+
+/** Lists the content of a folder that is small enough to be copied. */
+const entriesIn = (path: string): Entries => tryOr([], () => packPath(path, MAX_BYTES)?.content.folder ?? []);
+
+const filesAmong = (entries: Entries, folder: string, written: string): BindSource[] =>
+  entries
+    .filter(({ path, content }) => content !== undefined && !path.split('/').some(isPlaceholder))
+    .map(({ path }) => ({
+      path: join(folder, path),
+      written: `${written.replace(/\/+$/, '')}/${path}`,
+      isOfProject: true,
+    }));
 
 const canTravel = ({ type, source, target, readOnly, isShared, options }: MountDraft): boolean =>
   type === 'bind' &&
@@ -78,10 +111,11 @@ const pack = (path: string, most: number, { at, source }: MountDraft, report: Re
   }
 };
 
-const draftOf = ({ at, folder }: MountDraft, { content }: Packed): FileDraft => ({
+const draftOf = ({ at, folder, source }: MountDraft, { content }: Packed): FileDraft => ({
   at,
   folder,
   lookup: () => undefined,
+  file: source,
   taken: content,
 });
 

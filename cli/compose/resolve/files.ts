@@ -44,6 +44,16 @@ export const readFiles = (project: ProjectDraft, stack: string, caller: Caller):
   return [...found.values()];
 };
 
+/** Returns the paths of the configs and secrets that services get from disk, by `KIND NAME`. */
+export const pathsOfFiles = (project: ProjectDraft, stack: string): Map<string, string> => {
+  const paths = new Map<string, string>();
+  for (const use of [...project.services.values()].flatMap(({ files = [] }) => files)) {
+    const file = declaredIn(project, use)?.file;
+    if (file !== undefined) paths.set(`${use.kind} ${fileName(stack, use, project)}`, file);
+  }
+  return paths;
+};
+
 const contentOf = (
   { at, folder, lookup, file, content, environment, taken }: FileDraft,
   key: string,

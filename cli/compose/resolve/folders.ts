@@ -39,6 +39,7 @@ export const absolutePath = (
 export const resolveFolders = (
   { services }: ProjectDraft,
   home: string | undefined,
+  isWritten: (path: string) => boolean,
   report: Report,
 ): BindSource[] => {
   const uses = [...services].flatMap(([service, { volumes = [], scale, deploy }]) => {
@@ -53,7 +54,7 @@ export const resolveFolders = (
     if (path !== undefined) mount.source = path;
     else problem(report, mount.at, `services.${service}.volumes`, `write ${written} as an absolute path`);
   }
-  noteFolders(uses, report);
+  noteFolders(uses, isWritten, report);
   const sources = uses
     .filter(({ mount }) => !mount.isShared)
     .map(({ mount: { source: path, folder }, written }): BindSource => {
@@ -76,7 +77,7 @@ const listed = (texts: string[]): string => {
 const isRelative = ({ written }: Use): boolean => written.startsWith('.');
 
 /** Notes, once for all services, which bind mounts tie them to hosts. */
-const noteFolders = (uses: readonly Use[], report: Report): void => {
+const noteFolders = (uses: readonly Use[], isWritten: (path: string) => boolean, report: Report): void => {
   const add = (
     about: readonly Use[],
     message: (services: string, paths: string) => string,
@@ -103,7 +104,7 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
     relative === '' && sharing === '' ? inform : note,
   );
   add(
-    own.filter(({ mount }) => mount.readOnly),
+    own.filter(({ mount }) => mount.readOnly && !isWritten(mount.source)),
     (services, paths) => `only hosts that have ${paths} can run ${services}`,
   );
   const users = Map.groupBy(uses, ({ mount }) => mount.source);

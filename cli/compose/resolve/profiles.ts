@@ -7,6 +7,7 @@ export const selectProfiles = (project: ProjectDraft, chosen: readonly string[])
     profiles.length === 0 || chosen.includes('*') || profiles.some((one) => chosen.includes(one));
   const others = [...project.services].filter((entry) => !isChosen(entry));
   for (const [name] of others) project.services.delete(name);
+  project.unchosenDrafts = new Map(others);
   project.unchosen = new Map(others.map(([name, { profiles = [] }]) => [name, profiles]));
 };
 

@@ -10,6 +10,9 @@ type Open = (path: string) => {
 /** Files that keep an empty folder in git, and those that systems put there. */
 const PLACEHOLDER =
   /^(\.git(keep|ignore)|\.keep(me)?|\.placeholder|\.empty|\.DS_Store|lost\+found|readme(\.\w+)?)$/i;
+
+export const isPlaceholder = (name: string): boolean => PLACEHOLDER.test(name);
+
 /** A folder with more entries counts as filled, so that the search ends soon. */
 const MAX_ENTRIES = 100;
 
@@ -21,7 +24,7 @@ export function isEmptyFolder(path: string, open: Open): boolean {
     try {
       for (let entry = dir.readSync(); entry; entry = dir.readSync()) {
         if (++entries > MAX_ENTRIES) return false;
-        if (PLACEHOLDER.test(entry.name)) continue;
+        if (isPlaceholder(entry.name)) continue;
         if (!entry.isDirectory() || !isEmpty(`${folder}/${entry.name}`)) return false;
       }
       return true;

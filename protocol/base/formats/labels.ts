@@ -59,6 +59,8 @@ export const FENCED_LABEL = 'shoal.fenced'; // rule F8
 export const MAX_PAUSE_LABEL = 'shoal.max-pause'; // rule M5
 /** `x-shoal: {shared: true}` at its bind mounts, and at volumes that bind a folder: the paths, as a list in JSON */
 export const SHARED_FOLDERS_LABEL = 'shoal.shared-folders'; // rule D26
+/** written by each deploy: the folders that it reads and that a service of its file writes, as a list in JSON. It runs on their host. */
+export const READS_FOLDERS_LABEL = 'shoal.reads-folders'; // rule D6
 /** written by each deploy: the mount point that hosts have for each shared folder, as JSON */
 export const MOUNT_POINTS_LABEL = 'shoal.mount-points';
 /** `x-shoal: {drill: ...}` of the file: its settings as JSON, with `timeoutMs` for `timeout` */

@@ -3,7 +3,7 @@
  * follows at once would create a volume.
  */
 
-import { bareCandidate, itemOf } from '../../auction/placement/candidates.ts';
+import { bareCandidate, dataElsewhere, itemOf } from '../../auction/placement/candidates.ts';
 import { expression } from '../../auction/placement/constraints/expression.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
 import { specifiedSlots, viewSlot } from '../../auction/placement/slots.ts';
@@ -16,6 +16,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { groupSlots, leaderOf } from '../../model/services/groups.ts';
 import { isGlobal, readService, type Service } from '../../model/services/read.ts';
+import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
 import { homeOf, isCreated, writeHome, writeSharing } from '../../model/volumes/home.ts';
 import {
@@ -39,7 +40,12 @@ import { volumeOfId } from '../../rows/records/volume.ts';
  */
 export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): void {
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
-  const services = changed.filter((service) => hasVolumes(service) && !isGlobal(service.spec));
+  const isReader = ({ spec }: Service): boolean => followedFoldersOf(spec).length > 0;
+  // Writers choose first, since the other volumes of their readers must follow them.
+  const services = [
+    ...changed.filter((service) => !isReader(service) && hasVolumes(service) && !isGlobal(service.spec)),
+    ...changed.filter(isReader),
+  ];
   if (services.length === 0) return;
   // Placement reads `state.services`, so put all changed services there first: they may share a volume or a
   // host. Later steps find them unchanged.
@@ -79,7 +85,7 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
     if (holder !== undefined && home !== holder) writeHome(state, name, holder, true);
     else if (home !== null && isRemovedHost(state.table, home)) writeHome(state, name, null, false);
   }
-  for (const { name } of volumesOf(state, service, slot)) {
+  for (const name of dataOf(state, service, slot)) {
     const home = homeOf(state, name);
     if (home === null || isCreated(state, name)) continue;
     const candidate = bareCandidate(state, home);
@@ -87,6 +93,12 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
       writeHome(state, name, null, false);
   }
 }
+
+/** Names the volumes of a task, and the folders that it reads. Their writer may belong to a profile that is not deployed yet. */
+const dataOf = (state: State, service: Service, slot: Slot): string[] => [
+  ...volumesOf(state, service, slot).map(({ name }) => name),
+  ...followedFoldersOf(service.spec),
+];
 
 /** Services that this command has changed, and those whose volume it has given up. */
 const servicesToPlace = (state: State): Set<string> =>
@@ -103,9 +115,7 @@ function holderOf(state: State, service: Service, slot: Slot): HostId | undefine
 }
 
 function chooseHome(state: State, service: Service, slot: Slot, found: VolumeFindings['found']): void {
-  const homeless = volumesOf(state, service, slot)
-    .map(({ name }) => name)
-    .filter((name) => homeOf(state, name) === null);
+  const homeless = dataOf(state, service, slot).filter((name) => homeOf(state, name) === null);
   const remote = remoteVolumesOf(service);
   const missing = homeless.filter((name) => {
     const [host] = isFolder(name) || remote.includes(name) ? [] : (found[name] ?? []);
@@ -140,15 +150,30 @@ function suitingHost(
  * the operator's compose file names are here.
  */
 function hostFor(
-  { self }: State,
+  state: State,
   { ranking, expected }: Nomination,
   volumes: string[],
   found: VolumeFindings['found'],
 ): HostId | null {
   const folders = volumes.filter(isFolder);
   if (folders.length === 0) return expected;
-  const able = ranking.map(({ host }) => host);
+  const ranked = ranking.map(({ host }) => host);
+  const suiting = ranked.filter((host) => suitsReaders(state, host, folders));
+  const able = suiting.length > 0 ? suiting : ranked;
   const holders = able.filter((host) => folders.some((name) => found[name]?.includes(host)));
   const best = holders.length > 0 ? holders : able;
-  return best.includes(self) ? self : (best[0] ?? null);
+  return best.includes(state.self) ? state.self : (best[0] ?? null);
+}
+
+/** True if the constraints and the data of all services that read these folders allow this host. */
+function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {
+  const readers = [...state.services.values()].filter(({ spec }) =>
+    followedFoldersOf(spec).some((path) => folders.includes(path)),
+  );
+  const candidate = bareCandidate(state, host);
+  return readers.every((reader) =>
+    specifiedSlots(state, reader).every(
+      (slot) => !expression.refuse(candidate, itemOf(reader, slot)) && !dataElsewhere(state, host, slot),
+    ),
+  );
 }

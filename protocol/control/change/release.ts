@@ -25,6 +25,7 @@ import {
 } from '../../model/services/next-release.ts';
 import { modeOf } from '../../model/services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../../model/services/read.ts';
+import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { beginCommand, writeGroup } from '../../model/services/write.ts';
 import { isOfSource, sourcesOf } from '../../model/volumes/of-slot.ts';
 import { writingAsOf } from '../../rows/records/write.ts';
@@ -86,7 +87,7 @@ export function writeRelease(
     return writeChanges(state, held.id, spec);
   }
   const own = Object.entries(found ?? {}).filter(([name]) =>
-    sourcesOf(spec).some((one) => isOfSource(one, name)),
+    [...sourcesOf(spec), ...followedFoldersOf(spec)].some((one) => isOfSource(one, name)),
   );
   writeGroup(state, held.id, NEXT_GROUP, {
     awaits,

@@ -10,6 +10,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, replicasOf } from '../../model/services/read.ts';
+import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { isLostHome } from '../../model/volumes/lost.ts';
 import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../../model/volumes/of-slot.ts';
@@ -21,9 +22,12 @@ interface Data {
   host: HostId;
 }
 
+/** Names the volumes and folders that tie a service to a host. */
+const tiesOf = (spec: ServiceSpec): string[] => [...sourcesOf(spec), ...followedFoldersOf(spec)];
+
 export function dataApart(state: State, change: Change): Fault[] {
   const found = change.findings?.volumes?.found ?? {};
-  const services = change.services.filter(({ spec }) => !isGlobal(spec) && sourcesOf(spec).length > 0);
+  const services = change.services.filter(({ spec }) => !isGlobal(spec) && tiesOf(spec).length > 0);
   const ofReplicas = faultsOfEach({ ...change, services }, ({ spec }) => {
     const shared = new Set(sourcesOf(spec).filter((source) => decideSharing(state, source)));
     // Volumes on a file server can go to another host.
@@ -31,7 +35,7 @@ export function dataApart(state: State, change: Change): Fault[] {
     const local = sourcesOf(spec).filter((source) => !remote.includes(nameOfReplica(source, 1)));
     return Array.from({ length: replicasOf(spec) }, (_, at) => {
       const names = local.map((source) => (shared.has(source) ? source : nameOfReplica(source, at + 1)));
-      return faultOf(state, spec, dataOf(state, names, found));
+      return faultOf(state, spec, dataOf(state, [...names, ...followedFoldersOf(spec)], found));
     });
   });
   const nowhere = nowhereFault(
@@ -46,8 +50,8 @@ export function dataApart(state: State, change: Change): Fault[] {
  * that suits no host at all is accepted, since it may wait for a new host.
  */
 function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
-  for (const source of new Set(specs.flatMap(sourcesOf))) {
-    const users = specs.filter((spec) => sourcesOf(spec).includes(source));
+  for (const source of new Set(specs.flatMap(tiesOf))) {
+    const users = specs.filter((spec) => tiesOf(spec).includes(source));
     if (users.length < 2 || isCreated(state, source) || !decideSharing(state, source, specs)) continue;
     const hosts = knownHosts(state).map((host) => bareCandidate(state, host));
     const suiting = users.map(({ TaskTemplate }) =>

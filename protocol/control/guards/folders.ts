@@ -3,21 +3,27 @@
 import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleFolder } from '../../base/engine.ts';
-import { SHARED_FOLDERS_LABEL } from '../../base/formats/labels.ts';
+import { READS_FOLDERS_LABEL, SHARED_FOLDERS_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
+import { refuseUntilUpgraded } from '../../membership/verdict/level.ts';
 import { hostName, hostWord } from '../../membership/verdict/view.ts';
-import { readSharedFolders } from '../../model/services/shared-folders.ts';
+import { followedFoldersOf, readOnlyBindsOf } from '../../model/services/read-folders.ts';
+import { readPaths, readSharedFolders } from '../../model/services/shared-folders.ts';
 import { foldersOf } from '../../model/volumes/folders.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
 import type { Guard } from './change.ts';
 import { type Change, faultsOfEach, type Step } from './change.ts';
 
 export const folders: Guard = (state, change) =>
-  faultsOfEach(change, (step) => [sharingFault(step.spec), lossOf(state, change, step)]);
+  faultsOfEach(change, (step) => [
+    sharingFault(step.spec),
+    followingFault(state, step.spec),
+    lossOf(state, change, step),
+  ]);
 
 /** The parts of a change that are known before its services are. */
 export type Source = Pick<Change, 'origin' | 'findings'>;
@@ -59,6 +65,16 @@ function sharingFault(spec: ServiceSpec): string | null {
   return unknown === undefined
     ? null
     : `the shared folder ${unknown} is not one of its bind-mounted data folders: remove it from ${SHARED_FOLDERS_LABEL}`;
+}
+
+/** Hosts of 0.4 keep a reader on the writer's host only if both mount the same path. */
+function followingFault(state: State, spec: ServiceSpec): string | null {
+  if (!readPaths(spec.Labels?.[READS_FOLDERS_LABEL]))
+    return `write the label ${READS_FOLDERS_LABEL} as a list of paths, such as ["/srv/shop/media"]`;
+  const isMounted = (path: string): boolean => readOnlyBindsOf(spec).some(({ Source }) => Source === path);
+  const other = followedFoldersOf(spec).find((path) => !isMounted(path));
+  if (other === undefined) return null;
+  return refuseUntilUpgraded(state, `reading ${other} through a mount of another path`)?.message ?? null;
 }
 
 /** Returns why a new container might not get the data that the running one has written. */

@@ -1,4 +1,5 @@
 /** Tells why a service counts as root on its host, so that no deployer may touch it (rule A7). */
+
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -18,6 +19,7 @@ import { joinsOf } from '../../model/services/options/joins.ts';
 import { allMountsIn, driverOf, folderOf, type Mount } from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
+import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { tasksOf } from '../../views/queries/tasks.ts';
 import { settingsOf } from './reach.ts';
 
@@ -70,6 +72,7 @@ export const isBackupSecret = (state: State, { kind, name }: { kind: string; nam
 /** Names what a specification has that counts as root. */
 export const hostAccess = (state: State, user: User, spec: ServiceSpec): string[] => [
   ...allMountsIn(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
+  ...followedFoldersOf(spec).flatMap((path) => (user.mounts.includes(path) ? [] : `the bind mount ${path}`)),
   ...settingsOf(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
   ...usesOf(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
   ...list(state, access).flatMap(({ name, value }) =>

@@ -51,6 +51,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.DOMAINS_LABEL,
       label.EXPOSED_LABEL,
       label.LOCK_LABEL,
+      label.READS_FOLDERS_LABEL,
     ],
     ...[
       ...PROTECTING,

@@ -9,11 +9,13 @@ const isPath = (value: unknown): value is string =>
   typeof value === 'string' && isFolder(value) && value.length <= 2_000;
 
 /** Null if the label is no list of paths. */
-export function readSharedFolders({ Labels }: Pick<ServiceSpec, 'Labels'>): string[] | null {
-  const label = Labels?.[SHARED_FOLDERS_LABEL];
+export function readPaths(label: string | undefined): string[] | null {
   const read: unknown = label === undefined ? [] : tryOr(null, () => JSON.parse(label));
   return Array.isArray(read) && read.every(isPath) ? read.map(cleanPath) : null;
 }
+
+export const readSharedFolders = ({ Labels }: Pick<ServiceSpec, 'Labels'>): string[] | null =>
+  readPaths(Labels?.[SHARED_FOLDERS_LABEL]);
 
 export const sharedFoldersOf = (spec: Pick<ServiceSpec, 'Labels'>): string[] => readSharedFolders(spec) ?? [];
 

@@ -14,6 +14,7 @@ import { writeAt, writeRow } from '../../rows/records/write.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isRemote } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
+import { followedFoldersOf } from '../services/read-folders.ts';
 import { homeRows, latestHome, takeoverIn } from './home-row.ts';
 import { foldersReadBy, hasVolumes, volumesOf } from './of-slot.ts';
 
@@ -166,7 +167,7 @@ const homesOf = (state: State, service: Service, slot: Slot, except: readonly st
  * valid copy is alive. The task then serves until that host has taken over.
  */
 export const isAwayFromData = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
-  (hasVolumes(service) || state.groups.has(slot)) &&
+  (hasVolumes(service) || state.groups.has(slot) || followedFoldersOf(service.spec).length > 0) &&
   homesElsewhere(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
 
 /**

@@ -22,6 +22,7 @@ import {
   mounts,
 } from '../services/options/mounts.ts';
 import { isGlobal, replicasOf, type Service } from '../services/read.ts';
+import { followedFoldersOf } from '../services/read-folders.ts';
 import { sharedFoldersOf } from '../services/shared-folders.ts';
 
 export interface SlotVolume {
@@ -253,8 +254,9 @@ export const isUsedBy = (state: State, service: Service, volume: string): boolea
   (isGlobal(service.spec) && (sourcesOf(service.spec).includes(volume) || !!slotOfUnnamed(state, volume)));
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
-export const foldersReadBy = (state: State, { requirements }: Service): string[] =>
-  requirements
+export const foldersReadBy = (state: State, { spec, requirements }: Service): string[] => [
+  ...followedFoldersOf(spec),
+  ...requirements
     .flatMap((requirement) => (requirement.startsWith(PATH) ? requirement.slice(PATH.length) : []))
     .filter((path) => {
       const writers = usersOf(state, path);
@@ -262,5 +264,6 @@ export const foldersReadBy = (state: State, { requirements }: Service): string[]
         writers.length > 0 &&
         !writers.some(({ spec }) => isGlobal(spec) || sharedFoldersOf(spec).includes(path))
       );
-    });
+    }),
+];
 const PATH = 'path:';

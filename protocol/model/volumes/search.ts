@@ -9,6 +9,7 @@ import { isVolumeName } from '../../rows/records/volume.ts';
 import { checkStored } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { isGlobal, replicasOf, scaledTo } from '../services/read.ts';
+import { followedFoldersOf } from '../services/read-folders.ts';
 import { homeOf } from './home.ts';
 import { decideSharing, isOfSource, nameOfReplica, remoteVolumesOf, sourcesOf } from './of-slot.ts';
 
@@ -44,7 +45,9 @@ export function volumesToFind(state: State, command: Command): string[] {
   const others = [...state.services.values()].filter(({ ownName }) => !names.has(ownName));
   const all = [...changed, ...others.map(({ spec }) => spec)];
   const needed = changed.filter((spec) => !isGlobal(spec)).flatMap((spec) => volumesIn(state, spec, all));
-  return [...new Set(needed)].filter((name) => homeOf(state, name) === null);
+  return [...new Set([...needed, ...changed.flatMap(followedFoldersOf)])].filter(
+    (name) => homeOf(state, name) === null,
+  );
 }
 
 /** Returns the hosts that have the volume, and data in it. */

@@ -30,6 +30,7 @@ import { dnsOf } from '../../model/services/options/dns.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { isRemote, type Mount } from '../../model/services/options/mounts.ts';
 import { hostPortsOf, isGlobal, type Service, shortName } from '../../model/services/read.ts';
+import { foldersCreatedBy } from '../../model/services/read-folders.ts';
 import { foldersOf } from '../../model/volumes/folders.ts';
 import { hasData } from '../../model/volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../../model/volumes/of-slot.ts';
@@ -49,7 +50,8 @@ export function containerPlan(
 ): ContainerPlan {
   const template = service.spec.TaskTemplate.ContainerSpec;
   const [tied, free] = [volumesOf(state, service, work.slot), freeVolumesOf(service, work.slot)];
-  const volumes = [...tied, ...free];
+  const read = foldersCreatedBy(service.spec).map((name) => ({ source: name, name, how: {} }));
+  const volumes = [...tied, ...free, ...read];
   const unnamed = unnamedPlan(state, service, work);
   const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
   const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);

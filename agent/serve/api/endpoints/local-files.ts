@@ -6,6 +6,7 @@ import type { LocalFile } from '../../../../protocol/base/contract/local-files.t
 import { inodeOf } from '../../../../protocol/base/formats/local-files.ts';
 import { limited } from '../../../../protocol/base/formats/rights.ts';
 import { type Compared, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
+import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
@@ -31,7 +32,9 @@ export const localFiles = {
     const { local: named, files = [], ...rest } = readBody(localBody, request.body);
     const wanted = allowed(request, { command: 'deploy' as const, ...rest, files: files.map(contentOf) });
     // The answer tells which paths exist on the hosts.
-    const local = named.filter(({ path }) => limited(request.caller.user)?.mounts.includes(path) ?? true);
+    const granted = named.filter(({ path }) => limited(request.caller.user)?.mounts.includes(path) ?? true);
+    // Hosts refuse the whole question if one path is too long for it.
+    const local = granted.filter(({ path }) => isVolumeName(path));
     if (local.length === 0) return { data: { notes: [] } };
     const member = memberOf(request);
     const [volumes, compared] = await Promise.all([findVolumes(member, wanted), compare(member, local)]);

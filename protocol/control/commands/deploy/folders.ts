@@ -18,6 +18,7 @@ import { renewed } from '../../change/renewal.ts';
 import type { Step } from '../../guards/change.ts';
 import type { Source } from '../../guards/folders.ts';
 import { HAPPENED, staleOf } from '../../guards/folders.ts';
+import { formerCopyNotes } from './former-copies.ts';
 
 const mountsOf = ({ findings }: Source, path: string) =>
   (findings?.volumes?.folders ?? []).flatMap(({ mounts }) => mounts.filter((mount) => mount.path === path));
@@ -101,5 +102,6 @@ export function folderNotes(state: State, source: Source, step: Step): string[] 
   const ofSilent = sortedNames(state, silent).map(
     (host) => `${host} did not answer, so shoal could not check whether its bind mounts were replaced`,
   );
-  return [...ofStale, ...ofSilent, ...ofSharing].map((text) => `${spec.Name}: ${text}`);
+  const ofCopies = formerCopyNotes(held?.spec, spec);
+  return [...ofCopies, ...ofStale, ...ofSilent, ...ofSharing].map((text) => `${spec.Name}: ${text}`);
 }

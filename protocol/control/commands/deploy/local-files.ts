@@ -7,21 +7,25 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { LocalFile } from '../../../base/contract/local-files.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { isBelow } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import { slotIndex } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
 import { shellWord } from '../../../base/text/shell-word.ts';
-import { hostName } from '../../../membership/verdict/view.ts';
+import { hostName, knownHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { requirementsOf } from '../../../model/services/options/index.ts';
 import { isGlobal, readService, type Service } from '../../../model/services/read.ts';
+import { followedFoldersOf, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
 import { filledHome, homeOf, isCreated } from '../../../model/volumes/home.ts';
 import { sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { putInPlace } from '../../change/release.ts';
 import { copyOf } from '../copy-state.ts';
 import { carryOut } from '../execute.ts';
+import { formerCopiesOf } from './former-copies.ts';
 
 /** A file or folder of the client, with the answers of the hosts about its path. */
 export interface Compared extends LocalFile {
@@ -54,9 +58,11 @@ export function checkLocalFiles(
     if (next) putInPlace(after, id, next);
   }
   const services = results.flatMap(({ id }) => readService(after.table, id) ?? []);
-  const verdicts = services.flatMap((service) =>
-    files.flatMap((file) => judge({ before, after, service, file }) ?? []),
-  );
+  const written = services.flatMap(({ spec }) => sourcesOf(spec));
+  const verdicts = services.flatMap((service) => {
+    const uses = files.map((file): Use => ({ before, after, service, file }));
+    return lostCopies(uses) ?? uses.flatMap((use) => judge(use, written) ?? []);
+  });
   const refusals = verdicts.flatMap((verdict) => (typeof verdict === 'string' ? [] : verdict.message));
   if (refusals.length === 0) return verdicts.filter((verdict) => typeof verdict === 'string');
   return failure(
@@ -65,11 +71,76 @@ export function checkLocalFiles(
   );
 }
 
-/** Returns a refusal, a note, or null if the task gets the client's files. */
-function judge(use: Use): Failure | string | null {
+/** Returns a refusal, a note, or null if the task gets the client's files. `written`: all paths that the deploy writes. */
+function judge(use: Use, written: readonly string[]): Failure | string | null {
   const { spec } = use.service;
   if (sourcesOf(spec).includes(use.file.path)) return isGlobal(spec) ? onEachHost(use) : atHome(use);
+  const home = followedHome(use);
+  if (home !== undefined && readOnlyBindsOf(spec).some(({ Source }) => Source === use.file.path))
+    return written.includes(use.file.path) ? null : besideWriter(use, home);
   return requirementsOf(spec).includes(`path:${use.file.path}`) ? whereItExists(use) : null;
+}
+
+/** Returns the host to which a service follows the writers of its folders. */
+const followedHome = ({ after, service }: Use): HostId | undefined =>
+  followedFoldersOf(service.spec).flatMap((path) => homeOf(after, path) ?? [])[0];
+
+/** Judges a path that a service reads on the host of a writer. */
+function besideWriter(use: Use, home: HostId): Failure | string | null {
+  const { before, after, file } = use;
+  if (!file.isOfProject) return null;
+  if (file.filled.includes(home) || file.silent.includes(home)) return otherFilesNote(use, [home]);
+  if (!file.isFile && filledHome(before, file.path) === home) return emptyNote(use, [home]);
+  const host = hostName(after, home);
+  return failure(
+    'BAD_SPEC',
+    `${inPlace(use, host)}, where it has to run to see what another service writes: copy it to ${file.path} on ${host}`,
+  );
+}
+
+const MAX_NAMED = 3;
+
+/** Refuses if a service got copies of the client's files so far, and a host on which it will mount them lacks some. */
+function lostCopies(uses: readonly Use[]): Failure | null {
+  const [use] = uses;
+  if (!use) return null;
+  const { before, after, service } = use;
+  for (const path of formerCopiesOf(before.services.get(service.id)?.spec, service.spec)) {
+    const files = uses.map(({ file }) => file).filter((file) => file.isFile && isBelow(file.path, path));
+    const mounted = uses.find(({ file }) => file.path === path);
+    for (const host of hostsOfReader(use, mounted?.file.filled ?? [])) {
+      const lacking = files.filter(({ filled }) => !filled.includes(host));
+      if (lacking.length === 0) continue;
+      const name = hostName(after, host);
+      if (lacking.some(({ silent }) => silent.includes(host)))
+        return failure(
+          'BAD_SPEC',
+          `${service.name}: ${name} did not report whether it has ${path}: try again`,
+        );
+      const names = lacking.map(({ written }) => written);
+      return failure(
+        'BAD_SPEC',
+        `${service.name} will mount ${path} on ${name} instead of a copy, but ${name} lacks ${fewOf(names, MAX_NAMED)}: copy what is missing to ${name}, or delete it on this machine if it is not needed`,
+      );
+    }
+  }
+  return null;
+}
+
+/** Lists the hosts on which a service may mount a path for reading. `holders`: the hosts that have files there. */
+function hostsOfReader(use: Use, holders: readonly HostId[]): HostId[] {
+  const { after, service } = use;
+  if (isGlobal(service.spec)) return specifiedSlots(after, service).map(slotIndex);
+  const home = followedHome(use);
+  if (home !== undefined) return [home];
+  const able = knownHosts(after).filter((host) => isAllowed(use, host));
+  const holding = able.filter((host) => holders.includes(host));
+  return holding.length > 0 ? holding : able;
+}
+
+function isAllowed({ after, service }: Use, host: HostId): boolean {
+  const constraints = service.spec.TaskTemplate.Placement?.Constraints ?? [];
+  return unmetConstraint(bareCandidate(after, host), constraints) === null;
 }
 
 /** Judges a folder that the tasks write to on one host. */
@@ -129,10 +200,9 @@ function onEachHost(use: Use): Failure | string | null {
 
 /** Judges a path that shoal never creates. Hosts without it take no task, but a host with an empty folder would. */
 function whereItExists(use: Use): Failure | string | null {
-  const { after, service, file } = use;
+  const { file } = use;
   if (!file.isOfProject) return null;
-  const constraints = service.spec.TaskTemplate.Placement?.Constraints ?? [];
-  const isAble = (host: HostId): boolean => unmetConstraint(bareCandidate(after, host), constraints) === null;
+  const isAble = (host: HostId): boolean => isAllowed(use, host);
   const empty = file.empty.filter(isAble);
   if (empty.length === 0) return otherFilesNote(use, file.filled.filter(isAble));
   return failure(

@@ -2,9 +2,11 @@
 
 import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
 import type { ContainerOptions, Requirement } from '../../../base/engine.ts';
+import { isBelow } from '../../../base/formats/folder.ts';
 import { namesIn } from '../../../base/formats/spec.ts';
 import { readStored, ShapeError } from '../../../base/wire/shape.ts';
 import { isObject } from '../parts.ts';
+import { foldersCreatedBy, readOnlyBindsOf } from '../read-folders.ts';
 import { mountRequirement, sharedFoldersOf } from '../shared-folders.ts';
 import { isAbsent } from '../unapplied.ts';
 import { annotations } from './annotations.ts';
@@ -182,7 +184,10 @@ export function requirementsOf(spec: ServiceSpec): Requirement[] {
   const ofShared = shared
     .filter((path) => mounted.includes(path))
     .map((path) => mountRequirement(spec, path));
-  return [...new Set([...ofShared, ...requirements])];
+  const created = foldersCreatedBy(spec).flatMap((path) =>
+    readOnlyBindsOf(spec).flatMap(({ Source }) => (isBelow(path, Source) ? `path:${Source}` : [])),
+  );
+  return [...new Set([...ofShared, ...requirements])].filter((one) => !created.includes(one));
 }
 
 /** All options of a specification, merged into one part of Docker's create call. */

@@ -1,0 +1,107 @@
+/** Finds the services that write what a read-only bind mount shows, so that its service runs on their host (rule D6). */
+import { realpathSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isBelow, isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { hasTemplate } from '../../../protocol/base/formats/templates.ts';
+import type { MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
+import { inform, note, type Report } from '../report.ts';
+import { absolutePath } from './folders.ts';
+import { isBound } from './volumes.ts';
+
+/** A file or folder that a service mounts for writing. */
+export interface Writer {
+  service: string;
+  path: string;
+  /** the path with its symbolic links resolved */
+  real: string;
+  /** the path is the project's folder, or lies above it */
+  isWholeProject: boolean;
+  /** `one`: the path ties the service to a host, which readers can follow; `all`: every host has the same files */
+  hosts: 'one' | 'all' | 'unknown';
+}
+
+/** Resolves symbolic links as far as the path exists, since a writer may create the rest later. */
+function realPath(path: string): string {
+  const real = tryOr(undefined, () => realpathSync(path));
+  if (real !== undefined) return real;
+  const parent = dirname(path);
+  return parent === path ? path : join(realPath(parent), basename(path));
+}
+
+const isGlobal = ({ deploy }: ServiceDraft): boolean => deploy?.mode?.startsWith('global') ?? false;
+
+/** Includes the services of profiles that are not chosen, since a later deploy may start them. */
+export function findWriters(project: ProjectDraft, home: string | undefined): Writer[] {
+  const services = [...project.services, ...(project.unchosenDrafts ?? [])];
+  return services.flatMap(([service, draft]) =>
+    (draft.volumes ?? []).flatMap((mount): Writer[] => {
+      const volume = mount.type === 'volume' ? project.volumes?.get(mount.source) : undefined;
+      const device = volume && isBound(volume) ? volume.options?.get('device') : undefined;
+      const written = mount.type === 'bind' ? mount.source : device;
+      if (mount.readOnly || written === undefined) return [];
+      const { folder, isShared } = volume ?? mount;
+      const path = absolutePath(folder, written, home);
+      if (path === undefined || isSystemPath(path)) return [];
+      const real = realPath(path);
+      const isWholeProject = isBelow(realPath(folder), real);
+      const isTied = !volume && !isGlobal(draft) && !hasTemplate(path);
+      const hosts = isShared ? 'all' : isTied ? 'one' : 'unknown';
+      return [{ service, path, real, isWholeProject, hosts }];
+    }),
+  );
+}
+
+/**
+ * Lists the writers of a path, and of the paths above and below it. A mount of the whole project, such as `.:/app`,
+ * does not count for the paths below it: it is there for the code, and nobody expects it to change `./nginx.conf`.
+ */
+export function writersOf(path: string, writers: readonly Writer[]): Writer[] {
+  const real = realPath(path);
+  return writers.filter((writer) => {
+    if (isBelow(writer.path, path) || isBelow(writer.real, real)) return true;
+    return !writer.isWholeProject && (isBelow(path, writer.path) || isBelow(real, writer.real));
+  });
+}
+
+const isReader = ({ type, source, readOnly, isShared }: MountDraft): boolean =>
+  type === 'bind' && readOnly && !isShared && !isSystemPath(source);
+
+/** Gives each service the written folders that it reads. The sources of bind mounts must be absolute. */
+export function followWriters(project: ProjectDraft, writers: readonly Writer[], report: Report): void {
+  const withoutException = writers.map((writer) => ({ ...writer, isWholeProject: false }));
+  for (const [name, draft] of project.services) {
+    const mounts = (draft.volumes ?? []).filter(isReader);
+    if (mounts.length === 0) continue;
+    const folders = mounts.flatMap((mount) => follow(name, draft, mount, writers, report));
+    // The stored file has neither the project's folder nor other profiles, so it states the label.
+    const labels = new Map(draft.deploy?.labels);
+    const stated = labels.get(READS_FOLDERS_LABEL);
+    if (labels.delete(READS_FOLDERS_LABEL)) draft.deploy = { ...draft.deploy, labels };
+    const hasWriters = mounts.some(({ source }) => writersOf(source, withoutException).length > 0);
+    if (stated !== undefined || hasWriters)
+      draft.readsFolders = stated ?? JSON.stringify([...new Set(folders)].sort());
+  }
+}
+
+/** Returns the folders on whose host a reader has to run, with a note for each writer. */
+function follow(
+  name: string,
+  draft: ServiceDraft,
+  { at, source, folder }: MountDraft,
+  writers: readonly Writer[],
+  report: Report,
+): string[] {
+  const key = `services.${name}.volumes`;
+  return writersOf(source, writers).flatMap(({ service, path, hosts }) => {
+    if (hosts === 'all') return [];
+    const shown = isBelow(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
+    if (hosts === 'one' && !isGlobal(draft)) {
+      inform(report, at, key, `${service} writes ${shown}, so its readers run on the same host`);
+      return path;
+    }
+    note(report, at, key, `${name} sees what ${service} writes to ${shown} only on a host that runs both`);
+    return [];
+  });
+}

@@ -1,0 +1,87 @@
+/** Finds the files that were edited since a deploy copied them to the hosts. A restart gives tasks the deployed content again. */
+import type { TaskInfo } from '../../protocol/base/contract/api.ts';
+import type { Loaded } from '../compose/load.ts';
+import { ComposeError } from '../compose/report.ts';
+import type { Context } from '../context.ts';
+import { CommandError, UsageError } from '../failure.ts';
+
+export interface EditedFile {
+  service: string;
+  /** the path as the compose file has it */
+  path: string;
+}
+
+/**
+ * Compares the project's files with those of deployed services, given by their full names. The dry run gets each service
+ * as it is deployed, so that nothing is built and other edits of the compose file play no part.
+ */
+export async function findEditedFiles(
+  context: Context,
+  { stack, services, files, filePaths }: Loaded,
+  names: readonly string[],
+): Promise<EditedFile[]> {
+  const fromDisk = files.filter(({ kind, name }) => filePaths.has(`${kind} ${name}`));
+  const users = services.filter(({ Name, TaskTemplate: { ContainerSpec } }) => {
+    return names.includes(Name) && (ContainerSpec['Configs'] || ContainerSpec['Secrets']);
+  });
+  if (fromDisk.length === 0 || users.length === 0) return [];
+  const details = await Promise.all(
+    users.map(({ Name }) => context.call('GET /services/:service', { params: { service: Name } })),
+  );
+  const body = { stack, services: details.map(({ data }) => data.spec), files: fromDisk };
+  const { data: plans } = await context.call('POST /deploy/plan', { body });
+  return plans.flatMap(({ service, changes = [] }) =>
+    changes.flatMap((change) => {
+      // A change of content reads `config shop_a, shop_b`.
+      const [kind, ...changed] = change.split(/,? /);
+      const paths = changed.flatMap((name) => filePaths.get(`${kind} ${name}`) ?? []);
+      return paths.map((path) => ({ service, path }));
+    }),
+  );
+}
+
+/** Reads the project of the current folder with all profiles, or without them if their files are missing. */
+async function loadHere({ io }: Context, stack?: string): Promise<Loaded | undefined> {
+  const { loadCompose } = await import('../compose/load.ts');
+  for (const profiles of [['*'], undefined]) {
+    try {
+      return loadCompose({ cwd: io.cwd, env: io.env, stack, profiles });
+    } catch (error) {
+      if (!(error instanceof ComposeError || error instanceof UsageError)) throw error;
+    }
+  }
+  return undefined;
+}
+
+async function editedHere(context: Context, names: readonly string[]): Promise<EditedFile[]> {
+  const own = await loadHere(context);
+  if (!own || own.filePaths.size === 0) return [];
+  const { data: all } = await context.call('GET /services', { query: {} });
+  const stacks = new Set(all.flatMap(({ name, stack }) => (names.includes(name) && stack) || []));
+  const edited: EditedFile[] = [];
+  for (const stack of stacks) {
+    const loaded: Loaded | undefined = stack === own.stack ? own : await loadHere(context, stack);
+    // `shoal deploy NAME` may have given the project another name, so a stack also counts if the file has all its services.
+    const inFile = loaded?.services.map(({ Name }) => Name) ?? [];
+    const isOfProject =
+      loaded === own || all.every((one) => one.stack !== stack || inFile.includes(one.name));
+    if (loaded && isOfProject) edited.push(...(await findEditedFiles(context, loaded, names)));
+  }
+  return edited;
+}
+
+/** Warns that a restart of these tasks does not send the edited files of the current folder. Never fails the restart. */
+export async function tellEditedFiles(context: Context, tasks: readonly TaskInfo[]): Promise<void> {
+  const names = tasks.map(({ service }) => service);
+  try {
+    for (const { service, path } of await editedHere(context, names))
+      context.tell(
+        `note: ${path} differs from the copy that ${service} has, and a restart keeps that copy: deploy the stack again to send your version`,
+      );
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    context.tell(
+      `note: a restart does not send edited files, and shoal could not check for any: ${error.message}`,
+    );
+  }
+}

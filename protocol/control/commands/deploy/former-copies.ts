@@ -1,0 +1,21 @@
+/** Finds the mounts for which a service got a copy of the client's files so far, and now gets the folder of its host (rule D6). */
+
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { cleanPath } from '../../../base/formats/folder.ts';
+import { filePlans } from '../../../model/files/uses.ts';
+import { followedFoldersOf, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
+
+/** Returns the sources of those mounts. */
+export function formerCopiesOf(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+  const copied = held ? filePlans(held).map(({ target }) => cleanPath(target)) : [];
+  const replacing = readOnlyBindsOf(spec).filter(({ Target }) => copied.includes(cleanPath(Target)));
+  return replacing.map(({ Source }) => Source);
+}
+
+export function formerCopyNotes(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+  const isFollower = followedFoldersOf(spec).length > 0;
+  const how = isFollower ? ', and run on the host of the service that writes there' : ' from their host';
+  return formerCopiesOf(held, spec).map(
+    (path) => `its tasks no longer get a copy of ${path}: they now mount it directly${how}`,
+  );
+}
