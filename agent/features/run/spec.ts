@@ -10,6 +10,7 @@ import {
   MOUNT_POINTS_LABEL,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
+  READS_FOLDERS_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
@@ -32,7 +33,14 @@ const withVariables = (held: string[] = [], given: string[]): string[] => {
 
 const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
   Object.entries(Labels).filter(([key]) =>
-    [STACK_LABEL, PULL_POLICY_LABEL, SELINUX_LABEL, SHARED_FOLDERS_LABEL, MOUNT_POINTS_LABEL].includes(key),
+    [
+      STACK_LABEL,
+      PULL_POLICY_LABEL,
+      SELINUX_LABEL,
+      SHARED_FOLDERS_LABEL,
+      MOUNT_POINTS_LABEL,
+      READS_FOLDERS_LABEL,
+    ].includes(key),
   );
 
 /** Drops network aliases. Otherwise requests to the service would reach the one-off command. */
