@@ -5,8 +5,7 @@
 import type { Socket } from 'node:dgram';
 import { decode } from 'dns-packet';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Forwarder } from '../../agent/drivers/dns/forward.ts';
-import { createResponder } from '../../agent/drivers/dns/respond.ts';
+import { createResponder, outsideBy } from '../../agent/drivers/dns/respond.ts';
 import { openUdp } from '../../agent/drivers/dns/udp.ts';
 import { relativeTo } from '../../protocol/network/dns/name.ts';
 import { CLASS_IN, OPCODE_MASK, parseQuery, QTYPE } from '../../protocol/network/dns/wire.ts';
@@ -49,8 +48,8 @@ describe.skipIf(knotMissing)('beside Knot DNS (skipped where knotd is not instal
   let knot: Knot;
   let ours: Socket;
   beforeAll(async () => {
-    const nobody: Forwarder = { available: () => false, forward: async (refusal) => refusal };
-    ours = await openUdp({ address: '127.0.0.1', port: 0 }, createResponder(mesh(), nobody, nobody));
+    const nobody = outsideBy(() => ({ upstreams: [], searchDomains: [] }));
+    ours = await openUdp({ address: '127.0.0.1', port: 0 }, createResponder(mesh(), nobody));
     knot = await startKnot(mesh());
   });
   afterAll(() => {

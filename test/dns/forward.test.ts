@@ -3,7 +3,7 @@ import { decode } from 'dns-packet';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createForwarder, type Forwarder } from '../../agent/drivers/dns/forward.ts';
 import { frame } from '../../agent/drivers/dns/framing.ts';
-import { createResponder } from '../../agent/drivers/dns/respond.ts';
+import { createResponder, type Outside } from '../../agent/drivers/dns/respond.ts';
 import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
 import { chooseUpstreams, isAtSite } from '../../agent/drivers/dns/upstreams.ts';
 import { applyDelta, createZone } from '../../protocol/network/dns/zone.ts';
@@ -287,6 +287,13 @@ describe('the forwarder', () => {
   });
 });
 
+const outsideOf = (world: Forwarder, site: Forwarder): Outside => ({
+  world,
+  site,
+  siteBeyondHost: site,
+  searchDomains: () => [],
+});
+
 test('private names are asked only of resolvers of the site', async () => {
   const asked: string[] = [];
   let isThere = true;
@@ -298,7 +305,7 @@ test('private names are asked only of resolvers of the site', async () => {
     },
   });
   const zone = createZone(DOMAIN, 'h1', ['127.0.0.0/8']);
-  const respond = createResponder(zone, forwarder('world'), forwarder('site'));
+  const respond = createResponder(zone, outsideOf(forwarder('world'), forwarder('site')));
   const replyTo = (client: string, name: string) =>
     new Promise<Buffer>((replied) =>
       respond(question(name, 'A'), 'udp', client, (reply) => {
@@ -316,9 +323,11 @@ test('private names are asked only of resolvers of the site', async () => {
 
   const isSite = (address: string) => isAtSite({ address, port: 53 });
   expect(
-    ['10.0.0.2', '192.168.1.1', '169.254.169.253', 'fd00::53', 'fe80::1%eth0'].filter(isSite),
-  ).toHaveLength(5);
-  expect(['8.8.8.8', '127.0.0.1', '172.32.0.1', '2001:db8::1', '::1'].filter(isSite)).toEqual([]);
+    ['10.0.0.2', '192.168.1.1', '169.254.169.253', 'fd00::53', 'fe80::1%eth0', '127.0.0.1', '::1'].filter(
+      isSite,
+    ),
+  ).toHaveLength(7);
+  expect(['8.8.8.8', '172.32.0.1', '2001:db8::1'].filter(isSite)).toEqual([]);
 });
 
 test('a service has resolvers of its own for names outside the mesh, and the names of the mesh all the same', async () => {
@@ -339,7 +348,7 @@ test('a service has resolvers of its own for names outside the mesh, and the nam
     clients: [['172.17.0.2', '1'] as [string, string]],
   };
   applyDelta(zone, { serial: 1, services: [['s1', { ...web, resolvers: ['192.0.2.53'] }]] });
-  const respond = createResponder(zone, forwarder, forwarder);
+  const respond = createResponder(zone, outsideOf(forwarder, forwarder));
   const rcodeOf = (client: string, name: string) =>
     new Promise<unknown>((replied) =>
       respond(question(name, 'A'), 'udp', client, (reply) => {

@@ -2,13 +2,15 @@
 
 import { isLoopback } from '../../../protocol/model/services/options/dns.ts';
 import { answer, type Transport } from '../../../protocol/network/dns/answer.ts';
+import { searchFor } from '../../../protocol/network/dns/search.ts';
 import { emptied, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
 import type { Zone } from '../../../protocol/network/dns/zone.ts';
 import { countOutcome, type Outcome } from './counters.ts';
 import { createForwarder, type Forwarder } from './forward.ts';
 import type { DnsAddress, WorkerSettings } from './messages.ts';
+import { type Forward, searchHost } from './search.ts';
 import { createStrangers } from './strangers.ts';
-import { createUpstreamSource, isAtSite } from './upstreams.ts';
+import { createUpstreamSource, isAtSite, type Resolving } from './upstreams.ts';
 
 /** Sends the reply. True: the reply is still being sent, so its buffer must not be reused yet. */
 type Send = (reply: Uint8Array) => boolean;
@@ -16,20 +18,27 @@ type Send = (reply: Uint8Array) => boolean;
 /** Answers one packet. The packet is valid until this returns. */
 export type Respond = (packet: Buffer, transport: Transport, client: string, send: Send) => void;
 
-/**
- * Makes the responder. `world` forwards to any upstream, `site` only to upstreams that may know private names, and
- * `count` gets the outcome of each packet.
- */
+/** The ways to names outside the mesh. */
+export interface Outside {
+  /** asks any upstream */
+  world: Forwarder;
+  /** asks the upstreams that may know private names */
+  site: Forwarder;
+  /** the same without those on this host, for its own programs: the client may be such an upstream, and would get its question back */
+  siteBeyondHost: Forwarder;
+  searchDomains(): readonly string[];
+}
+
+/** Makes the responder. `count` gets the outcome of each packet. */
 export function createResponder(
   zone: Zone,
-  world: Forwarder,
-  site: Forwarder,
+  outside: Outside,
   count: (outcome: Outcome) => void = () => {},
 ): Respond {
   let out = Buffer.alloc(MAX_TCP_BYTES);
   const admit = createStrangers(() => performance.now());
   return (packet, transport, client, send) => {
-    zone.recursive = world.available();
+    zone.recursive = outside.world.available();
     // A number below 2^30 is an integer for V8, which is faster.
     const rotation = Math.floor(Math.random() * 2 ** 30);
     const { verdict, length, limit, isOfMesh, resolvers } = answer(
@@ -44,20 +53,41 @@ export function createResponder(
     const treatment = isOfMesh || transport === 'tcp' ? 'answer' : admit(client);
     if (treatment === 'drop') return count('drop');
     const reply = out.subarray(0, length);
-    // The operator has chosen a service's own resolvers, so these may know private names too.
-    const forwarder = verdict === 'forwardToSite' && !resolvers ? site : world;
-    const isAvailable = resolvers !== undefined || forwarder.available();
+    const isOfSite = verdict === 'forwardToSite';
+    const isAvailable =
+      verdict !== 'reply' && forwarderFor(outside, client, resolvers, isOfSite) !== undefined;
     // Refuse instead of saying that the name does not exist: this host's own programs then ask the next server of
     // resolv.conf.
-    if (verdict === 'forwardToSite' && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
-    if (verdict === 'reply' || !isAvailable) {
+    if (isOfSite && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
+    const search =
+      verdict === 'reply' ? undefined : searchFor(zone, packet, client, reply, outside.searchDomains());
+    if (!isAvailable && !search?.names.length) {
       count('reply');
       if (send(treatment === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(MAX_TCP_BYTES);
       return;
     }
     count('forward');
-    void forwarder.forward(Buffer.from(reply), client, limit, resolvers).then(send);
+    const forward: Forward = async (asked, isPrivate, most) =>
+      forwarderFor(outside, client, resolvers, isPrivate)?.forward(asked, client, most, resolvers) ?? asked;
+    const refusal = Buffer.from(reply);
+    void (search ? searchHost(search, refusal, limit, forward) : forward(refusal, isOfSite, limit)).then(
+      send,
+    );
   };
+}
+
+/** Undefined: no resolver may be asked for this name. */
+function forwarderFor(
+  { world, site, siteBeyondHost }: Outside,
+  client: string,
+  resolvers: readonly string[] | undefined,
+  isOfSite: boolean,
+): Forwarder | undefined {
+  // The operator has chosen a service's own resolvers, so these may know private names too.
+  if (resolvers) return world;
+  const ofSite = isLoopback(client) ? siteBeyondHost : site;
+  const forwarder = isOfSite ? ofSite : world;
+  return forwarder.available() ? forwarder : undefined;
 }
 
 /** Makes a responder with the upstreams of the settings. `bound`: our own addresses, which must not be upstreams. */
@@ -66,7 +96,16 @@ export function answeringFrom(
   { upstreams, words }: Pick<WorkerSettings, 'upstreams' | 'words'>,
   bound: () => DnsAddress[],
 ): Respond {
-  const all = createUpstreamSource(upstreams, bound);
-  const site = createForwarder(() => all().filter(isAtSite));
-  return createResponder(zone, createForwarder(all), site, (outcome) => countOutcome(words, outcome));
+  const outside = outsideBy(createUpstreamSource(upstreams, bound));
+  return createResponder(zone, outside, (outcome) => countOutcome(words, outcome));
+}
+
+export function outsideBy(resolving: () => Resolving): Outside {
+  const atSite = () => resolving().upstreams.filter(isAtSite);
+  return {
+    world: createForwarder(() => resolving().upstreams),
+    site: createForwarder(atSite),
+    siteBeyondHost: createForwarder(() => atSite().filter(({ address }) => !isLoopback(address))),
+    searchDomains: () => resolving().searchDomains,
+  };
 }

@@ -1,7 +1,8 @@
-/** Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server. */
+/** Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server, and its search domains. */
 import { readFileSync, statSync } from 'node:fs';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { lowerCase } from '../../../protocol/network/dns/name.ts';
 import type { DnsAddress } from './messages.ts';
 
 const DNS_PORT = 53;
@@ -11,9 +12,13 @@ const RESOLVED_CONF = '/run/systemd/resolve/resolv.conf';
 const RESOLVED_STUBS = ['127.0.0.53', '127.0.0.54'];
 /** The file is checked for changes at most this often. */
 const CHECK_MS = 1_000;
+/** Each search domain costs a query for every short name. Many C libraries have the same limit. */
+const MAX_SEARCH_DOMAINS = 6;
 
-/** Private and link-local addresses (RFC 1918, 3927, 4193, 4291, 6598). */
+/** Loopback, private and link-local addresses (RFC 1918, 3927, 4193, 4291, 6598). */
 const SITE = new BlockList();
+SITE.addSubnet('127.0.0.0', 8);
+SITE.addAddress('::1', 'ipv6');
 SITE.addSubnet('10.0.0.0', 8);
 SITE.addSubnet('172.16.0.0', 12);
 SITE.addSubnet('192.168.0.0', 16);
@@ -22,10 +27,7 @@ SITE.addSubnet('100.64.0.0', 10);
 SITE.addSubnet('fc00::', 7, 'ipv6');
 SITE.addSubnet('fe80::', 10, 'ipv6');
 
-/**
- * True if the resolver has a private address, so that it may be asked for private names. A loopback resolver does
- * not count: it may forward to a public resolver.
- */
+/** True if the resolver is on this host or has a private address, so that it may be asked for private names. */
 export const isAtSite = ({ address }: DnsAddress): boolean =>
   SITE.check(address.replace(/%.*$/, ''), isIPv6(address) ? 'ipv6' : 'ipv4');
 
@@ -37,27 +39,42 @@ function parseResolvConf(text: string): string[] {
     .filter((address) => isIP(address.replace(/%.*$/, '')) !== 0);
 }
 
+/** Returns the domains of the last `search` or `domain` line, which is the one that counts. */
+export function searchDomainsIn(text: string): string[] {
+  const [, line = ''] = [...text.matchAll(/^[ \t]*(?:search|domain)[ \t]([^#;\n]*)/gm)].at(-1) ?? [];
+  const domains = line.split(/\s+/).map((word) => lowerCase(word).replace(/\.$/, ''));
+  return [...new Set(domains)].filter((domain) => domain !== '').slice(0, MAX_SEARCH_DOMAINS);
+}
+
+export interface Resolving {
+  upstreams: DnsAddress[];
+  searchDomains: string[];
+}
+
 /**
- * Returns the present upstreams: `fixed` if given, else the host's, read again when their file changes. `bound` are
+ * Returns the present settings: the `fixed` upstreams if given, else the host's, read again when their file changes. `bound` are
  * our own addresses, left out so that no question comes back to us.
  */
 export function createUpstreamSource(
   fixed: DnsAddress[] | undefined,
   bound: () => DnsAddress[],
-): () => DnsAddress[] {
-  if (fixed !== undefined) return () => fixed;
-  let upstreams: DnsAddress[] = [];
+): () => Resolving {
+  let resolving: Resolving = { upstreams: fixed ?? [], searchDomains: [] };
+  if (fixed !== undefined) return () => resolving;
   let checkedMs = Number.NEGATIVE_INFINITY;
   let version = '';
   return () => {
     const nowMs = performance.now();
-    if (nowMs - checkedMs < CHECK_MS) return upstreams;
+    if (nowMs - checkedMs < CHECK_MS) return resolving;
     checkedMs = nowMs;
     const own = ownAddresses(bound());
     const found = [versionOf(RESOLV_CONF), versionOf(RESOLVED_CONF), ...own].join(' ');
-    if (found !== version) upstreams = chooseUpstreams(readText(RESOLV_CONF), readText(RESOLVED_CONF), own);
+    if (found === version) return resolving;
     version = found;
-    return upstreams;
+    const text = readText(RESOLV_CONF);
+    const upstreams = chooseUpstreams(text, readText(RESOLVED_CONF), own);
+    resolving = { upstreams, searchDomains: searchDomainsIn(text) };
+    return resolving;
   };
 }
 

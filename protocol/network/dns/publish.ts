@@ -131,7 +131,8 @@ function zoneService(state: State, service: Service): ZoneService {
   );
   const { id, name: fullName, stack } = service;
   const aliases = aliasesOf(service);
-  const resolvers = (dnsOf(service.spec).Nameservers ?? []).filter((address) => !isLoopback(address));
+  const { Nameservers = [], Search = [] } = dnsOf(service.spec);
+  const resolvers = Nameservers.filter((address) => !isLoopback(address));
   const clients = clientsBeside(state, service, own, [...tasks, ...starting]);
   return {
     id,
@@ -142,6 +143,7 @@ function zoneService(state: State, service: Service): ZoneService {
     ...(aliases.length > 0 && { aliases }),
     ...(cloneOf(service.spec) !== undefined && { isClone: true }),
     ...(resolvers.length > 0 && { resolvers }),
+    ...(Search.length > 0 && { hasOwnSearch: true }),
     tasks,
     ...(starting.length > 0 && { starting }),
     ...(clients.length > 0 && { clients }),

@@ -51,6 +51,8 @@ export interface ZoneService {
   aliases?: string[];
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */
   resolvers?: string[];
+  /** it sets search domains, which replace those of the host */
+  hasOwnSearch?: true;
   /** the healthy tasks; while there is none, those that were healthy before (rule C54) */
   tasks: ZoneTask[];
   /** the other tasks that run, in slots that have no healthy one (rule N11) */

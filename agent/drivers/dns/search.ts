@@ -1,0 +1,46 @@
+/** Asks for a container's short name as it stands and with its host's search domains, and chooses the reply (rule N10). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Search, tellAlias } from '../../../protocol/network/dns/search.ts';
+import { MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
+import { rcodeOf } from './exchange.ts';
+
+/** After this time a short name counts as unknown. It is long enough to repeat one lost packet. */
+const SEARCH_MS = 2_000;
+
+/** Forwards one question. Without a resolver for it, the reply is the refusal itself. */
+export type Forward = (refusal: Uint8Array, isOfSite: boolean, limit: number) => Promise<Uint8Array>;
+
+/**
+ * A resolver that fails never makes the reply SERVFAIL: after that, musl waits for 5 s, and the name is most often a service that
+ * is not deployed.
+ */
+export async function searchHost(
+  { isSingleLabel, names }: Search,
+  refusal: Uint8Array,
+  limit: number,
+  forward: Forward,
+): Promise<Uint8Array> {
+  const asItStands = forward(refusal, isSingleLabel, limit);
+  const missing = isSingleLabel ? refusal : await asItStands;
+  if (rcodeOf(missing) !== RCODE.NXDOMAIN) return missing;
+  const timeout = sleep(SEARCH_MS, undefined, { ref: false });
+  const inTime = (reply: Promise<Uint8Array>) => Promise.race([reply, timeout]);
+  const replies = names.map((one) => inTime(forward(one.refusal, one.isOfSite, MAX_TCP_BYTES)));
+  let exists = false;
+  for (const [at, completed] of names.entries()) {
+    const reply = await replies[at];
+    const alias = reply && tellAlias(completed, reply, refusal, limit);
+    if (alias) return alias;
+    exists ||= reply !== undefined && rcodeOf(reply) === RCODE.NOERROR;
+  }
+  const plain = await inTime(asItStands);
+  if (plain && rcodeOf(plain) === RCODE.NOERROR) return plain;
+  // A name without an IPv6 address exists all the same. After "no such name", musl would drop its IPv4 address too.
+  return exists ? withRcode(refusal, RCODE.NOERROR) : missing;
+}
+
+function withRcode(refusal: Uint8Array, rcode: number): Uint8Array {
+  const reply = new Uint8Array(refusal);
+  setRcode(reply, rcode);
+  return reply;
+}

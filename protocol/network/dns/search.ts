@@ -1,0 +1,103 @@
+/**
+ * Completes a container's short name by the search domains of its host (rule N10). The agent does this itself: the search list of a
+ * running container cannot change, and musl ignores it on Docker's networks.
+ */
+import { clientAt, FROM } from './client.ts';
+import { questionEndOf, readFinding, tell } from './finding.ts';
+import { find } from './lookup.ts';
+import { encodeName } from './name.ts';
+import { isPrivate } from './special.ts';
+import { a } from './types/a.ts';
+import { aaaa } from './types/aaaa.ts';
+import {
+  HEADER_BYTES,
+  MAX_TCP_BYTES,
+  parseQuery,
+  type Query,
+  RCODE,
+  readUint16,
+  type Writer,
+  writeRecord,
+} from './wire.ts';
+import type { Zone } from './zone.ts';
+
+const CNAME = 5;
+/** Longer names count as complete. Otherwise a wildcard in a search domain would answer a mail server's queries to block lists. */
+const MAX_LABELS = 3;
+
+export interface Completed {
+  name: Uint8Array;
+  /** only the resolvers of the site may be asked */
+  isOfSite: boolean;
+  /** the refusal that `answer` would prepare for this name */
+  refusal: Uint8Array;
+}
+
+export interface Search {
+  /** A single label is tried with the domains first, and any other name as it stands first, as on the host. */
+  isSingleLabel: boolean;
+  names: Completed[];
+}
+
+/** Plans the search for a query that `answer` wants forwarded. Undefined: the name is only asked as it stands. */
+export function searchFor(
+  zone: Zone,
+  packet: Uint8Array,
+  address: string,
+  refusal: Uint8Array,
+  domains: readonly string[],
+): Search | undefined {
+  const client = clientAt(zone, address);
+  const query = parseQuery(packet);
+  const isContainer = client.from === FROM.flat || client.from === FROM.bridge;
+  if (!query || !isContainer || !mayBeShort(zone, query)) return undefined;
+  const hasOwnSearch = client.tasks.some(({ entry }) => entry.service.hasOwnSearch);
+  const names = (hasOwnSearch ? [] : domains).flatMap((domain) => {
+    const text = `${query.name}.${domain}`;
+    const name = encodeName(text);
+    const { kind } = find(zone, text, client);
+    if (!name || (kind !== 'outside' && kind !== 'site')) return [];
+    const parts = [...refusal.subarray(0, HEADER_BYTES), ...name, ...refusal.subarray(query.nameEnd)];
+    return { name, isOfSite: kind === 'site', refusal: Uint8Array.from(parts) };
+  });
+  return { isSingleLabel: !query.name.includes('.'), names };
+}
+
+/** A name below a stack or a private domain is complete, and must not reach a public resolver as part of another name. */
+function mayBeShort(zone: Zone, { name, type }: Query): boolean {
+  if (!zone.loaded || name === '' || (type !== a.code && type !== aaaa.code)) return false;
+  const labels = name.split('.');
+  if (labels.length === 1) return true;
+  return labels.length <= MAX_LABELS && !isPrivate(name) && !zone.nodes.has(labels.at(-1)!);
+}
+
+/**
+ * Makes the reply to the short name from the `reply` for a completed one: an alias, and the addresses behind it. Undefined: that
+ * reply has no address. The records are written anew, since their names point into the other message.
+ */
+export function tellAlias(
+  completed: Completed,
+  reply: Uint8Array,
+  refusal: Uint8Array,
+  limit: number,
+): Uint8Array | undefined {
+  const questionEnd = questionEndOf(completed.refusal);
+  const type = readUint16(completed.refusal, questionEnd - 4);
+  const found = readFinding(reply, questionEnd);
+  if (found?.rcode !== RCODE.NOERROR) return undefined;
+  const { records, keepSeconds: ttlSeconds } = found;
+  // A record has its type 4 bytes before its time to live, and the length of its data 4 bytes after.
+  const addresses = found.ttlsAt
+    .slice(0, found.counts[0])
+    .filter((at) => readUint16(records, at - 4) === type)
+    .map((at) => records.subarray(at + 6, at + 6 + readUint16(records, at + 4)));
+  if (addresses.length === 0) return undefined;
+  const start = questionEndOf(refusal);
+  const bytes = new Uint8Array(MAX_TCP_BYTES);
+  const writer: Writer = { bytes, at: start, limit: bytes.length, domain: completed.name, domainAt: 0 };
+  const alias = { ownerAt: HEADER_BYTES, type: CNAME, ttlSeconds, parts: [completed.name] };
+  const ownerAt = writeRecord(writer, alias);
+  const written = addresses.filter((one) => writeRecord(writer, { ownerAt, type, ttlSeconds, parts: [one] }));
+  const counts = [1 + written.length, 0] as const;
+  return tell({ ...found, counts, records: bytes.subarray(start, writer.at) }, refusal, 0, limit);
+}
