@@ -4,6 +4,7 @@ import type {
   EngineEvent,
   EngineOp,
   FolderFindings,
+  Requirement,
   Writer,
 } from '../../../protocol/base/engine.ts';
 import type { TagFinding, TagQuery } from '../../../protocol/views/queries/tags.ts';
@@ -171,6 +172,8 @@ export interface Engine {
   };
   /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
+  /** Lists the requirements that this host does not meet. Absent: the engine runs no tasks. */
+  lacks?(requirements: readonly Requirement[]): Promise<Requirement[]>;
   /** Faults of the engine's installation, one line each, for `shoal doctor`. */
   faults?(): string[];
   /** Connects to the engine's Docker API. Absent: the engine has none. */

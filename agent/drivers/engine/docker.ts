@@ -87,7 +87,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     },
     traits: () => readTraits(connection, timing.callMs),
   };
-  const { perform, observe } = operations(driver, events, log, timing, closing.signal);
+  const { perform, observe, lacks } = operations(driver, events, log, timing, closing.signal);
 
   const hooks = {
     up(info: EngineInfo) {
@@ -124,6 +124,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
       void watchDocker(connection, owner, hooks, timing, closing.signal);
     },
     perform,
+    lacks,
     logs: (name, options) => dockerLogs(connection, observer, name, options, timing.callMs),
     exec: (name, options) => dockerExec(starter, name, options),
     checkLogin: (login) => checkLogin(connection, login, timing.callMs),

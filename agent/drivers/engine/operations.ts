@@ -43,6 +43,8 @@ export interface Operations {
    * reported that.
    */
   observe(name: string, started?: string): void;
+  /** Lists the requirements that this host does not meet, without an event. */
+  lacks(requirements: readonly Requirement[]): Promise<Requirement[]>;
 }
 
 /** More parallel starts only make each start slower. A start that hangs frees its place after `releaseAfterMs`. */
@@ -107,6 +109,7 @@ export function operations(
   return {
     perform: (op) => void performOne(context, op),
     observe: (name, started) => void observe(context, name, started),
+    lacks: (requirements) => lacks(context, requirements),
   };
 }
 
@@ -146,18 +149,18 @@ async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull
   }
 }
 
+const lacks = async (
+  context: OperationContext,
+  requirements: readonly Requirement[],
+): Promise<Requirement[]> => context.missingOf(requirements, await context.driver.traits().catch(() => null));
+
 /**
  * Checks host requirements, one request at a time: each check may hang for as long as a file server does not
  * answer.
  */
 const look = (context: OperationContext, requirements: Requirement[]): Promise<void> =>
   context.byName.run(LOOKS, async () => {
-    const traits = await context.driver.traits().catch(() => null);
-    context.events.tell({
-      event: 'looked',
-      requirements,
-      missing: await context.missingOf(requirements, traits),
-    });
+    context.events.tell({ event: 'looked', requirements, missing: await lacks(context, requirements) });
   });
 /** Queue key for the checks of host requirements. No container can have this name. */
 const LOOKS = '/looks';

@@ -55,7 +55,7 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     look: async (name) => findOurs(host, name)?.described().then(freezes.mark) ?? null,
     traits: async () => ({ runtimes: [], os: platform(), arch: dockerArch() }),
   };
-  const { perform, observe } = operations(driver, events, log, timing, closing.signal);
+  const { perform, observe, lacks } = operations(driver, events, log, timing, closing.signal);
 
   /** Opens the folder, and tries again while that fails. Then adopts the containers that run there. */
   async function open(): Promise<void> {
@@ -103,6 +103,7 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
       void open();
     },
     perform,
+    lacks,
     logs,
     readTag: async () => null,
     checkLogin: async () => ({ unchecked: 'this host pulls no images' }),

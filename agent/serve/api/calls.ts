@@ -46,6 +46,7 @@ import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
 import type { Domains } from '../../features/domains/open.ts';
 import { requestsCall } from '../../features/domains/requests.ts';
 import { reachCall } from '../../features/domains/zones/reach.ts';
+import { lacksCall } from '../../features/gather/lacks.ts';
 import { serveHistory } from '../../features/history/call.ts';
 import type { History } from '../../features/history/open.ts';
 import { serveImage } from '../../features/images/call-image.ts';
@@ -155,6 +156,7 @@ export const CALLS: Record<string, Call> = {
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
   folders: forAdmins('ask other hosts for their folders', foldersCall.serve),
+  lacks: forAdmins('ask other hosts for their files and devices', lacksCall.serve),
   acceptFolder: forAdmins('accept a folder on another host', acceptFolderCall.serve),
   writers: forAdmins('ask other hosts for their containers', writersCall.serve),
   removeVolume: forAdmins('remove the volumes of other hosts', onceStarted(removeVolumeCall.serve)),

@@ -11,16 +11,21 @@ import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/s
 import { taskName } from '../../auction/placement/task-name.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
+import type { Requirement } from '../../base/engine.ts';
+import { isBelow, isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hostName } from '../../membership/verdict/view.ts';
+import { hostBody, hostName } from '../../membership/verdict/view.ts';
 import { differencesOf } from '../../model/services/differences.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { groupSlots, leaderOf } from '../../model/services/groups.ts';
 import { nextReleaseOf } from '../../model/services/next-release.ts';
+import { requirementsOf } from '../../model/services/options/index.ts';
 import { readService, type Service } from '../../model/services/read.ts';
+import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { specsAfter } from '../../model/volumes/search.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { withRunNote } from '../../views/queries/job-room.ts';
@@ -30,12 +35,31 @@ import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
 
-export function planDeploy(
-  state: State,
-  command: Extract<Command, { command: 'deploy' }>,
-): DeployPlan[] | Failure {
+type Deploy = Extract<Command, { command: 'deploy' }>;
+
+/** What each host lacks of `requirementsToCheck`. Null: it has not answered. */
+export type Lacks = ReadonlyMap<HostId, readonly Requirement[] | null>;
+
+/**
+ * Lists the requirements to ask the hosts for, since they check only those of stored services by themselves (rule C30). A path that
+ * a service of the deploy may still create is left out.
+ */
+export function requirementsToCheck(state: State, command: Deploy): Requirement[] {
+  const specs = specsAfter(state, command);
+  const written = specs.flatMap(sourcesOf).filter(isFolder);
+  const mayAppear = (path: string): boolean =>
+    written.some((folder) => isBelow(path, folder) || isBelow(folder, path));
+  return [...new Set(specs.flatMap(requirementsOf))].filter(
+    (one) => !(one.startsWith('path:') && mayAppear(one.slice('path:'.length))),
+  );
+}
+
+export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map()): DeployPlan[] | Failure {
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyOf(state);
+  after.foundLacks = new Map(
+    [...lacks].map(([host, found]) => [host, [...(found ?? []), ...(hostBody(state, host)?.lacks ?? [])]]),
+  );
   const results = carryOut(after, command) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();
@@ -59,14 +83,32 @@ export function planDeploy(
   );
   for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
   const noted = results.map((result) => withRunNote(after, result));
-  return noted.map((result) => ({
-    ...result,
-    ...(waits.has(result.id) && {
-      notes: [...(result.notes ?? []), `the new version of ${result.service} is ${waits.get(result.id)}`],
-    }),
-    differences: differencesOf(state.services.get(result.id)?.spec, after.services.get(result.id)?.spec),
-    tasks: tasks.get(result.id) ?? [],
-  }));
+  return noted.map((result) => {
+    const planned = tasks.get(result.id) ?? [];
+    const service = after.services.get(result.id);
+    const notes = [
+      ...(waits.has(result.id) ? [`the new version of ${result.service} is ${waits.get(result.id)}`] : []),
+      ...(service ? uncheckedNotes(state, service, planned, lacks) : []),
+    ];
+    return {
+      ...result,
+      ...(notes.length > 0 && { notes: [...(result.notes ?? []), ...notes] }),
+      differences: differencesOf(state.services.get(result.id)?.spec, service?.spec),
+      tasks: planned,
+    };
+  });
+}
+
+/** Names the hosts that would get a task, but have not told whether they meet its requirements. */
+function uncheckedNotes(state: State, service: Service, planned: PlannedTask[], lacks: Lacks): string[] {
+  if (service.requirements.length === 0) return [];
+  return [...lacks]
+    .flatMap(([host, found]) => (found === null ? hostName(state, host) : []))
+    .filter((name) => planned.some(({ action, to }) => action !== 'keep' && to === name))
+    .map(
+      (name) =>
+        `${service.name}: ${name} did not report whether it has the files and devices that the service needs`,
+    );
 }
 
 const isFollower = (state: State, id: string): boolean =>

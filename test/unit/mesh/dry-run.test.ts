@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { type Lacks, planDeploy, requirementsToCheck } from '../../../protocol/control/commands/dry-run.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../../sim/machine/host.ts';
-import { deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, readyMesh } from './scenario.ts';
 
 const MIB = 1024 * 1024;
@@ -13,17 +13,21 @@ const MIB = 1024 * 1024;
 const web = (Image: string, replicas: number, Env: string[] = []): ServiceSpec =>
   serviceSpec('web', replicas, { TaskTemplate: { ContainerSpec: { Image, Env } } });
 
-function plan(host: Host, services: ServiceSpec[], prune = false): DeployPlan[] {
+function plan(host: Host, services: ServiceSpec[], prune = false, lacks?: Lacks): DeployPlan[] {
   const state = stateOf(host);
   const held = (): Uint8Array =>
     encode([state.meta, state.random, state.table.digest, [...state.openSlots], [...state.services.keys()]]);
   const before = held();
-  const result = planDeploy(state, {
-    command: 'deploy',
-    stack: prune ? 'shop' : null,
-    services,
-    ...(prune && { prune }),
-  });
+  const result = planDeploy(
+    state,
+    {
+      command: 'deploy',
+      stack: prune ? 'shop' : null,
+      services,
+      ...(prune && { prune }),
+    },
+    lacks,
+  );
   expect(held(), 'a dry run changes nothing').toEqual(before);
   expect(state.out).toMatchObject({ mustPersist: false, written: [], effects: [] });
   if ('code' in result) throw new Error(result.message);
@@ -85,4 +89,55 @@ it('says what would not fit, and which tasks would end', () => {
   expect(db?.tasks[0]?.why).toContain('MiB of memory are free');
   expect(ended).toMatchObject({ service: 'web', result: 'removed' });
   expect(ended?.tasks.map(({ action }) => action)).toEqual(['end', 'end']);
+});
+
+const mounting = (name: string, Source: string, ReadOnly: boolean): ServiceSpec =>
+  serviceSpec(name, 1, {
+    TaskTemplate: {
+      ContainerSpec: { Image: 'web:1', Mounts: [{ Type: 'bind', Source, Target: '/x', ReadOnly }] },
+    },
+  });
+
+it('promises only hosts that have what a new service needs, and names one that has not answered', () => {
+  const mesh = readyMesh(2);
+  const [first, second] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const services = [mounting('web', '/srv/key', true)];
+  const needed = requirementsToCheck(stateOf(first), { command: 'deploy', stack: null, services });
+  expect(needed).toEqual(['path:/srv/key']);
+  const planned = (ofSecond: typeof needed | null) =>
+    plan(
+      first,
+      services,
+      false,
+      new Map([
+        [first.id, needed],
+        [second.id, ofSecond],
+      ]),
+    )[0];
+  expect(planned(needed)?.tasks).toMatchObject([{ to: null, why: 'no host has /srv/key' }]);
+  expect(planned([])?.tasks).toMatchObject([{ to: 'h2' }]);
+  expect(planned([])?.notes ?? []).toEqual([]);
+  expect(planned(null)?.notes).toEqual([expect.stringContaining('h2 did not report')]);
+});
+
+it('asks for no path that a service of the same deploy may create', () => {
+  const services = [mounting('web', '/srv/certs/live', true), mounting('certbot', '/srv/certs', false)];
+  const state = stateOf(hostOf(readyMesh(1), 1));
+  expect(requirementsToCheck(state, { command: 'deploy', stack: null, services })).toEqual([]);
+});
+
+it('promises no host with fewer cores than the CPU limit, and such a host takes no task', () => {
+  const mesh = readyMesh(2);
+  const cores = hostOf(mesh, 1).engine.info.nanoCpus;
+  const limited = (NanoCPUs: number): ServiceSpec =>
+    serviceSpec('web', 1, {
+      TaskTemplate: { ContainerSpec: { Image: 'web:1' }, Resources: { Limits: { NanoCPUs } } },
+    });
+  expect(plan(hostOf(mesh, 1), [limited(cores)])[0]?.tasks[0]?.to).not.toBeNull();
+  expect(plan(hostOf(mesh, 1), [limited(2 * cores)])[0]?.tasks).toMatchObject([
+    { to: null, why: expect.stringContaining(`has only ${cores / 1e9} CPUs`) },
+  ]);
+  deploy(mesh, hostOf(mesh, 1), limited(2 * cores));
+  runFor(mesh, 10_000);
+  expect(hostsOf(mesh)).toEqual({});
 });

@@ -6,7 +6,7 @@ import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contra
 import { PULL_CHOICES } from '../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { planDeploy, requirementsToCheck } from '../../../../protocol/control/commands/dry-run.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
 import { historyOf } from '../../../../protocol/model/services/history.ts';
 import type { VolumeFindings } from '../../../../protocol/model/volumes/search.ts';
@@ -18,6 +18,7 @@ import { detailedHistory } from '../../../../protocol/views/queries/versions.ts'
 import { besideCompose, type Finding } from '../../../data/replace-compose/find.ts';
 import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
+import { type Checking, findLacks } from '../../../features/gather/lacks.ts';
 import { findPlatforms, type Inspecting } from '../../../features/gather/platforms.ts';
 import { findTags } from '../../../features/gather/tags.ts';
 import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
@@ -30,7 +31,7 @@ import type { Answer } from '../../../loop/core.ts';
 import { allowed, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
-type Parts = Finding & Inspecting & Looking;
+type Parts = Checking & Finding & Inspecting & Looking;
 
 const version = z.number().int().optional();
 const updateBody = z.strictObject({
@@ -61,12 +62,14 @@ export const services = {
   },
   'POST /deploy/plan': async (request) => {
     const wanted = allowed(request, deployIn(request));
-    const [known, beside] = await Promise.all([
+    const requirements = read(request, (state) => requirementsToCheck(state, wanted));
+    const [known, beside, lacks] = await Promise.all([
       lookUp(request, wanted),
       besideCompose(memberOf(request), wanted.stack),
+      findLacks(memberOf(request), requirements),
     ]);
     const data = orFail(
-      read(request, (state) => planDeploy(state, { ...wanted, ...known, user: request.caller.user })),
+      read(request, (state) => planDeploy(state, { ...wanted, ...known, user: request.caller.user }, lacks)),
     );
     addNotes(data, beside);
     const notInFile = read(request, (state) => othersIn(state, wanted.stack, data));
