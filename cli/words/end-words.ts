@@ -1,4 +1,5 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
+import type { TaskInfo } from '../../protocol/base/contract/services.ts';
 import type { Standing } from '../../protocol/base/wait/standing.ts';
 import { taskText } from '../../protocol/base/wait/wait-rows.ts';
 
@@ -62,11 +63,25 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
   if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
   if (over)
     return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
+  const left = troubled.find(
+    ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
+  );
+  if (left) return leftRunningAdvice(left, paused);
   if (paused.some(({ progress }) => progress !== null))
     return `repeat this command to resume the update, or roll back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
   if (paused.length > 0)
     return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack }) => wentBack))
     return 'the previous version is running: repeat this command to try the new one again';
-  return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;
+  const [first] = troubled;
+  if (!first) return undefined;
+  const next = first.state === 'unhealthy' ? 'its container was left running' : 'shoal keeps trying';
+  return `\`shoal why ${first.name}\` shows the reason; ${next}`;
 };
+
+/** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
+function leftRunningAdvice({ name, service, serviceId }: TaskInfo, paused: readonly Standing[]): string {
+  const isUpdate = paused.some(({ id }) => id === serviceId);
+  const other = isUpdate ? `roll back with \`shoal rollback ${service}\`` : `check \`shoal logs ${name}\``;
+  return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;
+}

@@ -110,6 +110,23 @@ describe('the wait after a deploy', () => {
     );
   });
 
+  it.each([
+    ['paused', true, /^shop_web\.1 was left running.*wait.*`shoal rollback shop_web`.*`start_period`/m],
+    [null, true, /^shop_web\.1 was left running.*wait.*`shoal logs shop_web\.1`.*`start_period`/m],
+    [null, false, /shows the reason; its container was left running$/m],
+  ] as const)(
+    'says that an unhealthy task was left running (update: %s, for good: %s)',
+    async (update, isLeftRunning, advice) => {
+      agent.answers = {
+        ...STACK,
+        'GET /services': () => [service({ running: 0, update, progress: update && 'it waits' })],
+        'GET /tasks': () => [task({ name: 'shop_web.1', state: 'unhealthy', isLeftRunning })],
+      };
+      const { code, err } = await deploy('--timeout', update ? '1h' : '300ms');
+      expect([code, err]).toEqual([1, expect.stringMatching(advice)]);
+    },
+  );
+
   it('fails at once when a task that never restarts has failed', async () => {
     writeFileSync(join(cwd, 'compose.yaml'), `${FILE}    restart: "no"\n`);
     agent.answers = looks(['failed', 'running']);

@@ -20,6 +20,7 @@ import { lastFailureText } from '../claims/texts.ts';
 import { hasEndedBadly } from './awaited.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { whyNeverStopped } from './left-running.ts';
 import { configStamp, isGivenUp, rolloutAllows, updateFailures } from './rollout-rows.ts';
 import { desiredSlots, type SlotView, viewSlot } from './slots.ts';
 import { taskName } from './task-name.ts';
@@ -155,7 +156,8 @@ export const viewsOf = (state: State, service: Service): SlotView[] =>
 
 /**
  * Returns why the new task of a slot has failed, or null. For a service with a failure action, failures do not
- * count once the task's watch is over.
+ * count once the task's watch is over. The failed check of a task that is left running never counts, since a
+ * rollback would stop the task (rule C53).
  */
 export function failureOf(
   state: State,
@@ -167,6 +169,9 @@ export function failureOf(
   if (isLimited && hasRunFor(state, service, watch.slots.get(slot)?.firstAt, watch.laterMs)) return null;
   const { hosts, failed } = triesOf(state, service, slot);
   if (!failed || sameValue(failed, watch.before.get(slot))) return null;
+  const isOfCheck = failed.reason.kind === 'unhealthy' || failed.reason.kind === 'never-healthy';
+  const isHeld = holder?.row.group === service.generation;
+  if (isOfCheck && isHeld && whyNeverStopped(state, service, slot) !== null) return null;
   const isLeft = holder === undefined && current.length === 0;
   // Another host may still be able to start a task that failed on one host.
   if (isLeft && !isTriedEverywhere(state, service, slot, hosts)) return null;

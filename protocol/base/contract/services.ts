@@ -115,6 +115,8 @@ export interface TaskInfo {
   lastExit?: { at: string; text: string };
   /** only if the kernel has killed one of its processes for memory: the last time, to a minute */
   outOfMemoryAt?: string;
+  /** only if it is unhealthy and is never stopped for that, since it writes to a volume or has `unhealthy: keep` */
+  isLeftRunning?: boolean;
   /** number of its version in the service's history; null if that version is no longer kept */
   version?: number | null;
   /** one line that explains a state other than `running`, or warns about a running task */

@@ -1,5 +1,5 @@
 /**
- * Rolls a task back to its old version if the new version does not get healthy and both write the same
+ * Rolls a task back to its old version if the new version crashes or cannot start, and both write the same
  * volumes (rule D8). Other tasks need no such step: their old container runs until the new one serves.
  */
 
@@ -26,13 +26,15 @@ export function putBack(
   entry: ClaimEntry,
   reason: Failure,
 ): boolean {
-  const former = claimToPutBack(state, service, work);
-  if (!former) return false;
+  // The service asks for the new version whatever happens.
+  if (updatePolicyOf(service).onFailure === 'continue') return false;
+  const former = work.generation === service.generation ? formerClaim(state, work) : undefined;
+  if (!former || specOf(state.table, service, former.row.group) === null) return false;
   const { group } = former.row;
   log(
     state,
     'warn',
-    `${work.container} did not become healthy, the old version is starting again: ${reasonText(state, reason)}`,
+    `${work.container} has failed, the old version is starting again: ${reasonText(state, reason)}`,
   );
   const lastFailure = { host: state.self, times: 1, reason };
   release(state, { row: entry.row, body: { ...entry.body, lastFailure } }, { kind: 'put-back', to: group });
@@ -54,14 +56,6 @@ export function putBack(
     reasons: null,
   });
   return true;
-}
-
-/** Returns the claim of the old version that starts again if this task fails now. */
-export function claimToPutBack(state: State, service: Service, work: Work): ClaimEntry | undefined {
-  // The service asks for the new version whatever happens.
-  if (updatePolicyOf(service).onFailure === 'continue') return undefined;
-  const former = work.generation === service.generation ? formerClaim(state, work) : undefined;
-  return former && specOf(state.table, service, former.row.group) !== null ? former : undefined;
 }
 
 /** The latest claim of this host whose container has made way for the new version. */

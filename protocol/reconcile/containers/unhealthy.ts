@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { type FailedCheck, failedCheckIn, hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
 import type { Work } from '../../auction/claims/work.ts';
-import { serviceInSlot } from '../../auction/placement/rollout-rows.ts';
+import { whyNeverStopped } from '../../auction/placement/left-running.ts';
 import { desiredSlots, publishedClaim } from '../../auction/placement/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
@@ -12,12 +12,9 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
-import { writesData } from '../../model/volumes/of-slot.ts';
-import { unnamedFor } from '../../model/volumes/unnamed.ts';
 import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { checkRoundMs, startAllowanceMs } from './plan.ts';
-import { claimToPutBack } from './put-back.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
 /** The time allowed for a start doubles up to this limit. */
@@ -57,10 +54,9 @@ export function isStoppedFor(
   entry: ClaimEntry,
   failure: FailedCheck,
 ): boolean {
-  const setting = service.spec.Labels?.[UNHEALTHY_LABEL];
+  if (service.spec.Labels?.[UNHEALTHY_LABEL] === 'restart') return true;
   // The task's previous container still runs, and takes over again.
-  if (setting === 'restart' || work.replaces !== undefined) return true;
-  if (setting !== 'keep' && claimToPutBack(state, service, work)) return true;
+  if (work.replaces !== undefined) return true;
   if (whyKept(state, service, entry, failure) !== null) return false;
   if (failure.kind === 'never-healthy') return true;
   if (!isNextToReplace(state, service, entry)) {
@@ -81,9 +77,8 @@ export function whyKept(
   { row, body }: ClaimEntry,
   failure: FailedCheck,
 ): Keeping | null {
-  if (service.spec.Labels?.[UNHEALTHY_LABEL] === 'keep') return 'setting';
-  if (writesData(serviceInSlot(state, service, row.id)) || unnamedFor(state, row.id).length > 0)
-    return 'data';
+  const why = whyNeverStopped(state, service, row.id);
+  if (why !== null) return why;
   const startsAgain = mayRestart(restartPolicyOf(service.spec), null, body.attempts ?? 0);
   return failure.kind === 'unhealthy' && !startsAgain ? 'restart-policy' : null;
 }

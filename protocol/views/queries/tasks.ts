@@ -4,6 +4,7 @@ import { type ClaimEntry, compareClaims } from '../../auction/claims/order.ts';
 import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
+import { isLeftRunning } from '../../auction/placement/left-running.ts';
 import { formerInSlot, isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, viewSlot } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
@@ -134,6 +135,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
       lastExit: { at: isoText(body.lastExit.at), text: body.lastExit.text },
     }),
     ...(body.oomAt !== undefined && { outOfMemoryAt: isoText(body.oomAt) }),
+    ...(isLeftRunning(state, service, entry) && { isLeftRunning: true }),
     message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
     ...runEnd(state, service, body),
   };

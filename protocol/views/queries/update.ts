@@ -1,8 +1,9 @@
 /** Says what the update of a service does now, and why, from the rows that all hosts hold. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { reasonText } from '../../auction/claims/texts.ts';
+import { claimText, reasonText } from '../../auction/claims/texts.ts';
 import { unmetOf } from '../../auction/placement/awaited.ts';
+import { firstLeftRunning } from '../../auction/placement/left-running.ts';
 import { waitFor } from '../../auction/placement/order.ts';
 import { obstacleToReturn, versionBefore } from '../../auction/placement/return.ts';
 import {
@@ -21,6 +22,7 @@ import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isAtStop } from '../../model/services/read.ts';
@@ -49,6 +51,8 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
   if (isStopped(state, service)) return { ...about, update: 'paused', progress: null };
   const isUpdating = isUnderWay(state, service, views);
+  const left = isUpdating ? firstLeftRunning(state, service, views) : undefined;
+  if (left) return { ...about, update: 'paused', progress: leftRunningText(state, left) };
   if (isUpdating && isPausedBy(service, failures.slots.size, views.length))
     return {
       ...about,
@@ -91,6 +95,11 @@ function whyPaused(state: State, service: Service, why: string | null): string {
     return `the update has stopped, since no previous version is kept: ${failed}`;
   const obstacle = obstacleToReturn(state, service);
   return obstacle ? `not rolling back yet, since ${obstacle.why}: ${failed}` : `rolling back: ${failed}`;
+}
+
+function leftRunningText(state: State, { row, body }: ClaimEntry): string {
+  const task = `${taskName(state, row.id)} on ${hostName(state, row.origin)}`;
+  return `the update continues once ${task} is healthy: ${claimText(state, body)}`;
 }
 
 const returnText = ({ back }: Service, isOnItsWay: boolean): string =>

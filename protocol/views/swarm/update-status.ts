@@ -4,6 +4,7 @@
  */
 
 import { lastFailureText } from '../../auction/claims/texts.ts';
+import { firstLeftRunning } from '../../auction/placement/left-running.ts';
 import { versionBefore } from '../../auction/placement/return.ts';
 import { rollsBack, wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import type { SlotView } from '../../auction/placement/slots.ts';
@@ -93,7 +94,8 @@ function whyPaused(
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
   // The service is about to roll back automatically, and clients should wait for that.
-  if (rollsBack(state, service) && versionBefore(state, service) !== null) return null;
+  const mayRollBack = rollsBack(state, service) && versionBefore(state, service) !== null;
+  if (mayRollBack && !firstLeftRunning(state, service, views)) return null;
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views
     .filter(({ holder }) => holder?.body.run !== RUN.healthy)

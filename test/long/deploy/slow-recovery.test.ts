@@ -87,11 +87,33 @@ describe.skipIf(!available().ok)('a failing health check', () => {
     ...more,
   });
 
-  it('ends the first deploy of a task with a volume with 1, and leaves it running', async () => {
-    const file = { services: { db: sleeper('exit 7', { volumes: ['data:/data'] }) }, volumes: { data: {} } };
-    const { code, err } = await deploy('sick', file, '--timeout', '15s');
-    expect([code, err]).toEqual([1, expect.stringContaining('start_period')]);
-    expect(await statesOf('sick_db')).toEqual(['unhealthy']);
+  it('ends a deploy of a task with a volume with 1, and leaves the task running', async () => {
+    const more = { volumes: ['data:/data'], deploy: { update_config: { failure_action: 'rollback' } } };
+    const release = (test: string) => ({ services: { db: sleeper(test, more) }, volumes: { data: {} } });
+    const shoal = (...words: string[]) => scene.cli(bed.host(1), ...words);
+    /** Deploys a release whose check waits for a file, and returns its container. */
+    async function deploySlow(file: string, advice: string, timeout: string): Promise<string> {
+      const { code, err } = await deploy('slow', release(`test -e ${file}`), '--timeout', timeout);
+      console.log(err);
+      expect([code, err]).toEqual([1, expect.stringMatching(`was left running.*${advice}.*start_period`)]);
+      expect(await statesOf('slow_db')).toEqual(['unhealthy']);
+      const [container] = await running(bed, 'slow_db');
+      return container!.id;
+    }
+    async function recover(id: string, file: string): Promise<void> {
+      ok(await bed.docker(1, 'exec', id, 'touch', file));
+      await expect.poll(() => troublesAt(bed.host(1), 'slow'), WAIT).toEqual([]);
+      const info = async () => (await scene.servicesAt(bed.host(1))).find(({ name }) => name === 'slow_db');
+      await expect.poll(info, WAIT).toMatchObject({ running: 1, update: null, wentBack: false });
+      expect(await running(bed, 'slow_db')).toMatchObject([{ id }]);
+    }
+
+    await recover(await deploySlow('/data/1', 'shoal logs slow_db.1', '15s'), '/data/1');
+    // An update does not wait for its timeout.
+    await recover(await deploySlow('/data/2', 'shoal rollback slow_db', '1h'), '/data/2');
+    await deploySlow('/data/3', 'shoal rollback slow_db', '1h');
+    expect(await shoal('rollback', 'slow_db')).toMatchObject({ code: 0 });
+    expect(await statesOf('slow_db')).toEqual(['running']);
   });
 
   it('still rolls a bad release back', async () => {

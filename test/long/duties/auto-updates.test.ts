@@ -1,7 +1,12 @@
 /** More cases of automatic updates in virtual time: other update policies, failed migrations and checks, rollbacks. */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  DEPENDS_ON_LABEL,
+  SCHEDULE_LABEL,
+  UNHEALTHY_LABEL,
+  UPDATE_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
@@ -54,8 +59,27 @@ describe('a release', () => {
   });
 
   const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+  it('waits for an unhealthy task that writes volumes, and goes back if that task crashes', () => {
+    const { mesh, registry, state, runs, info, until, settled } = shop(
+      [app('every=20s,with_volumes', {}, { Mounts })],
+      2,
+    );
+    registry.has = 'b';
+    until(() => listTroubles(state()).some(({ kind }) => kind === 'unhealthy'));
+    runFor(mesh, 60_000);
+    expect([...runs('app')].sort()).toEqual(['1', 'b']);
+    for (const { engine } of mesh.hosts)
+      for (const { name } of running(engine))
+        if (engine.containers.get(name)?.plan.image.endsWith('b')) die(engine, name, 1);
+    until(() => info().state === 'refused');
+    settled('11');
+  });
+
   it.each<[string, ServiceSpec]>([
-    ['writes volumes', app('every=20s,with_volumes', {}, { Mounts })],
+    [
+      'writes volumes and has `unhealthy: restart`',
+      app('every=20s,with_volumes', { [UNHEALTHY_LABEL]: 'restart' }, { Mounts }),
+    ],
     ['would pause', { ...app(), UpdateConfig: { FailureAction: 'pause', Order: 'stop-first' } }],
     ['would continue', { ...app(), UpdateConfig: { FailureAction: 'continue' } }],
     ['rolls back by itself', { ...app(), UpdateConfig: { FailureAction: 'rollback' } }],

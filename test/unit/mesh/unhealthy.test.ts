@@ -1,14 +1,16 @@
 /** Containers that fail their health check: which ones are stopped, and which ones serve (rules C53 to C55). */
 import { describe, expect, it } from 'vitest';
+import { viewsOf } from '../../../protocol/auction/placement/watch.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, UNHEALTHY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { translationOf } from '../../../protocol/network/dns/addresses.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { updateStatus } from '../../../protocol/views/swarm/update-status.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { cure, die, running, sicken } from '../../../sim/engine/engine.ts';
-import { killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';
+import { boot, cutPower, killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
@@ -128,15 +130,94 @@ describe('a task with a writable volume', () => {
     expect([starts(mesh), statesOf(mesh)]).toEqual([2, 'running']);
   });
 
-  it.each([
-    [undefined, 'running'],
-    ['keep', 'unhealthy'],
-  ])('fails the update to a bad release (setting %s), and is then %s', (setting, state) => {
-    const mesh = meshWith(app('db', 1, { mount: NAMED, setting }));
-    deploy(mesh, hostOf(mesh, 1), app('sick', 1, { mount: NAMED, setting }));
-    runFor(mesh, 30_000);
-    expect(listServices(stateOf(hostOf(mesh, 2)))).toMatchObject([{ update: 'paused' }]);
-    expect(tasks(mesh)).toMatchObject([{ state, image: setting ? 'sick' : 'db' }]);
+  it('raises an alert, which ends when it is healthy again', () => {
+    const mesh = meshWith(app('db', 1, { mount: NAMED, Labels: {} }));
+    const value = { kind: 'webhook', url: 'https://ops.test/hook' };
+    commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'target', name: 'ops', value });
+    const told = () =>
+      mesh.world.outside.received.map(({ message: { items } }) => `${items[0]?.state}: ${items[0]?.text}`);
+    change(mesh, sicken, 1);
+    runFor(mesh, 20_000);
+    expect(told()).toEqual([]);
+    runFor(mesh, 40_000);
+    expect(told()).toEqual(['firing: app.1 is failing its health check']);
+    change(mesh, cure, 1);
+    runFor(mesh, 40_000);
+    expect(told().slice(1)).toEqual(['resolved: app.1 is failing its health check']);
+  });
+});
+
+describe('an update whose new task has a volume and fails its check', () => {
+  const ROLLBACK: Options = { UpdateConfig: { FailureAction: 'rollback' } };
+  const infoOf = (mesh: Mesh) => listServices(stateOf(hostOf(mesh, 2)))[0];
+  const shown = (mesh: Mesh): string[] => tasks(mesh).map(({ image, state }) => `${image} ${state}`);
+
+  function updated(options: Options): Mesh {
+    const mesh = meshWith(app('db', 2, { mount: NAMED, ...options }));
+    deploy(mesh, hostOf(mesh, 1), app('sick', 2, { mount: NAMED, ...options }));
+    runFor(mesh, 15_000);
+    return mesh;
+  }
+
+  it.each<Options>([
+    {},
+    ROLLBACK,
+    { UpdateConfig: { FailureAction: 'pause' } },
+    { UpdateConfig: { FailureAction: 'continue' } },
+    { ...ROLLBACK, mount: ANONYMOUS },
+  ])('leaves it running, and completes once it is healthy: %j', (options) => {
+    const mesh = updated(options);
+    const progress = expect.stringMatching(
+      /^the update continues once app\.1 on h\d is healthy: .*start_period/,
+    );
+    expect(infoOf(mesh)).toMatchObject({ update: 'paused', progress });
+    expect(tasks(mesh)[0]?.isLeftRunning).toBe(true);
+    // A repeated deploy changes nothing.
+    deploy(mesh, hostOf(mesh, 2), app('sick', 2, { mount: NAMED, ...options }));
+    runFor(mesh, 300_000);
+    expect([starts(mesh), shown(mesh)]).toEqual([3, ['sick unhealthy', 'db running']]);
+    expect(troublesOf(mesh).map(({ kind }) => kind)).toContain('unhealthy');
+    for (const { engine } of mesh.hosts) engine.world.image = () => ({});
+    change(mesh, cure, 1);
+    runFor(mesh, 60_000);
+    expect([starts(mesh), shown(mesh)]).toEqual([4, ['sick running', 'sick running']]);
+    expect([infoOf(mesh)?.update, troublesOf(mesh)]).toEqual([null, []]);
+  });
+
+  it('counts as paused for the docker command, which would wait for a rollback', () => {
+    const state = stateOf(hostOf(updated(ROLLBACK), 2));
+    const [service] = state.services.values();
+    expect(updateStatus(state, service!, viewsOf(state, service!))?.State).toBe('paused');
+  });
+
+  it('does not roll back after a reboot of its host', () => {
+    const mesh = updated(ROLLBACK);
+    const host = mesh.hosts.find(({ id }) => id === tasks(mesh)[0]?.hostId)!;
+    cutPower(host);
+    boot(host);
+    runFor(mesh, 120_000);
+    expect([shown(mesh)[0], infoOf(mesh)?.wentBack]).toEqual(['sick unhealthy', false]);
+  });
+
+  it.each([{}, ROLLBACK])('ends with `shoal rollback`: %j', (options) => {
+    const mesh = updated(options);
+    commandOk(mesh, hostOf(mesh, 2), { command: 'rollback', service: 'app' });
+    runFor(mesh, 40_000);
+    expect([starts(mesh), shown(mesh)]).toEqual([4, ['db running', 'db running']]);
+    expect([infoOf(mesh)?.update, troublesOf(mesh)]).toEqual([null, []]);
+  });
+
+  it.each([{}, ROLLBACK])('brings the old version back if the task then crashes: %j', (options) => {
+    const mesh = updated(options);
+    change(mesh, (engine, name) => die(engine, name, 1), 1);
+    runFor(mesh, 40_000);
+    expect(shown(mesh)).toEqual(['db running', 'db running']);
+    expect(infoOf(mesh)?.wentBack).toBe(options === ROLLBACK);
+  });
+
+  it('brings the old version back with `unhealthy: restart`', () => {
+    const mesh = updated({ setting: 'restart' });
+    expect([shown(mesh), infoOf(mesh)?.update]).toEqual([['db running', 'db running'], 'paused']);
   });
 });
 
@@ -249,6 +330,14 @@ describe('x-shoal: {unhealthy}', () => {
     deploy(mesh, hostOf(mesh, 1), app('web', 2));
     runFor(mesh, 20_000);
     expect([starts(mesh), statesOf(mesh)]).toEqual([3, 'running,running']);
+  });
+
+  it('keep leaves a new task running in spite of failure_action: rollback', () => {
+    const options: Options = { setting: 'keep', UpdateConfig: { FailureAction: 'rollback' } };
+    const mesh = meshWith(app('web', 1, options));
+    deploy(mesh, hostOf(mesh, 1), app('sick', 1, options));
+    runFor(mesh, 60_000);
+    expect(statesOf(mesh)).toBe('running,unhealthy');
   });
 
   it('is refused with another value, and while a host has the previous release', () => {

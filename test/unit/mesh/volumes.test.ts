@@ -280,19 +280,12 @@ describe('an update of a task with a volume', () => {
 
   it.each([
     ['ends soon', { exitMs: 4_000, exitCode: 1 }],
-    ['never gets healthy', { healthyMs: null }],
     ['cannot be started', { refusal: 'no such program' }],
   ])('to a version that %s brings the old one back, until another version is asked for', (_how, broken) => {
     const { mesh, holder, isSafe } = withDatabase(2, (name) => (name === 'db:2' ? broken : {}));
     const images = (): string[] =>
       running(holder.engine).map(({ name }) => holder.engine.containers.get(name)!.plan.image);
-    const checked = (Image: string): ServiceSpec => {
-      const spec = database(1, Image);
-      const Healthcheck = { Test: ['CMD', 'true'], Interval: 1e9, Timeout: 1e9, Retries: 2 };
-      if ('healthyMs' in broken) Object.assign(spec.TaskTemplate.ContainerSpec, { Healthcheck });
-      return spec;
-    };
-    deploy(mesh, hostOf(mesh, 1), checked('db:2'));
+    deploy(mesh, hostOf(mesh, 1), database(1, 'db:2'));
     runFor(mesh, 120_000);
     expect(images()).toEqual(['db:1']);
     const [shown] = listServices(stateOf(hostOf(mesh, 1)));
@@ -309,7 +302,7 @@ describe('an update of a task with a volume', () => {
     boot(holder);
     atRest(mesh, 60_000);
     expect(images()).toEqual(['db:1']);
-    deploy(mesh, hostOf(mesh, 2), checked('db:3'));
+    deploy(mesh, hostOf(mesh, 2), database(1, 'db:3'));
     atRest(mesh, 60_000);
     expect(images()).toEqual(['db:3']);
     expect(volumes(mesh)).toEqual([`${holder.name} data`]);
