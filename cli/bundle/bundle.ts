@@ -24,6 +24,7 @@ export const PROGRAMS = [
   'agent/features/domains/acme/worker',
   'agent/drivers/engine/docker/mesh-socket/relay',
   'agent/drivers/engine/docker/watchdog',
+  'agent/drivers/engine/docker/kill',
   'agent/data/mirror/program',
 ];
 

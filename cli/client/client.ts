@@ -80,6 +80,8 @@ export interface Client {
   operation<R extends Route>(route: R, input: CallInput<R>): AsyncIterable<Routes[R]['out']>;
   /** Starts a command in a task and returns its connection, see protocol/base/formats/exec-frames.ts. */
   exec(body: ExecRequest): Promise<Duplex>;
+  /** Lets a one-off command start, and returns its connection. */
+  attach(input: CallInput<'POST /run/:service/attach'>): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
   copy(body: CopyRequest): Promise<Duplex>;
   /** Reads or writes a volume: a tar takes the place of the command's output or input. */
@@ -251,6 +253,8 @@ interface Deadline {
   extend(ms: number): void;
 }
 
+const endOf = ({ signal }: Deadline, { abandon = signal }: LooseInput) => AbortSignal.any([signal, abandon]);
+
 const createDeadline = (ms: number): Deadline => {
   const controller = new AbortController();
   let running: object | undefined;
@@ -316,8 +320,7 @@ async function* streamLines<T>(
   const deadline = createDeadline(input.deadlineMs ?? DEADLINE_MS);
   const isFollowing = input.query?.follow ?? false;
   try {
-    const signals = [deadline.signal, ...(input.abandon ? [input.abandon] : [])];
-    const response = await open(way, route, input, AbortSignal.any(signals));
+    const response = await open(way, route, input, endOf(deadline, input));
     if (response.statusCode !== 200) {
       parseAnswer(way, await readText(response));
       throw foreign(way);
@@ -338,11 +341,11 @@ async function* streamLines<T>(
 /** timeout for reaching the task's host and for its engine to start the command */
 const EXEC_DEADLINE_MS = 30_000;
 
-const startExec = async (way: Way, route: Route, body: object): Promise<Duplex> => {
+const startExec = async (way: Way, route: Route, input: LooseInput): Promise<Duplex> => {
   await way.ready();
-  const deadline = createDeadline(EXEC_DEADLINE_MS);
+  const deadline = createDeadline(input.deadlineMs ?? EXEC_DEADLINE_MS);
   try {
-    const answer = await openUpgrade(way, route, { body }, deadline.signal);
+    const answer = await openUpgrade(way, route, input, endOf(deadline, input));
     if (!(answer instanceof IncomingMessage)) return answer;
     parseAnswer(way, await readText(answer));
     throw foreign(way);
@@ -363,10 +366,9 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
     const deadline = createDeadline(
       input.deadlineMs ?? (isQuestion(route) ? DEADLINE_MS : CHANGE_DEADLINE_MS),
     );
-    const signals = [deadline.signal, ...(input.abandon ? [input.abandon] : [])];
     try {
       // The timeout begins anew whenever a slow agent says that it is still at work.
-      const response = await open(way, route, input, AbortSignal.any(signals), () =>
+      const response = await open(way, route, input, endOf(deadline, input), () =>
         deadline.extend(deadline.ms),
       );
       return parseAnswer(way, await readText(response));
@@ -378,7 +380,7 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
   }
   const startFiles = (route: Route, body: CopyRequest | VolumeDataRequest): Promise<Duplex> => {
     if (body.action === 'write') onChange?.();
-    return startExec(way, route, body);
+    return startExec(way, route, { body });
   };
   return {
     call,
@@ -388,10 +390,11 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
       if (isChange(route)) onChange?.();
       return streamLines(way, route, input as LooseInput, (line): line is never => isObject(line));
     },
-    exec: (body) => startExec(way, 'POST /exec', body),
+    exec: (body) => startExec(way, 'POST /exec', { body }),
+    attach: (input) => startExec(way, 'POST /run/:service/attach', input),
     copy: (body) => startFiles('POST /copy', body),
     volumeData: (body) => startFiles('POST /volume-data', body),
-    imageData: (body) => startExec(way, 'POST /image-data', body),
+    imageData: (body) => startExec(way, 'POST /image-data', { body }),
     close: way.close,
   };
 };

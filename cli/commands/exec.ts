@@ -3,11 +3,10 @@ import type { ExecRequest } from '../../protocol/base/contract/api.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { joinExec } from '../process/exec-session.ts';
+import { addInputOptions, type InputOptions, readMode, sizeFor } from '../process/input.ts';
 import { type CommandModule, collect } from './command.ts';
 
-interface Options {
-  interactive?: boolean;
-  tty?: boolean;
+interface Options extends InputOptions {
   env?: string[];
   workdir?: string;
   user?: string;
@@ -28,26 +27,22 @@ const exec = async (
   command: string[],
   options: Options,
 ): Promise<number> => {
-  const { stdout } = context.io;
   if (command[0]?.startsWith('-'))
     throw new UsageError(
       `${command[0]} must come before the task: use shoal exec ${command[0]} ${target} ...`,
     );
-  const { tty = false, interactive: input = false, env = [], workdir, user } = options;
-  if (tty && input && !context.io.stdin?.isTTY)
-    throw new UsageError('-t needs a terminal, but the input is a file or a pipe: omit -t');
-  const size = stdout.columns && stdout.rows ? { columns: stdout.columns, rows: stdout.rows } : undefined;
+  const { env = [], workdir, user } = options;
+  const mode = readMode(context, options);
   const body: ExecRequest = {
     target,
     command,
-    tty,
-    input,
+    ...mode,
     env: readEnv(env, context.io.env),
     ...(workdir === undefined ? {} : { workingDir: workdir }),
     ...(user === undefined ? {} : { user }),
-    ...(tty && size ? { size } : {}),
+    size: sizeFor(mode, context.io),
   };
-  return joinExec(await context.exec(body), context.io, { tty, input });
+  return joinExec(await context.exec(body), context.io, mode);
 };
 
 export const examples: CommandModule['examples'] = [
@@ -56,11 +51,9 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command
+  addInputOptions(command)
     .argument('<target>', "SERVICE, SERVICE.REPLICA, or a container's id")
     .argument('<command...>', 'the command and its arguments')
-    .option('-i, --interactive', 'pass standard input to the command')
-    .option('-t, --tty', 'run it in a terminal')
     .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
     .option('-w, --workdir <dir>', 'working directory of the command')
     .option('-u, --user <user>', 'run as this user')

@@ -4,13 +4,17 @@
  */
 
 import type { RunRequest } from '../../protocol/base/contract/run.ts';
+import { splitWords, WordsError } from '../compose/read/words.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { showRun } from '../output/run.ts';
+import { addInputOptions, type InputOptions, readMode } from '../process/input.ts';
 import { type CommandModule, collect } from './command.ts';
 import { readEnv } from './exec.ts';
 
-type Options = Pick<RunRequest, 'env' | 'workdir' | 'user' | 'host'>;
+interface Options extends InputOptions, Pick<RunRequest, 'env' | 'workdir' | 'user' | 'host'> {
+  entrypoint?: string;
+}
 
 /** Reads the command from the words that follow the service, with or without `--` before it. */
 const commandIn = ([first = '', ...rest]: string[]): string[] => {
@@ -20,22 +24,36 @@ const commandIn = ([first = '', ...rest]: string[]): string[] => {
   return first === '' ? [] : [first, ...rest];
 };
 
+const readEntrypoint = (text: string): string[] => {
+  try {
+    return splitWords(text);
+  } catch (error) {
+    throw error instanceof WordsError ? new UsageError(`--entrypoint: ${error.message}`) : error;
+  }
+};
+
 const run = (context: Context, service: string, words: string[], options: Options): Promise<number> => {
   const { workdir, user, host } = options;
   const [command, env] = [commandIn(words), readEnv(options.env ?? [], context.io.env)];
-  return showRun(context, { service, command, env, workdir, user, host });
+  const entrypoint = options.entrypoint === undefined ? undefined : readEntrypoint(options.entrypoint);
+  if (context.json && (options.interactive || options.tty))
+    throw new UsageError('--json prints the output as lines, and cannot be used with -i or -t');
+  const attach = context.json ? undefined : readMode(context, options);
+  return showRun(context, { service, entrypoint, command, env, workdir, user, host, attach });
 };
 
 export const examples: CommandModule['examples'] = [
   ['shoal run shop_web -- ./manage.py migrate', "run a migration with the service's settings"],
   ['shoal run -e DEBUG=1 shop_web -- ./report.sh', 'set a variable for this command'],
+  ['shoal run -it shop_web -- ./manage.py shell', 'open a console'],
+  ['shoal run -i shop_db -- psql -h db -U postgres < dump.sql', 'pass a file to the command'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command
+  addInputOptions(command)
     .description(
       'Run a one-off command with the image, environment and DNS names of a service, but without its ports, health check ' +
-        'and replicas. Its container is removed afterwards. The command gets no input; use `shoal exec -it` for shells.',
+        'and replicas. Its container is removed afterwards. The command gets input only with -i.',
     )
     .usage('[options] <service> -- <command...>')
     .argument('<service>', 'service whose image and settings to use')
@@ -44,6 +62,8 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('-w, --workdir <dir>', 'working directory of the command')
     .option('-u, --user <user>', 'run as this user')
     .option('--host <host>', 'run it on this host')
+    .option('--entrypoint <command>', 'replace the entrypoint of the image and the service')
+    .option('--rm', 'has no effect, since the container is always removed')
     .passThroughOptions()
     .action((service: string, words: string[], options: Options) =>
       act((context) => run(context, service, words, options)),

@@ -42,7 +42,11 @@ export const joinCopy = async (
 ): Promise<void> => {
   const stderr = collect();
   const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collect(), stderr };
-  const code = await joinExec(connection, io, { tty: false, input: ends.stdin !== undefined });
+  const code = await joinExec(connection, io, {
+    tty: false,
+    input: ends.stdin !== undefined,
+    checksInput: true,
+  });
   const [why] = stderr.text().split('\n');
   if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
   throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);

@@ -9,24 +9,30 @@ import {
   resizeFrame,
 } from '../../protocol/base/formats/exec-frames.ts';
 import { type Io, type Sink, type Source, writeTo } from '../context.ts';
-import { CommandError, unreachable } from '../failure.ts';
+import { badRequest, CommandError, unreachable } from '../failure.ts';
 import { harmlessChunks } from '../output/harmless.ts';
 import { enterRawMode } from './raw-mode.ts';
 
 export interface ExecMode {
   tty: boolean;
   input: boolean;
+  /** the other side notices by itself if the input is cut off, as with a tar, and cleans up before it answers */
+  checksInput?: boolean;
 }
 
 /** Returns the command's exit code. Throws CommandError when the connection to it is lost. */
-export const joinExec = async (connection: Duplex, io: Io, { tty, input }: ExecMode): Promise<number> => {
+export const joinExec = async (
+  connection: Duplex,
+  io: Io,
+  { tty, input, checksInput = false }: ExecMode,
+): Promise<number> => {
   const source = input ? io.stdin : undefined;
   const leaveRawMode = tty && source?.isTTY ? enterRawMode(source) : undefined;
   const leaveSize = tty ? followSize(io.stdout, connection) : undefined;
   // `takeOutput` reports a broken connection; an unhandled event would end the process.
   connection.on('error', () => {});
   try {
-    if (source) void sendInput(source, connection);
+    if (source) void sendInput(source, connection, checksInput);
     return await takeOutput(connection, io, tty);
   } finally {
     leaveSize?.();
@@ -52,7 +58,9 @@ const piecesOf = (data: Buffer): Buffer[] =>
     data.subarray(at * PIECE_BYTES, (at + 1) * PIECE_BYTES),
   );
 
-const sendInput = async (source: Source, connection: Duplex): Promise<void> => {
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+const sendInput = async (source: Source, connection: Duplex, checksInput: boolean): Promise<void> => {
   try {
     for await (const chunk of source) {
       for (const piece of piecesOf(Buffer.from(chunk))) {
@@ -62,9 +70,11 @@ const sendInput = async (source: Source, connection: Duplex): Promise<void> => {
       }
     }
     connection.write(execFrame(EXEC_FRAME.endInput));
-  } catch {
-    // Input that cannot be read counts as ended.
-    if (!connection.destroyed) connection.write(execFrame(EXEC_FRAME.endInput));
+  } catch (error) {
+    if (connection.destroyed) return;
+    // A command would take the part that was sent for the whole input.
+    if (checksInput) connection.write(execFrame(EXEC_FRAME.endInput));
+    else connection.destroy(badRequest(`the input could not be read: ${messageOf(error)}`));
   }
 };
 
@@ -88,9 +98,7 @@ const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<num
     }
   } catch (error) {
     if (error instanceof CommandError) throw error;
-    throw unreachable(
-      `the connection to the agent was interrupted: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw unreachable(`the connection to the agent was interrupted: ${messageOf(error)}`);
   }
   throw unreachable('the agent closed the connection before the command exited; it may still be running');
 };

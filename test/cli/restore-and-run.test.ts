@@ -132,7 +132,7 @@ describe('a one-off command', () => {
     await until('the agent has removed it', async () => (await services()).length === 1);
   });
 
-  it('outlives a restart of the agent, and its client gets the exit code', async () => {
+  it('outlives a restart of the agent, and its client tells the exit code and that output was lost', async () => {
     const gate = join(host.dir, 'gate');
     const caller = start(
       'run',
@@ -140,15 +140,17 @@ describe('a one-off command', () => {
       '--',
       'sh',
       '-c',
-      `echo ready; until [ -e ${gate} ]; do sleep 0.1; done; exit 4`,
+      `echo ready; until [ -e ${gate} ]; do sleep 0.1; done; seq 100000 && exit 4`,
     );
     const [exited, err] = [once(caller, 'exit'), text(caller.stderr)];
     await once(caller.stdout, 'data');
     await endAgent(agent, 'SIGTERM');
     agent = await startAgent(host);
     writeFileSync(gate, '');
-    expect(await exited).toEqual([4, null]);
-    expect(await err).toMatch(/^shoal: the output is not complete: .*\n$/);
+    expect(await exited).toEqual([1, null]);
+    expect(await err).toMatch(
+      /^shoal: the output is not complete: .*\nshoal: the command exited with code 4\n$/,
+    );
     expect(await services()).toEqual(['test_web']);
   });
 });

@@ -117,10 +117,10 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
     expect(warnings).toEqual([]);
   });
 
-  it('runs commands in tasks, with their input, both outputs and exit code', async () => {
+  it.each(['exec', 'run'])('passes the input, both outputs and the exit code of %s', async (verb) => {
     const large = 'all of this has to come back \n'.repeat(100_000);
     const ran = await shoal(
-      ['-H', sshd.address, 'exec', '-i', 'shop_web', 'sh', '-c', 'cat; echo over >&2; exit 7'],
+      ['-H', sshd.address, verb, '-i', 'shop_web', 'sh', '-c', 'cat; echo over >&2; exit 7'],
       { env: sshd.env, stdin: Readable.from([Buffer.from(large)]) },
     );
     expect({ code: ran.code, err: ran.err, isWhole: ran.out === large }).toEqual({

@@ -1,6 +1,7 @@
 /** Starts whose name the engine refuses, before a connection that answers as Docker does. */
 
 import { expect, test } from 'vitest';
+import { openCallers } from '../../agent/drivers/engine/callers.ts';
 import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
 import { volumeFreezes } from '../../agent/drivers/engine/docker/freezes.ts';
 import { logLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
@@ -40,9 +41,8 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     pauses: pauseBook(),
   };
   const owner = { mesh: () => MESH, host: HOST };
-  const parts = { connection, observer, owner, timing: TIMING };
+  const parts = { connection, observer, owner, timing: TIMING, target: { url: 'unused' } };
   const freezes = volumeFreezes({
-    target: { url: 'unused' },
     ...parts,
     file: undefined,
     closing: new AbortController().signal,
@@ -51,6 +51,7 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
   const starter = {
     ...parts,
     logLimit,
+    callers: openCallers(),
     freezes,
     leaveToMesh: async () => undefined,
     confinement: () => ({}),

@@ -45,6 +45,7 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
   },
   engine: {
     exec,
+    attach: () => Promise.reject(new Error('no command waits')),
     checkLogin: async () => ({}),
     copy: async () => {
       throw new Error('nothing may be copied');

@@ -21,7 +21,7 @@ import type {
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { accept, begin, type Peer, refuse } from './opening.ts';
 
-const size = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });
+export const terminalSize = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });
 const execRequest = object({
   container: text(300),
   command: list(text(100_000), 10_000),
@@ -30,11 +30,11 @@ const execRequest = object({
   user: optional(text(300)),
   tty: flag,
   input: flag,
-  size: optional(size),
+  size: optional(terminalSize),
 });
 
 const PIECE_BYTES = 64 * 1024;
-const fromCaller = object({ input: optional(bytes(0, 2 * PIECE_BYTES)), size: optional(size) });
+const fromCaller = object({ input: optional(bytes(0, 2 * PIECE_BYTES)), size: optional(terminalSize) });
 const toCaller = object({
   stream: optional(oneOf('stdout', 'stderr')),
   bytes: optional(bytes(0, 1024 * 1024)),

@@ -13,7 +13,7 @@ import type { Counters } from './counters.ts';
 import type { DockerTarget } from './docker/connection.ts';
 import type { Dial } from './docker/dial.ts';
 import type { WatchArrival } from './docker/pull.ts';
-import type { ExecOptions, ExecSession } from './exec.ts';
+import type { ExecOptions, ExecSession, TerminalSize } from './exec.ts';
 import type { Usage } from './host-usage.ts';
 import type { Piece } from './lines.ts';
 import type { Owner } from './owner.ts';
@@ -117,6 +117,11 @@ export interface Engine {
   logs(containerName: string, options: LogOptions): AsyncIterable<LogLine>;
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
   exec(containerName: string, options: ExecOptions): Promise<ExecSession>;
+  /**
+   * Lets the one-off command of the service with this id start, and returns its session. Rejects with one line if no such
+   * start waits here, or if it fails. Closing the session kills a command that has input, and leaves any other running.
+   */
+  attach(service: string, size?: TerminalSize): Promise<ExecSession>;
   /**
    * Resolves a tag to its digest at the registry. Never throws, and answers within 17 s. `login` wins over the stored
    * logins. Null: this engine has no images.

@@ -5,6 +5,7 @@ import type {
   ObservedContainer,
 } from '../../../protocol/base/engine.ts';
 import { settledWithin } from '../../base/waiting.ts';
+import { openCallers } from './callers.ts';
 import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerTarget } from './docker/connection.ts';
@@ -47,8 +48,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const connection = connectDocker(target);
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
   const closing = new AbortController();
-  const base = { connection, observer, owner, timing };
-  const freezes = volumeFreezes({ ...base, target, file: pausedFile, closing: closing.signal });
+  const base = { connection, observer, owner, timing, target };
+  const freezes = volumeFreezes({ ...base, file: pausedFile, closing: closing.signal });
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it is not connected yet';
   let startId = '';
@@ -67,7 +68,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const pull = puller(connection, timing, logins, setup.watchArrival);
   const [logLimit, leaveToMesh] = [logLimiter(connection, timing.createMs), hostNames(connection)];
   const [book, confinement] = [new FolderBook(setup.foldersFile), () => confined];
-  const starter = { ...base, freezes, leaveToMesh, logLimit, confinement, book };
+  const starter = { ...base, freezes, leaveToMesh, logLimit, confinement, book, callers: openCallers() };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
@@ -127,6 +128,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     lacks,
     logs: (name, options) => dockerLogs(connection, observer, name, options, timing.callMs),
     exec: (name, options) => dockerExec(starter, name, options),
+    attach: starter.callers.attach,
     checkLogin: (login) => checkLogin(connection, login, timing.callMs),
     readTag: tagReader(connection, timing, logins),
     copy: async (name, options) =>

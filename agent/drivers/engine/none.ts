@@ -25,6 +25,9 @@ export function openNone(): Engine {
     async exec(name) {
       throw new Error(`there is no container ${name}: ${REASON}`);
     },
+    async attach() {
+      throw new Error(REASON);
+    },
     readTag: async () => null,
     checkLogin: async () => ({ unchecked: 'this host pulls no images' }),
     async copy(name) {

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
+import { openCallers } from './callers.ts';
 import type { Engine, EngineSetup, LogLine, LogOptions } from './contract.ts';
 import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';
@@ -36,6 +37,7 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     timing,
     containers: new Map(),
     ports: portBook(),
+    callers: openCallers(),
     changed: (name) => observe(name),
   };
   const freezes = processFreezes(host);
@@ -108,6 +110,7 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     readTag: async () => null,
     checkLogin: async () => ({ unchecked: 'this host pulls no images' }),
     exec: async (name, options) => processExec(oursOf(name), options),
+    attach: host.callers.attach,
     copy: async (name, options) => processCopy(oursOf(name), options),
     hasImage: async () => true,
     imageLayers: async () => [],

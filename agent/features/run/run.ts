@@ -2,8 +2,10 @@
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
-import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
+import type { RunNews, RunResult, RunSettings } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { delay, until, within } from '../../base/waiting.ts';
@@ -15,6 +17,7 @@ import { followLogs } from '../gather/follow-logs.ts';
 import type { Logging } from '../gather/log-reader.ts';
 import { readBody } from '../inputs/body.ts';
 import { namedService } from '../inputs/named-service.ts';
+import { orFail } from '../inputs/or-fail.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitEnd } from './wait.ts';
@@ -25,11 +28,13 @@ const LOOK_MS = 250;
 
 const runBody = z.strictObject({
   service: z.string().min(1),
+  entrypoint: z.array(z.string()).optional(),
   command: z.array(z.string()).optional(),
   env: z.array(z.string().regex(/^[^=]+=/, 'write NAME=value')).optional(),
   workdir: z.string().optional(),
   user: z.string().optional(),
   host: z.string().min(1).optional(),
+  attach: z.strictObject({ input: z.boolean().optional(), tty: z.boolean().optional() }).optional(),
 });
 
 type PlannedRun = Planned<Answer<RunResult>, RunNews>;
@@ -49,9 +54,17 @@ const removers = new Map<string, AbortController>();
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
   exitCode === 0 ? null : failure('NOT_RUNNING', `the command exited with code ${exitCode}`);
 
+/** A host of 0.4 would start the command without its caller. The output can come from the log instead, but input cannot. */
+function possibleAttach(state: State, { attach }: RunSettings): RunSettings['attach'] {
+  const refusal = refuseUntilUpgraded(state, 'a one-off command with input or a terminal');
+  if (attach?.input || attach?.tty) orFail(refusal);
+  return refusal ? undefined : attach;
+}
+
 export function beginRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
   const wanted = readBody(runBody, request.body);
   const original = member.loop.read((state) => namedService(state, wanted.service));
+  const attach = member.loop.read((state) => possibleAttach(state, wanted));
   return {
     title: `run a one-off command for ${original.name}`,
     isCancellable: true,
@@ -63,13 +76,20 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
       const host =
         wanted.host && (await routes.call('GET /hosts/:host', { params: { host: wanted.host } })).data.id;
       await removeLeftovers(routes, service.spec);
-      const spec = oneOffSpec(service.spec, { ...wanted, host }, randomInt(36 ** 3, 36 ** 4).toString(36));
+      const spec = oneOffSpec(
+        service.spec,
+        { ...wanted, host, attach },
+        randomInt(36 ** 3, 36 ** 4).toString(36),
+      );
       const run = { routes, name: spec.Name, report, cancelled, followers };
       return keep(run, async (stop) => {
         const { data } = await routes.call('POST /deploy', { body: { services: [spec] } });
-        return Promise.all([awaitExit(run, stop), passOutput(member, run, data[0]!.id, stop)]).then(
-          ([code]) => code,
-        );
+        if (attach) report({ attachTo: spec.Name });
+        const [code] = await Promise.all([
+          awaitExit(run, stop),
+          attach || passOutput(member, run, data[0]!.id, stop),
+        ]);
+        return code;
       });
     },
   };

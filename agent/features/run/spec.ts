@@ -3,9 +3,10 @@
  * proxies find the service.
  */
 
-import type { RunRequest } from '../../../protocol/base/contract/run.ts';
+import type { RunSettings } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
+  ATTACH_LABEL,
   LABEL_PREFIX,
   MOUNT_POINTS_LABEL,
   ONE_OFF_LABEL,
@@ -15,9 +16,6 @@ import {
   SHARED_FOLDERS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-
-/** `host` is the host's id. */
-type OneOff = Omit<RunRequest, 'service'>;
 
 const MAX_NAME = 63;
 
@@ -51,13 +49,15 @@ const withoutAliases = (networks: unknown): unknown =>
       )
     : networks;
 
-/** `mark`: end of the name, different for each command of a service. */
-export const oneOffSpec = (service: ServiceSpec, oneOff: OneOff, mark: string): ServiceSpec => {
-  // The caller reads the output from the log, so the engine's own log driver must keep it.
+/** `mark`: end of the name, different for each command of a service. The `host` in `oneOff` is an id. */
+export const oneOffSpec = (service: ServiceSpec, oneOff: RunSettings, mark: string): ServiceSpec => {
+  // A caller may read the output from the log, so the engine's own log driver must keep it.
   const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
   const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;
-  const options = Object.entries(Labels).filter(([key]) => key.startsWith(LABEL_PREFIX));
-  const { command = [], env = [], workdir, user, host } = oneOff;
+  const options = Object.entries(Labels).filter(
+    ([key]) => key.startsWith(LABEL_PREFIX) && key !== ATTACH_LABEL,
+  );
+  const { command = [], env = [], entrypoint, workdir, user, host, attach } = oneOff;
   const constraints = task.Placement?.Constraints ?? [];
   return {
     Name: `${oneOffPrefix(service)}${mark}`,
@@ -74,9 +74,17 @@ export const oneOffSpec = (service: ServiceSpec, oneOff: OneOff, mark: string): 
       ContainerSpec: {
         ...container,
         // Options without a key of their own in Docker's specification, such as `shoal.privileged`.
-        Labels: { ...Object.fromEntries(options), [ONE_OFF_LABEL]: service.Name },
+        Labels: {
+          ...Object.fromEntries(options),
+          [ONE_OFF_LABEL]: service.Name,
+          ...(attach && { [ATTACH_LABEL]: 'true' }),
+        },
         Healthcheck: { Test: ['NONE'] },
         Env: withVariables(container.Env, env),
+        // The service's own `tty` would change the bytes, and its `stdin_open` would leave the input open for ever.
+        ...(attach && { TTY: attach.tty ?? false, OpenStdin: attach.input ?? false }),
+        // Docker's API writes `[""]` for no entrypoint.
+        ...(entrypoint && { Command: entrypoint.length > 0 ? entrypoint : [''], Args: undefined }),
         ...(command.length > 0 && { Args: command }),
         ...(workdir !== undefined && { Dir: workdir }),
         ...(user !== undefined && { User: user }),

@@ -8,6 +8,7 @@ import type { EndedContainer } from '../../../protocol/views/queries/ended.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { activityCall } from '../../between/calls/activity.ts';
+import { serveAttach } from '../../between/calls/attach.ts';
 import { type CheckupContext, serveCheckup } from '../../between/calls/checkup.ts';
 import { serveDockerLine } from '../../between/calls/docker.ts';
 import { serveEnded } from '../../between/calls/ended.ts';
@@ -138,6 +139,9 @@ export const CALLS: Record<string, Call> = {
 
   exec: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
     serveExec(engine, request, stream),
+  ),
+  attach: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
+    serveAttach(engine, request, stream),
   ),
   copy: forAdmins('copy files on other hosts', ({ engine }, request, stream) =>
     serveCopy(engine, request, stream),

@@ -90,6 +90,7 @@ export const ROUTE_TABLE = {
   'POST /tasks/:task/restart': { needs: 'deploy', scope: 'task', kind: 'json', inConsole: true },
   'POST /run': { needs: 'deploy', scope: 'service', kind: 'operation' },
   'POST /run/:service/resume': { needs: 'deploy', scope: 'service', kind: 'operation' },
+  'POST /run/:service/attach': { needs: 'deploy', scope: 'service', kind: 'upgrade' },
   'POST /exec': { needs: 'deploy', scope: 'container', kind: 'upgrade' },
   'POST /copy': { needs: 'deploy', scope: 'container', kind: 'upgrade' },
 

@@ -1,5 +1,6 @@
 /** The routes of one-off commands. */
 import type { OperationLine } from './operations.ts';
+import type { ExecRequest } from './sessions.ts';
 import type { LogLine } from './streams.ts';
 
 export interface RunRoutes {
@@ -13,14 +14,28 @@ export interface RunRoutes {
    * Any host can do so. The answer has none of the command's output.
    */
   'POST /run/:service/resume': { out: OperationLine<RunResult> | RunNews };
+  /**
+   * Lets a one-off command with `attach` start, and carries its input and output as `POST /exec` does. Answers BUSY after 10 s if
+   * no host is ready to start it: ask again. If the connection breaks, a command with input is killed, and any other runs on.
+   */
+  'POST /run/:service/attach': { body: Pick<ExecRequest, 'size'>; out: never };
 }
 
-/** `service` names the one-off service. `log` is a line of output, which only the clients that follow at that moment get. */
-export type RunNews = { service: string } | { log: LogLine };
+/**
+ * `service` names the one-off service. `log` is a line of output, which only the clients that follow at that moment get.
+ * `attachTo` names the service again, once it waits for `POST /run/:service/attach`.
+ */
+export type RunNews = { service: string } | { log: LogLine } | { attachTo: string };
 
-export interface RunRequest {
+export interface RunRequest extends RunSettings {
   /** service whose image and settings the command has */
   service: string;
+}
+
+/** How a one-off command differs from the specification that it is made from. */
+export interface RunSettings {
+  /** replaces the entrypoint, and drops the service's own command; an empty list removes the entrypoint */
+  entrypoint?: string[];
   /** default: the service's own command */
   command?: string[];
   /** NAME=value */
@@ -29,6 +44,11 @@ export interface RunRequest {
   user?: string;
   /** name or id of the host that is to run it */
   host?: string;
+  /**
+   * Asks for exact bytes through `POST /run/:service/attach` instead of `log` lines. While a host runs 0.4, `input` and `tty` are
+   * refused, and the output still comes as lines.
+   */
+  attach?: { input?: boolean; tty?: boolean };
 }
 
 export interface RunResult {

@@ -90,6 +90,8 @@ export const ONE_OFF_LABEL = 'shoal.run';
 
 // ## In `ContainerSpec.Labels`
 
+/** marks a command of `shoal run` that starts only once its client has attached */
+export const ATTACH_LABEL = 'shoal.attach'; // rule D13
 /** `x-shoal: {engine-socket: ...}`: `true` or `false` */
 export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
 /** `x-shoal: {check: ...}`: port and path, such as `8080/healthz` */

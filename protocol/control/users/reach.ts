@@ -29,6 +29,7 @@ const PROTECTING = [
 const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
   stack: [
     ...[
+      label.ATTACH_LABEL,
       label.CHECK_LABEL,
       label.DEFAULT_PORT_LABEL,
       label.ENCRYPTED_LABEL,

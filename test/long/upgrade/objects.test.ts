@@ -195,6 +195,29 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     expect((await client.call('GET /domain-settings', {})).data.keptHeaders).toEqual([]);
   });
 
+  it('refuses input for `shoal run`, and warns that its output comes as lines', async () => {
+    const { today, released } = hosts;
+    await shoal(
+      today,
+      'deploy',
+      '-f',
+      file('one.yml', 'services: {job: {image: none, command: sleep 1000}}'),
+      'one',
+    );
+    for (const host of [today, released]) {
+      await poll(() => shoal(host, 'services')).toContain('one_job');
+      const refused = await on(host, 'run', '-i', 'one_job', 'cat');
+      expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade') });
+      const ran = await on(host, 'run', 'one_job', 'seq', '2');
+      expect(ran).toEqual({
+        code: 0,
+        out: '1\n2\n',
+        err: expect.stringMatching(/^warning: .*binary data.*\n$/),
+      });
+    }
+    await shoal(today, 'rm', '--stack', 'one');
+  });
+
   it("takes the command line of 0.4 on today's agent, and restores the backup of an agent of 0.4", async () => {
     const { today, released } = hosts;
     const backup = join(released.dir, 'backup.json');

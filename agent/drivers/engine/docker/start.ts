@@ -1,6 +1,7 @@
 import type { Confinement, ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { NODE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { delay } from '../../../base/waiting.ts';
+import type { Caller, Callers } from '../callers.ts';
 import type { FolderBook } from '../folder-book.ts';
 import {
   BAD_NAME,
@@ -13,10 +14,11 @@ import {
   ownLabels,
 } from '../owner.ts';
 import type { Timing } from '../timing.ts';
+import { forCaller, startAttached } from './attach.ts';
 import { chainsGone } from './chains-gone.ts';
 import { withBody } from './client.ts';
 import { bindSources, explainSnap, forRoot, withLabels } from './confinement.ts';
-import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
 import { foldersLabel } from './folders.ts';
 import type { Freezes } from './freezes.ts';
@@ -32,6 +34,8 @@ import { ensureVolumes, explainMissing } from './volumes.ts';
 
 export interface Starter {
   connection: Connection;
+  target: DockerTarget;
+  callers: Callers;
   observer: Observer;
   owner: Owner;
   timing: Timing;
@@ -59,6 +63,16 @@ export async function startContainer(
   refuse(unwanted);
   const running = await clearName(starter, plan);
   if (running) return running;
+  return starter.callers.meet(plan, unwanted, (caller) =>
+    startNew(starter, plan, { labels, caller, unwanted }),
+  );
+}
+
+async function startNew(
+  starter: Starter,
+  plan: ContainerPlan,
+  { labels, caller, unwanted }: { labels: Labels; caller: Caller | null; unwanted: () => boolean },
+): Promise<ObservedContainer> {
   starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
   const { folders = [] } = plan;
@@ -74,11 +88,14 @@ export async function startContainer(
     ...labels,
     ...noted,
   });
-  const id = await starter.logLimit.create(plan.name, options, (body) => create(starter, whole, body));
+  const asked = caller ? forCaller(options, caller) : options;
+  const id = await starter.logLimit.create(plan.name, asked, (body) => create(starter, whole, body));
   try {
     refuse(unwanted);
     await starter.leaveToMesh(plan);
-    await startCreated(starter, plan, id);
+    const start = () => startCreated(starter, plan, id);
+    if (caller) caller.resolve(await startAttached(starter, { id, plan, caller }, start));
+    else await start();
     return await expectOurs(starter.observer, plan.name, id);
   } catch (err) {
     // If the removal fails, the next inventory still lists the container.

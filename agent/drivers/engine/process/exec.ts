@@ -7,6 +7,9 @@ import { signalExitCode, signalGroup } from './group.ts';
 import { identityOf } from './spawn.ts';
 import type { Supervised } from './supervise.ts';
 
+export const NO_TERMINALS =
+  'the process engine has no terminals: omit -t (containers of a Docker engine have them)';
+
 /** Looks the command up in its own PATH. Like a shell it ends with 127 if there is none, and with 126 if it is no program. */
 const BEGIN = ['-c', `${UNSPARE}; exec "$@"`, 'sh'];
 
@@ -16,9 +19,7 @@ const BEGIN = ['-c', `${UNSPARE}; exec "$@"`, 'sh'];
  */
 export async function processExec(container: Supervised, options: ExecOptions): Promise<ExecSession> {
   const { stored, ended, observed } = container;
-  if (options.tty) {
-    throw new Error('the process engine has no terminals: omit -t (containers of a Docker engine have them)');
-  }
+  if (options.tty) throw new Error(NO_TERMINALS);
   if (observed().state !== 'running') throw new Error(`${stored.name} is not running`);
   const { uid = stored.uid, gid = stored.gid } = identityOf(options.user);
   const child = spawn('/bin/sh', [...BEGIN, ...options.command], {
@@ -86,7 +87,10 @@ function sessionOf(
  * Merges stdout and stderr. Reading begins at once, since Node drops the unread output of a process that has
  * exited. Each stream is read again only after its last chunk was consumed.
  */
-function bothOf({ stdout, stderr }: ChildProcessWithoutNullStreams): AsyncIterable<ExecOutput> {
+export function bothOf({
+  stdout,
+  stderr,
+}: Record<ExecOutput['stream'], Readable>): AsyncIterable<ExecOutput> {
   const sources = [reading('stdout', stdout), reading('stderr', stderr)];
   return merged(new Map(sources.map((source) => [source, source.next()])));
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { settledWithin } from '../../../base/waiting.ts';
+import type { Caller, Callers } from '../callers.ts';
 import type { StopOp } from '../operations.ts';
 import {
   BAD_NAME,
@@ -10,12 +11,15 @@ import {
   FOREIGN_NAME,
   isContainerName,
   isOurs,
+  type Labels,
   NO_MESH,
   OTHER_CLAIM,
   type Owner,
   ownLabels,
 } from '../owner.ts';
 import type { Timing } from '../timing.ts';
+import { sessionOf } from './attach.ts';
+import { NO_TERMINALS } from './exec.ts';
 import { isAlive, killRest, signalGroup, signalNumber } from './group.ts';
 import { launch } from './launch.ts';
 import type { PortBook } from './ports.ts';
@@ -31,6 +35,7 @@ export interface ProcessHost {
   timing: Timing;
   containers: Map<string, Supervised>;
   ports: PortBook;
+  callers: Callers;
   /** called when the state or health of a container has changed */
   changed(name: string): void;
 }
@@ -68,22 +73,36 @@ export async function startProcess(
   plan: ContainerPlan,
   unwanted: () => boolean,
 ): Promise<ObservedContainer> {
-  const { owner, root } = host;
+  const { owner } = host;
   const mesh = owner.mesh();
   if (mesh === null) throw new Error(NO_MESH);
   if (!isContainerName(plan.name)) throw new Error(BAD_NAME(plan.name));
   if (unwanted()) throw new Error('the task was stopped before it had started');
   const running = await clearName(host, plan);
   if (running) return running;
+  const labels = ownLabels(owner, mesh, plan);
+  return host.callers.meet(plan, unwanted, (caller) => startNew(host, plan, labels, caller));
+}
+
+async function startNew(
+  host: ProcessHost,
+  plan: ContainerPlan,
+  labels: Labels,
+  caller: Caller | null,
+): Promise<ObservedContainer> {
+  if (caller && plan.options.Tty) throw new Error(NO_TERMINALS);
+  const { root } = host;
   makeVolumes(root, plan);
   const folder = join(root, plan.name);
   // Variables of the service with the same names win.
   const mounted = { ...plan, env: [...mountVariables(root, plan), ...plan.env] };
   const ports = await host.ports.take(plan.ports);
   try {
-    const { stored, child } = await launch(folder, mounted, ownLabels(owner, mesh, plan), ports);
+    const { stored, child, pipes } = await launch(folder, mounted, labels, ports, caller !== null);
     const container = watch(host, folder, stored, child);
     host.containers.set(plan.name, container);
+    // The command has begun, so its start must not fail any more.
+    if (caller && pipes) await sessionOf(container, child, pipes).then(caller.resolve, caller.reject);
     return container.observed();
   } catch (err) {
     host.ports.release(ports);

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import type { Labels } from '../owner.ts';
+import { openPipes, type Pipes } from './attach.ts';
 import { probeCommand } from './health.ts';
 import { commandOf, environmentOf, identityOf, spawnContainer } from './spawn.ts';
 import { filesOf, makeFolder, type Stored, writeStored } from './state.ts';
@@ -13,17 +14,19 @@ export async function launch(
   plan: ContainerPlan,
   labels: Labels,
   ports: PortPlan[],
-): Promise<{ stored: Stored; child: ChildProcess }> {
+  isAttached: boolean,
+): Promise<{ stored: Stored; child: ChildProcess; pipes: Pipes | null }> {
   const stored = newStored(folder, plan, labels, ports);
   const command = commandOf(plan, stored.env, stored.workingDir);
   try {
     makeFolder(folder);
     // Store the container before its process exists. If the agent dies now, the next agent finds the process.
     writeStored(folder, stored);
-    const child = await spawnContainer(folder, stored, command);
+    const pipes = isAttached ? await openPipes(folder, plan.options.OpenStdin === true) : null;
+    const child = await spawnContainer(folder, stored, command, pipes?.stdio);
     stored.pid = child.pid;
     writeStored(folder, stored);
-    return { stored, child };
+    return { stored, child, pipes };
   } catch (err) {
     await rm(folder, { recursive: true, force: true });
     throw err;

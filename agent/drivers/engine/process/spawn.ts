@@ -3,6 +3,7 @@ import { accessSync, closeSync, constants, openSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, resolve } from 'node:path';
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import { UNSPARE } from '../../../base/system/oom.ts';
+import type { Pipes } from './attach.ts';
 import { filesOf, type Stored } from './state.ts';
 
 /**
@@ -72,7 +73,12 @@ export function identityOf(user: string | undefined): { uid?: number; gid?: numb
 }
 
 /** Starts the process in its own session, so that it survives the agent. Rejects if it cannot start. */
-export function spawnContainer(folder: string, stored: Stored, command: string[]): Promise<ChildProcess> {
+export function spawnContainer(
+  folder: string,
+  stored: Stored,
+  command: string[],
+  pipes?: Pipes['stdio'],
+): Promise<ChildProcess> {
   const files = filesOf(folder);
   const outputs = [files.stdout, files.stderr, files.status].map((file) => openSync(file, 'a', 0o600));
   const { uid, gid, env, workingDir: cwd, instance } = stored;
@@ -81,7 +87,7 @@ export function spawnContainer(folder: string, stored: Stored, command: string[]
       cwd,
       env,
       detached: true,
-      stdio: ['ignore', ...outputs],
+      stdio: pipes ? [...pipes, outputs[2]] : ['ignore', ...outputs],
       ...(uid === undefined ? {} : { uid }),
       ...(gid === undefined ? {} : { gid }),
     });
@@ -92,5 +98,7 @@ export function spawnContainer(folder: string, stored: Stored, command: string[]
     });
   } finally {
     for (const output of outputs) closeSync(output);
+    pipes?.[1].destroy();
+    pipes?.[2].destroy();
   }
 }

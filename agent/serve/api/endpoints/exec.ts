@@ -6,7 +6,7 @@ import { readBody } from '../../../features/inputs/body.ts';
 import type { Request } from '../../requests/handler.ts';
 import { beginIn, type InSession } from '../session.ts';
 
-const size = z.strictObject({
+export const sizeField = z.strictObject({
   columns: z.number().int().min(0).max(65_535),
   rows: z.number().int().min(0).max(65_535),
 });
@@ -18,7 +18,7 @@ const execBody = z.strictObject({
   user: z.string().optional(),
   tty: z.boolean().default(false),
   input: z.boolean().default(false),
-  size: size.optional(),
+  size: sizeField.optional(),
 });
 
 export function beginExec(request: Request<InSession>): Promise<ExecSession> {

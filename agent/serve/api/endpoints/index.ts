@@ -13,6 +13,7 @@ import { beginRun, resumeRun } from '../../../features/run/run.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { type Answering, type Handlers, memberOf, ownRoutes, type Request } from '../../requests/handler.ts';
 import { access } from './access.ts';
+import { beginAttach } from './attach.ts';
 import { backup } from './backup.ts';
 import { backups, planBackupRun } from './backups.ts';
 import { beginClone, beginDrill, clones } from './clones.ts';
@@ -124,6 +125,10 @@ export const UPGRADED = {
   'POST /exec': {
     begin: beginExec,
     lost: (why) => `the connection to the command was lost (${why}): it may still be running`,
+  },
+  'POST /run/:service/attach': {
+    begin: beginAttach,
+    lost: (why) => `the connection to the command was lost (${why})`,
   },
   'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
   'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },

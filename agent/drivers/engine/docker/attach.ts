@@ -1,0 +1,92 @@
+/** Starts the container of a one-off command with its caller attached, so that input and output pass as exact bytes. */
+import type { Duplex } from 'node:stream';
+import { json } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
+import { within } from '../../../base/waiting.ts';
+import type { Caller } from '../callers.ts';
+import type { ExecSession, TerminalSize } from '../exec.ts';
+import { guardInput } from '../input-guard.ts';
+import type { Timing } from '../timing.ts';
+import { type Connection, type DockerTarget, field } from './connection.ts';
+import { plain } from './exec.ts';
+import { BROKEN_OFF, framesOf } from './frames.ts';
+import { readAhead } from './read-ahead.ts';
+
+const KILL = fileURLToPath(new URL('./kill.ts', import.meta.url));
+/** Docker's default begins with Ctrl-P, which consoles use for their history. */
+const DETACH_KEYS = 'ctrl-@,ctrl-^,ctrl-_,ctrl-@';
+
+interface Parts {
+  connection: Connection;
+  target: DockerTarget;
+  timing: Timing;
+}
+
+/** Adds to the body of Docker's create call. Engines before 23.0 ignore `ConsoleSize`, and get the size after the start. */
+export const forCaller = (body: Record<string, unknown>, { size }: Caller): Record<string, unknown> => ({
+  ...body,
+  StdinOnce: true,
+  HostConfig: { ...Object(body['HostConfig']), ConsoleSize: size && [size.rows, size.columns] },
+});
+
+/** Attaches to a created container, and then runs `start`. */
+export async function startAttached(
+  { connection, target, timing }: Parts,
+  { id, plan, caller }: { id: string; plan: ContainerPlan; caller: Caller },
+  start: () => Promise<void>,
+): Promise<ExecSession> {
+  const { Tty, OpenStdin } = plan.options;
+  const over = new AbortController();
+  const post = (action: string, query: Record<string, string>) =>
+    ({ method: 'POST', path: `/containers/${id}/${action}`, query }) as const;
+
+  async function attach(streams: Record<string, string>): Promise<Duplex> {
+    const request = post('attach', { stream: '1', detachKeys: DETACH_KEYS, ...streams });
+    const socket = await connection.hijack('attach to the command', timing.startMs, request);
+    over.signal.addEventListener('abort', () => socket.destroy());
+    return socket;
+  }
+
+  async function isRunning(): Promise<boolean> {
+    const shown = await connection.call('show the command', timing.callMs, {
+      path: `/containers/${id}/json`,
+    });
+    return field(field(shown, 'State'), 'Running') === true;
+  }
+
+  /** If this fails, the command goes on with the wrong size. */
+  function resize({ rows, columns }: TerminalSize): void {
+    const request = post('resize', { h: String(rows), w: String(columns) });
+    connection.call('resize the terminal', timing.callMs, request).catch(() => undefined);
+  }
+
+  try {
+    const output = readAhead(await attach({ stdout: '1', stderr: '1' }), isRunning);
+    // Input has its own connection. Otherwise a write to a command that has ended would cut off the rest of its output.
+    const kill = [process.execPath, KILL, JSON.stringify(target), id];
+    const input = OpenStdin ? await guardInput(await attach({ stdin: '1' }), kill) : null;
+    over.signal.addEventListener('abort', () => {
+      input?.close();
+      output.destroy();
+    });
+    const waiting = post('wait', { condition: 'next-exit' });
+    const exit = json(await connection.open('wait for the command', timing.callMs, over.signal, waiting));
+    exit.then(input?.release, () => undefined);
+    await start();
+    if (caller.size) resize(caller.size);
+    return {
+      output: Tty ? plain(output) : framesOf(output),
+      // The output of a container that still runs has not ended, but broken off.
+      exitCode: async () =>
+        Number(field(await within(exit, timing.busyMs, () => new Error(BROKEN_OFF)), 'StatusCode')),
+      write: async (bytes) => input?.write(bytes),
+      endInput: () => input?.end(),
+      resize,
+      close: () => over.abort(),
+    };
+  } catch (error) {
+    over.abort();
+    throw error;
+  }
+}

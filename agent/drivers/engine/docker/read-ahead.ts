@@ -1,0 +1,41 @@
+/**
+ * Reads the output of a container at the pace of its reader, and its end into memory. While the output of an ended
+ * container is unread, Docker does not report the end, and it may drop the last bytes.
+ */
+import { type Duplex, PassThrough, type Readable } from 'node:stream';
+import { delay, settledWithin } from '../../../base/waiting.ts';
+
+const LOOK_MS = 250;
+/** more than Docker and the pipes behind it hold */
+const REST_BYTES = 4 * 1024 * 1024;
+/** A slow engine looks like a container that ends, and may do so many times. */
+const MAX_BYTES = 4 * REST_BYTES;
+
+/** `isRunning` asks the engine, which does not answer while it handles the container's end. */
+export function readAhead(socket: Duplex, isRunning: () => Promise<boolean>): Readable {
+  const output = new PassThrough();
+  let allowed = 0;
+  socket.on('data', (chunk: Buffer) => {
+    if (!output.write(chunk) && output.writableLength > allowed) socket.pause();
+  });
+  socket.on('end', () => output.end());
+  socket.on('error', (error) => output.destroy(error));
+  output.on('drain', () => socket.resume());
+  output.on('close', () => socket.destroy());
+  // The reader gets the error, unless it has left.
+  output.on('error', () => undefined);
+
+  async function watch(): Promise<void> {
+    while (socket.readable) {
+      await delay(LOOK_MS);
+      if (!socket.isPaused()) continue;
+      const answer = isRunning().catch(() => false);
+      const goesOn = (await settledWithin(answer, LOOK_MS)) && (await answer);
+      allowed = goesOn ? 0 : Math.min(output.writableLength + REST_BYTES, MAX_BYTES);
+      if (output.writableLength < allowed) socket.resume();
+    }
+  }
+
+  void watch();
+  return output;
+}

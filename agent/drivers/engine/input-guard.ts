@@ -1,0 +1,46 @@
+/**
+ * Keeps a command from taking broken input for complete input. A socket that closes looks like the end of the input, and
+ * it closes when the agent dies. So a shell holds the socket too, and kills the command before it lets go (rule D13).
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { roomIn } from './writing.ts';
+
+export interface GuardedInput {
+  write(bytes: Uint8Array): Promise<void>;
+  /** The input is complete. */
+  end(): void;
+  /** Kills the command, unless it was released. */
+  close(): void;
+  /** The command has ended. */
+  release(): void;
+}
+
+/** `kill`: the command line that kills the command. It runs when the shell's own input closes without a line. */
+export async function guardInput(socket: Writable, kill: string[]): Promise<GuardedInput> {
+  // A command may stop reading its input. What is written afterwards is dropped.
+  socket.on('error', () => undefined);
+  // The socket of a command that has already ended has no descriptor.
+  const descriptor: number | 'ignore' = Object(socket)._handle?.fd ?? 'ignore';
+  const shell = spawn('/bin/sh', ['-c', 'read -r line || "$@"', 'sh', ...kill], {
+    detached: true,
+    cwd: '/',
+    stdio: ['pipe', 'ignore', 'ignore', descriptor],
+  });
+  await once(shell, 'spawn');
+  shell.unref();
+  const orders = shell.stdin!.on('error', () => undefined);
+  const letGo = (line: string): void => {
+    if (orders.writable) orders.end(line);
+    socket.destroy();
+  };
+  return {
+    async write(bytes) {
+      if (socket.writable && !socket.write(bytes)) await roomIn(socket);
+    },
+    end: () => void socket.end(),
+    close: () => letGo(''),
+    release: () => letGo('\n'),
+  };
+}
