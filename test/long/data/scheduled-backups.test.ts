@@ -125,7 +125,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
 
   it('fail with one line, and create no repository in place of one that is gone', async () => {
     await notes({ before: { a: 'echo no dump; exit 3' } });
-    await expectFailure('the --before command exited with code 3: no dump');
+    await expectFailure('the before command exited with code 3: no dump');
     await notes({ password: 'keys' });
     await expectFailure('password');
     renameSync(folder, `${folder}.away`);
