@@ -14,6 +14,7 @@ import type { Generation } from '../../rows/records/generation.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { ownerBody, unnamedOfSlot } from '../../rows/records/table.ts';
+import { allMountsIn } from '../services/options/mounts.ts';
 import type { Service } from '../services/read.ts';
 import { configGroupOf } from '../services/update-policy.ts';
 import { filledHome, holdersOf } from './home.ts';
@@ -81,6 +82,13 @@ export const isGivenUp = (state: State, { volume, host }: Unnamed): boolean =>
 const isDatabase = (one: Unnamed): boolean =>
   one.holds === 'aof' || (DATABASE.test(one.path) && hasFiles(one));
 
+/** True if the service now has a tmpfs at the volume's path, which is how an operator declares a cache. */
+function isNowInMemory(state: State, { slot, path }: Unnamed): boolean {
+  const service = state.services.get(slotService(slot));
+  const mounts = service ? allMountsIn(service.spec.TaskTemplate) : [];
+  return mounts.some(({ Type, Target }) => Type === 'tmpfs' && Target === path);
+}
+
 /**
  * Lists the volumes for which the slot waits as for named ones. Most snapshots of Redis are of caches, so these count only while their
  * host is drained. That includes the reboot for which it was drained.
@@ -98,7 +106,7 @@ export function keptInDrain(state: State, slot: Slot): Unnamed[] {
   const all = unnamedFor(state, slot);
   return all.filter(
     (one) =>
-      (isDatabase(one) || (one.hasRdb && meshLevel(state) >= LEVEL)) &&
+      (isDatabase(one) || (one.hasRdb && meshLevel(state) >= LEVEL && !isNowInMemory(state, one))) &&
       all.findLast(({ path }) => path === one.path) === one &&
       !isGivenUp(state, one),
   );

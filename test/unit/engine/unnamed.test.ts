@@ -65,8 +65,13 @@ it.each([
   [['redis-server', '--save', '', '--maxmemory', '1g'], 'other', undefined],
   [['sh', '-c', 'redis-server --save ""'], 'other', undefined],
   [['redis-server', '--dir', '/tmp'], 'other', undefined],
+  [['--requirepass', 'secret'], 'other', true],
+  [['--save', ''], 'other', undefined],
+  [['redis-cli', 'monitor'], 'other', undefined],
   [['minio', 'server'], 'other', undefined],
+  [['--minio-option'], 'other', undefined],
 ])('a volume of %j with the file %s has or gets a snapshot: %s', async (Cmd, file, hasRdb) => {
+  const Env = Cmd[0]?.includes('minio') ? [] : ['REDIS_VERSION=7.4.1'];
   const Source = mkdtempSync(join(tmpdir(), 'shoal-unnamed-'));
   onTestFinished(() => rmSync(Source, { recursive: true }));
   writeFileSync(join(Source, file), 'x');
@@ -74,7 +79,7 @@ it.each([
   const [volume] = await unnamedIn(lookup, {
     Image: 'db',
     Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Source, Destination: '/data' }],
-    Config: { Labels: { 'shoal.unnamed': '{"/data":true}' }, Cmd, WorkingDir: '/data' },
+    Config: { Labels: { 'shoal.unnamed': '{"/data":true}' }, Cmd, Env, WorkingDir: '/data' },
     HostConfig: {},
   });
   expect([volume?.holds, volume?.hasRdb]).toEqual(['files', hasRdb]);

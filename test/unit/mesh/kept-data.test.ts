@@ -166,6 +166,16 @@ describe('a volume without a name', () => {
     expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(volume);
   });
 
+  it('with a snapshot of Redis lets its task move once it has a tmpfs there, also after the drain', () => {
+    const { mesh, home, other } = started(at('/data'));
+    show(mesh, home, holding('files', true));
+    drain(mesh, other, home);
+    expect(runners(mesh)).toEqual([]);
+    deploy(mesh, other, withMounts('db', [{ Type: 'tmpfs', Target: '/data' }]));
+    runFor(mesh, 15_000);
+    expect(runners(mesh)).toHaveLength(1);
+  });
+
   it.each(['is lost', 'is drained, lost and removed'])(
     'with a snapshot of Redis begins empty with an alert if its host %s',
     (fate) => {

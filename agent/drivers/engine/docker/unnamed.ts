@@ -23,7 +23,7 @@ export interface WithMounts {
   /** id of the image */
   Image: string;
   Mounts?: MountPoint[] | null;
-  Config: { Labels: Labels | null; Cmd?: string[] | null; WorkingDir?: string };
+  Config: { Labels: Labels | null; Cmd?: string[] | null; Env?: string[] | null; WorkingDir?: string };
   HostConfig: MountOptions;
 }
 
@@ -94,14 +94,18 @@ const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
   Mounts?.find(({ Name }) => Name === volume)?.Source;
 
 const REDIS = /\b(?:redis|valkey)-server\b/;
+/** A variable of the official images, which start the server if the command has only options. */
+const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
 /** Arguments after which the command does not show that snapshots go to the working directory. */
 const OTHER_SETTINGS = /\.conf\b|--(?:dir|sentinel)\b|--save(?!\s+['"]?\d)/;
 
 /** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
 function rdbOf(found: WithMounts, path: string, volume: string): Pick<UnnamedVolume, 'hasRdb'> {
-  const { Cmd, WorkingDir = '' } = found.Config;
+  const { Cmd, Env, WorkingDir = '' } = found.Config;
   const command = (Cmd ?? []).join(' ');
-  const willSave = clean(WorkingDir) === path && REDIS.test(command) && !OTHER_SETTINGS.test(command);
+  const isServer =
+    REDIS.test(command) || (command.startsWith('-') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
+  const willSave = clean(WorkingDir) === path && isServer && !OTHER_SETTINGS.test(command);
   const folder = folderOf(found, volume);
   return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
 }
