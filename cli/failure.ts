@@ -16,6 +16,8 @@ export const badRequest = (message: string): CommandError =>
 export const unreachable = (message: string): CommandError =>
   new CommandError({ code: 'UNREACHABLE', message });
 
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
 /** The agent did not answer, or the connection to it broke. */
 export class ConnectionFault extends CommandError {}
 

@@ -14,6 +14,7 @@ import { escaped } from './output/harmless.ts';
 import { endNow } from './process/ending.ts';
 import { warnOnInterrupt } from './process/interrupt.ts';
 import { OWN, versionText } from './process/own-version.ts';
+import { writeWhole } from './process/whole-writes.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
 
@@ -158,6 +159,7 @@ const endWhenUnheard = (stream: NodeJS.WriteStream): void => {
 };
 
 if (import.meta.main) {
+  writeWhole(process.stdout);
   endWhenUnheard(process.stdout);
   endWhenUnheard(process.stderr);
   const { stdout, stderr, env } = process;

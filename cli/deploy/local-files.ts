@@ -1,11 +1,20 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
 import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { LocalFile, LocalFileRoutes } from '../../protocol/base/contract/local-files.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../protocol/base/formats/empty-folder.ts';
+import { isBelow } from '../../protocol/base/formats/folder.ts';
 import { inodeOf } from '../../protocol/base/formats/local-files.ts';
+import { isOlder, RELEASE } from '../../protocol/base/formats/releases.ts';
+import {
+  followedFoldersOf,
+  readOnlyBindsOf,
+  unmountedFolderOf,
+} from '../../protocol/model/services/read-folders.ts';
 import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
+import { agentTooOld } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 
 type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>;
@@ -19,6 +28,16 @@ const withContent = (source: BindSource): LocalFile[] => {
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
 };
 
+/** An agent of 0.4 neither places a reader of another path, nor looks for the files that are no longer copied. */
+function needsNewAgent(spec: ServiceSpec, local: readonly LocalFile[]): boolean {
+  const isFollower = followedFoldersOf(spec).length > 0;
+  const files = local.filter(({ isFile, isOfProject }) => isFile && isOfProject);
+  const hasUncopiedFiles = readOnlyBindsOf(spec).some(({ Source }) =>
+    files.some(({ path }) => (path === Source ? isFollower : isBelow(path, Source))),
+  );
+  return hasUncopiedFiles || unmountedFolderOf(spec) !== undefined;
+}
+
 /** Prints the agent's notes. Throws CommandError if a task would get an empty folder in place of files. */
 export const checkLocalFiles = async (
   context: Context,
@@ -26,6 +45,10 @@ export const checkLocalFiles = async (
   sources: readonly BindSource[],
 ): Promise<void> => {
   const local = sources.flatMap(withContent);
+  if (deploy.services.some((spec) => needsNewAgent(spec, local))) {
+    const { data: agent } = await context.call('GET /ping', {});
+    if (isOlder(agent.version, RELEASE)) throw agentTooOld();
+  }
   if (local.length === 0) return;
   const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, local } });
   for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);

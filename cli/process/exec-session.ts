@@ -1,6 +1,7 @@
 /** Connects this process's input and output to a command in a task until the command ends. */
 
 import type { Duplex } from 'node:stream';
+import { setImmediate as afterPoll } from 'node:timers/promises';
 import {
   EXEC_FRAME,
   execFrame,
@@ -9,7 +10,7 @@ import {
   resizeFrame,
 } from '../../protocol/base/formats/exec-frames.ts';
 import { type Io, type Sink, type Source, writeTo } from '../context.ts';
-import { badRequest, CommandError, unreachable } from '../failure.ts';
+import { badRequest, CommandError, messageOf, unreachable } from '../failure.ts';
 import { harmlessChunks } from '../output/harmless.ts';
 import { enterRawMode } from './raw-mode.ts';
 
@@ -58,8 +59,6 @@ const piecesOf = (data: Buffer): Buffer[] =>
     data.subarray(at * PIECE_BYTES, (at + 1) * PIECE_BYTES),
   );
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 const sendInput = async (source: Source, connection: Duplex, checksInput: boolean): Promise<void> => {
   try {
     for await (const chunk of source) {
@@ -69,7 +68,9 @@ const sendInput = async (source: Source, connection: Duplex, checksInput: boolea
         if (!connection.write(frame)) await new Promise((resolve) => connection.once('drain', resolve));
       }
     }
-    connection.write(execFrame(EXEC_FRAME.endInput));
+    // Ctrl-C also ends the program that writes the input. Let a signal from the same poll close the connection first.
+    await afterPoll();
+    if (!connection.destroyed) connection.write(execFrame(EXEC_FRAME.endInput));
   } catch (error) {
     if (connection.destroyed) return;
     // A command would take the part that was sent for the whole input.

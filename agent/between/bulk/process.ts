@@ -31,6 +31,8 @@ export interface Child<T> {
 const EXIT_MS = 5_000;
 const GROUP_MS = 1_000;
 const LOOK_MS = 10;
+/** in characters; enough for an error with its stack trace */
+const MAX_SAID = 8_000;
 
 interface Ends extends Start {
   /** the link, which the child takes over; absent: a new socket pair */
@@ -73,17 +75,24 @@ export function startChild<T>(program: URL, agent: object, { socket, secret, cli
   };
 }
 
+/** After a crash, Node prints the error, then its stack trace, and last its own version. */
+function reasonIn(said: string): string | undefined {
+  const lines = said.trim().split('\n');
+  const last = lines.at(-1);
+  return last?.startsWith('Node.js v') ? lines.findLast((line) => /^\[?\w*Error\b/.test(line)) : last;
+}
+
 /** Resolves at the exit, to a function that tells its reason. The child's last words may arrive a moment later. */
 function exitOf(child: ChildProcess): Promise<() => string> {
   let said = '';
   child.stderr?.on('data', (text) => {
-    said = (said + text).slice(-1_000);
+    said = (said + text).slice(-MAX_SAID);
   });
   return new Promise((resolve) =>
     child.once('exit', (code, signal) =>
       resolve(
         () =>
-          (code && said.trim().split('\n').at(-1)) ||
+          (code && reasonIn(said)) ||
           `the copy process exited ${signal ? `on ${signal}` : `with code ${code}`}`,
       ),
     ),

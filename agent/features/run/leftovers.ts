@@ -1,4 +1,4 @@
-/** Removes ended one-off commands whose agent and client were both lost. The next run of the same service calls this. */
+/** Removes ended or never started one-off commands whose agent and client were both lost. The next run of the same service calls this. */
 import type { ServiceDetail } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { ONE_OFF_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -9,12 +9,13 @@ import { oneOffPrefix } from './spec.ts';
 /** leaves time to read the output of the command */
 const KEPT_MS = 3_600_000;
 
-const isLeftOver = ({ spec, tasks }: ServiceDetail, service: ServiceSpec): boolean =>
+const isOld = (time: string | null): boolean => time !== null && Date.now() - Date.parse(time) > KEPT_MS;
+
+const isLeftOver = ({ spec, tasks, createdAt }: ServiceDetail, service: ServiceSpec): boolean =>
   spec.Labels?.[ONE_OFF_LABEL] === service.Name &&
   tasks.length > 0 &&
-  tasks.every(
-    ({ exitCode, since }) =>
-      typeof exitCode === 'number' && since !== null && Date.now() - Date.parse(since) > KEPT_MS,
+  tasks.every(({ state, exitCode, since }) =>
+    typeof exitCode === 'number' ? isOld(since) : state === 'pending' && isOld(createdAt),
   );
 
 export const removeLeftovers = async (routes: OwnRoutes, service: ServiceSpec): Promise<void> => {

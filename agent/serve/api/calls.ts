@@ -37,6 +37,7 @@ import { serveStandbyFolder } from '../../data/standby/folders.ts';
 import type { Keeping } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { Arrivals } from '../../data/volumes/arrivals.ts';
+import { presentFilesCall } from '../../data/volumes/call-files.ts';
 import { acceptFolderCall, foldersCall } from '../../data/volumes/call-folders.ts';
 import { removeVolumeCall, volumesCall } from '../../data/volumes/call-volumes.ts';
 import { writersCall } from '../../data/volumes/call-writers.ts';
@@ -160,6 +161,7 @@ export const CALLS: Record<string, Call> = {
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
   folders: forAdmins('ask other hosts for their folders', foldersCall.serve),
+  presentFiles: forAdmins('ask other hosts for their folders', presentFilesCall.serve),
   lacks: forAdmins('ask other hosts for their files and devices', lacksCall.serve),
   acceptFolder: forAdmins('accept a folder on another host', acceptFolderCall.serve),
   writers: forAdmins('ask other hosts for their containers', writersCall.serve),

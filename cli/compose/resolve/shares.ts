@@ -10,7 +10,8 @@ export const sharesOf = (draft: ServiceDraft): { key: string; share: ShareDraft 
     [draft[name] ?? []].flat().map((share) => ({ key: KEYS[name], share })),
   );
 
-const isGlobal = ({ deploy }: ServiceDraft): boolean => deploy?.mode === 'global';
+/** False for a global job. */
+const isGlobalService = ({ deploy }: ServiceDraft): boolean => deploy?.mode === 'global';
 
 /** Returns one line that says why `name` cannot share a container of `service`, or undefined. */
 const shareFault = (
@@ -24,7 +25,9 @@ const shareFault = (
   if (circle.get(name) === service)
     return `${service} and ${name} each need the other's container to start first; remove the reference from one of them`;
   const draft = services.get(name)!;
-  return isGlobal(draft) && !isGlobal(other) ? `${service} has to be mode: global too` : undefined;
+  return isGlobalService(draft) && !isGlobalService(other)
+    ? `${service} has to be mode: global too`
+    : undefined;
 };
 
 /** Finds services that need each other's containers in a circle. Each leads to the next one. */

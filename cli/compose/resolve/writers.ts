@@ -70,6 +70,7 @@ const isReader = ({ type, source, readOnly, isShared }: MountDraft): boolean =>
 
 /** Gives each service the written folders that it reads. The sources of bind mounts must be absolute. */
 export function followWriters(project: ProjectDraft, writers: readonly Writer[], report: Report): void {
+  noteWrittenFiles(project, writers, report);
   const withoutException = writers.map((writer) => ({ ...writer, isWholeProject: false }));
   for (const [name, draft] of project.services) {
     const mounts = (draft.volumes ?? []).filter(isReader);
@@ -85,6 +86,25 @@ export function followWriters(project: ProjectDraft, writers: readonly Writer[],
   }
 }
 
+const shownFrom = (folder: string, path: string): string =>
+  isBelow(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
+
+/** Warns of configs and secrets whose file a service writes, since their users get a copy. */
+function noteWrittenFiles(project: ProjectDraft, writers: readonly Writer[], report: Report): void {
+  const uses = [...project.services.values()].flatMap(({ files = [] }) => files);
+  for (const section of ['configs', 'secrets'] as const) {
+    for (const [name, { at, folder, file, taken }] of project[section] ?? []) {
+      const isUsed = uses.some(({ kind, source }) => `${kind}s` === section && source === name);
+      if (!isUsed || taken || file === undefined) continue;
+      const [writer] = writersOf(resolve(folder, file), writers);
+      if (!writer) continue;
+      const shown = shownFrom(folder, writer.path);
+      const message = `${writer.service} writes ${shown}, but ${file} is copied only when you deploy: to see its changes, mount ${shown}:/PATH:ro under volumes instead`;
+      note(report, at, `${section}.${name}.file`, message);
+    }
+  }
+}
+
 /** Returns the folders on whose host a reader has to run, with a note for each writer. */
 function follow(
   name: string,
@@ -94,11 +114,13 @@ function follow(
   report: Report,
 ): string[] {
   const key = `services.${name}.volumes`;
+  const isStated = draft.deploy?.labels?.has(READS_FOLDERS_LABEL);
   return writersOf(source, writers).flatMap(({ service, path, hosts }) => {
     if (hosts === 'all') return [];
-    const shown = isBelow(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
+    const shown = shownFrom(folder, path);
     if (hosts === 'one' && !isGlobal(draft)) {
-      inform(report, at, key, `${service} writes ${shown}, so its readers run on the same host`);
+      if (!isStated)
+        inform(report, at, key, `${service} writes ${shown}, so its readers run on the same host`);
       return path;
     }
     note(report, at, key, `${name} sees what ${service} writes to ${shown} only on a host that runs both`);

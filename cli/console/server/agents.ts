@@ -39,8 +39,6 @@ export function agentAt(
   };
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 const unfit = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });
 
 interface Heard {

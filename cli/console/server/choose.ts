@@ -1,9 +1,10 @@
 /** Finds the agents for `shoal console`: those that the user names, and the remembered hosts of the same mesh. */
+
 import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
 import type { Context } from '../../context.ts';
 import { type Remembered, readContexts } from '../../contexts/store.ts';
-import { CommandError } from '../../failure.ts';
-import { type Agent, agentAt, messageOf, probe } from './agents.ts';
+import { CommandError, messageOf } from '../../failure.ts';
+import { type Agent, agentAt, probe } from './agents.ts';
 
 /** A context may have a hundred hosts, and each check is a login. */
 const MAX_CHECKED = 4;

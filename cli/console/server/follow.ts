@@ -1,8 +1,10 @@
 /** Follows the state on one agent, and changes to another when that one ends or falls silent. */
+
 import type { User } from '../../../protocol/base/contract/rights.ts';
 import type { StateLine } from '../../../protocol/base/contract/state.ts';
 import type { Client } from '../../client/client.ts';
-import { type Agent, messageOf, stateOf } from './agents.ts';
+import { messageOf } from '../../failure.ts';
+import { type Agent, stateOf } from './agents.ts';
 
 /** An agent sends a line at least every 2 s. */
 const SILENT_MS = 3_000;

@@ -1,10 +1,10 @@
 /** Carries out one request of a tab. A change is sent once, and a lost answer is reported as such. */
+
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import { ROUTE_TABLE } from '../../../protocol/base/contract/routes.ts';
 import type { Client } from '../../client/client.ts';
-import { CommandError, isUnknownRoute } from '../../failure.ts';
+import { CommandError, isUnknownRoute, messageOf } from '../../failure.ts';
 import { IN_DOUBT, type Request } from '../messages.ts';
-import { messageOf } from './agents.ts';
 import type { Serving } from './follow.ts';
 import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
 import { type Channel, relayShell } from './shell.ts';

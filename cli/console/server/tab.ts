@@ -1,4 +1,5 @@
 /** Serves the WebSocket of one tab that has shown its token. */
+
 import { PassThrough } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
@@ -6,9 +7,8 @@ import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { ROUTE_TABLE, type RouteKind } from '../../../protocol/base/contract/routes.ts';
 import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/base/formats/exec-frames.ts';
-import { CommandError } from '../../failure.ts';
+import { CommandError, messageOf } from '../../failure.ts';
 import type { Request, ToPage, ToServer } from '../messages.ts';
-import { messageOf } from './agents.ts';
 import { relay } from './relay.ts';
 import type { Settings, Uplink } from './uplink.ts';
 

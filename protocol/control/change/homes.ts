@@ -6,6 +6,7 @@
 import { bareCandidate, dataElsewhere, itemOf } from '../../auction/placement/candidates.ts';
 import { expression } from '../../auction/placement/constraints/expression.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
 import { specifiedSlots, viewSlot } from '../../auction/placement/slots.ts';
 import { learnService } from '../../auction/placement/standings.ts';
 import { hostOfOthers } from '../../auction/placement/together.ts';
@@ -88,6 +89,8 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
   for (const name of dataOf(state, service, slot)) {
     const home = homeOf(state, name);
     if (home === null || isCreated(state, name)) continue;
+    // Readers may be running at the home of a folder that no writer has created yet.
+    if (isOneOff(service) && isFolder(name)) continue;
     const candidate = bareCandidate(state, home);
     if (candidate.drained || candidate.paused || expression.refuse(candidate, itemOf(service, slot)) !== null)
       writeHome(state, name, null, false);
@@ -165,15 +168,17 @@ function hostFor(
   return best.includes(state.self) ? state.self : (best[0] ?? null);
 }
 
-/** True if the constraints and the data of all services that read these folders allow this host. */
+/** True if the constraints and the data of all readers of these folders, and of their other writers, allow this host. */
 function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {
   const readers = [...state.services.values()].filter(({ spec }) =>
     followedFoldersOf(spec).some((path) => folders.includes(path)),
   );
   const candidate = bareCandidate(state, host);
-  return readers.every((reader) =>
-    specifiedSlots(state, reader).every(
-      (slot) => !expression.refuse(candidate, itemOf(reader, slot)) && !dataElsewhere(state, host, slot),
+  const followed = readers.flatMap(({ spec }) => followedFoldersOf(spec));
+  const writers = followed.flatMap((path) => usersOf(state, path)).filter(({ spec }) => !isGlobal(spec));
+  return [...readers, ...writers].every((service) =>
+    specifiedSlots(state, service).every(
+      (slot) => !expression.refuse(candidate, itemOf(service, slot)) && !dataElsewhere(state, host, slot),
     ),
   );
 }

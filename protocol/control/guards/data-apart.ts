@@ -50,19 +50,24 @@ export function dataApart(state: State, change: Change): Fault[] {
  * that suits no host at all is accepted, since it may wait for a new host.
  */
 function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
-  for (const source of new Set(specs.flatMap(tiesOf))) {
-    const users = specs.filter((spec) => tiesOf(spec).includes(source));
-    if (users.length < 2 || isCreated(state, source) || !decideSharing(state, source, specs)) continue;
+  const singles = [...new Set(specs.flatMap(tiesOf))].map((source) => [source]);
+  // A reader ties all the folders that it follows to one host.
+  for (const group of [...singles, ...specs.map(followedFoldersOf)]) {
+    const users = specs.filter((spec) => tiesOf(spec).some((source) => group.includes(source)));
+    const isNew = (source: string) => !isCreated(state, source) && decideSharing(state, source, specs);
+    if (users.length < 2 || !group.some(isNew)) continue;
     const hosts = knownHosts(state).map((host) => bareCandidate(state, host));
     const suiting = users.map(({ TaskTemplate }) =>
       hosts.filter((host) => unmetConstraint(host, TaskTemplate.Placement?.Constraints ?? []) === null),
     );
     if (suiting.some(({ length }) => length === 0)) continue;
-    if (hosts.some((host) => suiting.every((able) => able.includes(host)))) continue;
+    const homes = dataOf(state, group, {});
+    const possible = hosts.filter(({ host }) => homes.every((home) => home.host === host));
+    if (possible.some((host) => suiting.every((able) => able.includes(host)))) continue;
     const names = users.map(({ Name }) => Name).join(', ');
     return failure(
       'BAD_SPEC',
-      `services ${names}: no host meets the constraints of all of them, but they must run on the same host, since they share ${source}`,
+      `services ${names}: no host meets the constraints of all of them, but they must run on the same host, since they share ${group.join(', ')}`,
     );
   }
   return null;

@@ -11,7 +11,7 @@ import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { refuseUntilUpgraded } from '../../membership/verdict/level.ts';
 import { hostName, hostWord } from '../../membership/verdict/view.ts';
-import { followedFoldersOf, readOnlyBindsOf } from '../../model/services/read-folders.ts';
+import { unmountedFolderOf } from '../../model/services/read-folders.ts';
 import { readPaths, readSharedFolders } from '../../model/services/shared-folders.ts';
 import { foldersOf } from '../../model/volumes/folders.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
@@ -71,8 +71,7 @@ function sharingFault(spec: ServiceSpec): string | null {
 function followingFault(state: State, spec: ServiceSpec): string | null {
   if (!readPaths(spec.Labels?.[READS_FOLDERS_LABEL]))
     return `write the label ${READS_FOLDERS_LABEL} as a list of paths, such as ["/srv/shop/media"]`;
-  const isMounted = (path: string): boolean => readOnlyBindsOf(spec).some(({ Source }) => Source === path);
-  const other = followedFoldersOf(spec).find((path) => !isMounted(path));
+  const other = unmountedFolderOf(spec);
   if (other === undefined) return null;
   return refuseUntilUpgraded(state, `reading ${other} through a mount of another path`)?.message ?? null;
 }

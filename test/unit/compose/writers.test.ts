@@ -95,7 +95,30 @@ describe('a read-only mount', () => {
     }
   });
 
+  it('does not say where it runs if the file states the label', () => {
+    const notesOf = (reader: object): string => {
+      loaded('./media/img', writing('./media'), reader);
+      return JSON.stringify(loadCompose({ cwd, env: {} }).notes);
+    };
+    expect(notesOf({})).toContain('run on the same host');
+    expect(notesOf({ deploy: { labels: { 'shoal.reads-folders': '[]' } } })).not.toContain('the same host');
+  });
+
   it('has each of its files compared with the hosts, but no placeholder', () => {
     expect(loaded('./media', writing('./media')).compared).toEqual(['./media/img/logo', './media']);
   });
+});
+
+it.each(['configs', 'secrets'])('warns of %s whose file a service writes', (section) => {
+  const warningsOf = (written: string): string =>
+    loaded(
+      './nginx.conf',
+      writing(written),
+      { [section]: ['logo'] },
+      { [section]: { logo: { file: './media/img/logo' } } },
+    ).warnings.join('\n');
+  expect(warningsOf('./media')).toContain(
+    'app writes ./media, but ./media/img/logo is copied only when you deploy: to see its changes, mount ./media:/PATH:ro',
+  );
+  for (const other of ['.', './media2']) expect(warningsOf(other)).not.toContain('only when you deploy');
 });

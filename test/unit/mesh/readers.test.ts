@@ -1,10 +1,12 @@
 /** The readers of a folder run on its writer's host, and lose none of the files that were copied for them before (rule D6). */
 import { describe, expect, it } from 'vitest';
+import { oneOffSpec } from '../../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
 import { type Compared, checkLocalFiles } from '../../../protocol/control/commands/deploy/local-files.ts';
 import { carryOut } from '../../../protocol/control/commands/execute.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { commandOk, deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load } from '../compose/load-text.ts';
@@ -72,6 +74,66 @@ describe('a reader', () => {
     hostBody(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id)!.level = 9;
     expect(answerTo(mesh, stack(reader('/srv/a/b'), writer('/srv/a')))).toContain('shoal host upgrade h2');
     expect(answerTo(mesh, stack(reader('/srv/a'), writer('/srv/a')))).toContain('"created"');
+    const own = { image: 'x', volumes: ['/srv/a:/b', '/srv/a/b:/a:ro'] };
+    expect(answerTo(mesh, stack(own, { image: 'x' }))).toContain('"created"');
+  });
+
+  describe('of two writers', () => {
+    const withWriters = (one: object, other: object): ServiceSpec[] => {
+      const services = { front: reader('/srv/a'), x: writer('/srv/a/x', one), y: writer('/srv/a/y', other) };
+      return load(JSON.stringify({ services })).services;
+    };
+
+    it('is refused if they have to run on different hosts', () => {
+      const mesh = readyMesh(2);
+      const apart = withWriters(on('h1'), on('h2'));
+      expect(answerTo(mesh, apart)).toContain('no host meets the constraints of all of them');
+      countsAfter(mesh, apart.slice(1, 2));
+      expect(answerTo(mesh, apart)).toContain('no host meets the constraints of all of them');
+    });
+
+    it('takes a free writer to the host of the other', () => {
+      expect(countsAfter(readyMesh(2), withWriters({}, on('h2')))).toEqual([0, 3]);
+    });
+  });
+
+  it('stays where it runs if a one-off command asks for another host', () => {
+    const mesh = readyMesh(2);
+    const services = stack(reader('/srv/a/b'), writer('/srv/a', { profiles: ['tools'] }));
+    expect(countsAfter(mesh, services)).toEqual([1, 0]);
+    const command = oneOffSpec(services[0]!, { host: hostOf(mesh, 2).id }, 'abcd');
+    commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [command] });
+    expect(homeOf(stateOf(hostOf(mesh, 1)), '/srv/a')).toBe(hostOf(mesh, 1).id);
+  });
+
+  it("above a writer is refused while the writer's host lacks its other files", () => {
+    const mesh = readyMesh(2);
+    const services = stack(reader('/srv/site'), writer('/srv/site/data', on('h2')));
+    const about = { isOfProject: true, inode: '', isHere: false, empty: [], silent: [] };
+    const check = (name: string): string => {
+      const folder = {
+        ...about,
+        path: '/srv/site',
+        written: './site',
+        isFile: false,
+        filled: [hostOf(mesh, 2).id],
+      };
+      const file = {
+        ...about,
+        path: `/srv/site/${name}`,
+        written: `./site/${name}`,
+        isFile: true,
+        filled: [],
+      };
+      const result = checkLocalFiles(stateOf(hostOf(mesh, 1)), deploying(services), [folder, file]);
+      return 'code' in result ? result.message : 'accepted';
+    };
+    expect(check('index.html')).toContain(
+      'st_front will mount /srv/site on h2, but h2 lacks ./site/index.html',
+    );
+    expect(check('data/upload')).toBe('accepted');
+    countsAfter(mesh, services);
+    expect(check('index.html')).toBe('accepted');
   });
 });
 

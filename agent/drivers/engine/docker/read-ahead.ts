@@ -15,10 +15,15 @@ const MAX_BYTES = 4 * REST_BYTES;
 export function readAhead(socket: Duplex, isRunning: () => Promise<boolean>): Readable {
   const output = new PassThrough();
   let allowed = 0;
+  /** false if the container ended while the limit kept its output unread */
+  let isWhole = Promise.resolve(true);
   socket.on('data', (chunk: Buffer) => {
     if (!output.write(chunk) && output.writableLength > allowed) socket.pause();
   });
-  socket.on('end', () => output.end());
+  socket.on('end', async () => {
+    if (await isWhole) output.end();
+    else output.destroy(new Error('the output was read too slowly, so Docker may have dropped its end'));
+  });
   socket.on('error', (error) => output.destroy(error));
   output.on('drain', () => socket.resume());
   output.on('close', () => socket.destroy());
@@ -33,6 +38,7 @@ export function readAhead(socket: Duplex, isRunning: () => Promise<boolean>): Re
       const goesOn = (await settledWithin(answer, LOOK_MS)) && (await answer);
       allowed = goesOn ? 0 : Math.min(output.writableLength + REST_BYTES, MAX_BYTES);
       if (output.writableLength < allowed) socket.resume();
+      else isWhole = answer;
     }
   }
 

@@ -3,11 +3,13 @@
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
 import type { LocalFile } from '../../../../protocol/base/contract/local-files.ts';
+import { isBelow } from '../../../../protocol/base/formats/folder.ts';
 import { inodeOf } from '../../../../protocol/base/formats/local-files.ts';
 import { limited } from '../../../../protocol/base/formats/rights.ts';
 import { type Compared, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { presentFilesCall } from '../../../data/volumes/call-files.ts';
 import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -31,17 +33,45 @@ export const localFiles = {
   'POST /deploy/local-files': async (request) => {
     const { local: named, files = [], ...rest } = readBody(localBody, request.body);
     const wanted = allowed(request, { command: 'deploy' as const, ...rest, files: files.map(contentOf) });
-    // The answer tells which paths exist on the hosts.
-    const granted = named.filter(({ path }) => limited(request.caller.user)?.mounts.includes(path) ?? true);
     // Hosts refuse the whole question if one path is too long for it.
-    const local = granted.filter(({ path }) => isVolumeName(path));
+    const valid = named.filter(({ path }) => isVolumeName(path));
+    // The answer tells which paths exist on the hosts, so a deployer may ask only about granted folders.
+    const granted = limited(request.caller.user)?.mounts;
+    const local = valid.filter(({ path }) => granted?.includes(path) ?? true);
     if (local.length === 0) return { data: { notes: [] } };
     const member = memberOf(request);
-    const [volumes, compared] = await Promise.all([findVolumes(member, wanted), compare(member, local)]);
+    const [volumes, whole, inner] = await Promise.all([
+      findVolumes(member, wanted),
+      compare(member, local),
+      compareInside(member, granted ?? [], valid),
+    ]);
+    const compared = [...whole, ...inner];
     const notes = orFail(read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
     return { data: { notes } };
   },
 } satisfies Partial<Handlers<Looking>>;
+
+/** Compares the files that lie inside a deployer's folders. */
+async function compareInside(
+  member: Looking,
+  folders: string[],
+  local: readonly LocalFile[],
+): Promise<Compared[]> {
+  const files = local.filter(
+    ({ path, isFile }) =>
+      isFile && !folders.includes(path) && folders.some((folder) => isBelow(path, folder)),
+  );
+  if (files.length === 0) return [];
+  const paths = files.map(({ path }) => path);
+  const asked = await presentFilesCall.ask(member, presentHosts(member), LOOK_MS, { folders, paths });
+  return files.map((file) => ({
+    ...file,
+    filled: asked.flatMap((one) => ('answer' in one && one.answer.includes(file.path) ? one.host : [])),
+    empty: [],
+    silent: asked.flatMap((one) => ('reason' in one ? one.host : [])),
+    isHere: false,
+  }));
+}
 
 async function compare(member: Looking, local: readonly LocalFile[]): Promise<Compared[]> {
   const paths = local.map(({ path }) => path);

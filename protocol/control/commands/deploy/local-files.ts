@@ -61,7 +61,7 @@ export function checkLocalFiles(
   const written = services.flatMap(({ spec }) => sourcesOf(spec));
   const verdicts = services.flatMap((service) => {
     const uses = files.map((file): Use => ({ before, after, service, file }));
-    return lostCopies(uses) ?? uses.flatMap((use) => judge(use, written) ?? []);
+    return missingFiles(uses, written) ?? uses.flatMap((use) => judge(use, written) ?? []);
   });
   const refusals = verdicts.flatMap((verdict) => (typeof verdict === 'string' ? [] : verdict.message));
   if (refusals.length === 0) return verdicts.filter((verdict) => typeof verdict === 'string');
@@ -100,13 +100,27 @@ function besideWriter(use: Use, home: HostId): Failure | string | null {
 
 const MAX_NAMED = 3;
 
-/** Refuses if a service got copies of the client's files so far, and a host on which it will mount them lacks some. */
-function lostCopies(uses: readonly Use[]): Failure | null {
+/**
+ * Refuses if a service gets a new read-only mount, and a host on which it will run lacks some of the client's files
+ * in it. Files that a service writes count only if the mount replaces a copy of them.
+ */
+function missingFiles(uses: readonly Use[], written: readonly string[]): Failure | null {
   const [use] = uses;
   if (!use) return null;
   const { before, after, service } = use;
-  for (const path of formerCopiesOf(before.services.get(service.id)?.spec, service.spec)) {
-    const files = uses.map(({ file }) => file).filter((file) => file.isFile && isBelow(file.path, path));
+  const held = before.services.get(service.id)?.spec;
+  const copied = formerCopiesOf(held, service.spec);
+  const had = held ? readOnlyBindsOf(held).map(({ Source }) => Source) : [];
+  const followed = followedFoldersOf(service.spec);
+  const writers = followed.length > 0 ? followed : written;
+  const isNeeded = (file: Compared, mount: string): boolean => {
+    if (!file.isFile || !isBelow(file.path, mount)) return false;
+    if (copied.includes(mount)) return true;
+    const isWritten = writers.some((folder) => isBelow(file.path, folder));
+    return !had.includes(mount) && file.isOfProject && file.path !== mount && !isWritten;
+  };
+  for (const { Source: path } of readOnlyBindsOf(service.spec)) {
+    const files = uses.map(({ file }) => file).filter((file) => isNeeded(file, path));
     const mounted = uses.find(({ file }) => file.path === path);
     for (const host of hostsOfReader(use, mounted?.file.filled ?? [])) {
       const lacking = files.filter(({ filled }) => !filled.includes(host));
@@ -117,10 +131,11 @@ function lostCopies(uses: readonly Use[]): Failure | null {
           'BAD_SPEC',
           `${service.name}: ${name} did not report whether it has ${path}: try again`,
         );
-      const names = lacking.map(({ written }) => written);
+      const names = lacking.map((file) => file.written);
+      const instead = copied.includes(path) ? ' instead of a copy' : '';
       return failure(
         'BAD_SPEC',
-        `${service.name} will mount ${path} on ${name} instead of a copy, but ${name} lacks ${fewOf(names, MAX_NAMED)}: copy what is missing to ${name}, or delete it on this machine if it is not needed`,
+        `${service.name} will mount ${path} on ${name}${instead}, but ${name} lacks ${fewOf(names, MAX_NAMED)}: copy what is missing to ${name}, or delete it on this machine if it is not needed`,
       );
     }
   }
