@@ -5,13 +5,9 @@ import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../protocol/base/formats/empty-folder.ts';
 import { isBelow } from '../../protocol/base/formats/folder.ts';
+import { READS_FOLDERS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { inodeOf } from '../../protocol/base/formats/local-files.ts';
 import { isOlder, RELEASE } from '../../protocol/base/formats/releases.ts';
-import {
-  followedFoldersOf,
-  readOnlyBindsOf,
-  unmountedFolderOf,
-} from '../../protocol/model/services/read-folders.ts';
 import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
 import { agentTooOld } from '../failure.ts';
@@ -28,14 +24,19 @@ const withContent = (source: BindSource): LocalFile[] => {
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
 };
 
+type Mount = { Source?: string; ReadOnly?: boolean };
+
 /** An agent of 0.4 neither places a reader of another path, nor looks for the files that are no longer copied. */
-function needsNewAgent(spec: ServiceSpec, local: readonly LocalFile[]): boolean {
-  const isFollower = followedFoldersOf(spec).length > 0;
+function needsNewAgent({ Labels, TaskTemplate }: ServiceSpec, local: readonly LocalFile[]): boolean {
+  const mounts = (TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[];
+  const label: unknown = tryOr([], () => JSON.parse(Labels?.[READS_FOLDERS_LABEL] ?? '[]'));
+  const followed = [label].flat();
+  if (followed.some((path) => !mounts.some(({ Source }) => Source === path))) return true;
   const files = local.filter(({ isFile, isOfProject }) => isFile && isOfProject);
-  const hasUncopiedFiles = readOnlyBindsOf(spec).some(({ Source }) =>
-    files.some(({ path }) => (path === Source ? isFollower : isBelow(path, Source))),
+  const read = mounts.flatMap(({ Source, ReadOnly }) => (ReadOnly && Source ? Source : []));
+  return read.some((source) =>
+    files.some(({ path }) => (path === source ? followed.length > 0 : isBelow(path, source))),
   );
-  return hasUncopiedFiles || unmountedFolderOf(spec) !== undefined;
 }
 
 /** Prints the agent's notes. Throws CommandError if a task would get an empty folder in place of files. */

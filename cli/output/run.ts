@@ -42,7 +42,8 @@ const isLost = (error: unknown): error is CommandError =>
   error instanceof CommandError && (error.code === 'UNREACHABLE' || error.code === 'TIMED_OUT');
 
 /** Attaches to the command, and passes its input and output until it ends. */
-async function pipe(context: Context, service: string, { mode, leaving, faults }: Seen): Promise<void> {
+async function pipe(context: Context, service: string, seen: Seen): Promise<void> {
+  const { mode, leaving, faults } = seen;
   const body = { size: sizeFor(mode, context.io) };
   const request = { params: { service }, body, deadlineMs: ATTACH_MS, abandon: leaving.signal };
   for (;;) {
@@ -51,7 +52,10 @@ async function pipe(context: Context, service: string, { mode, leaving, faults }
       await joinExec(connection, context.io, mode);
       return;
     } catch (error) {
-      if (!(error instanceof CommandError) || error.code !== 'BUSY') {
+      const isEarly = error instanceof CommandError && error.code === 'BUSY';
+      // Only `attach` throws a ConnectionFault, so no input has been read yet.
+      const isAgentAway = error instanceof ConnectionFault && !seen.isOver && !leaving.signal.aborted;
+      if (!isEarly && !isAgentAway) {
         // The command's end is known by the time that this is shown.
         faults.push(String(Object(error).message).replace('; it may still be running', ''));
         return;

@@ -36,10 +36,12 @@ export const firstOf = <T>(all: Iterable<T>, refuse: (one: T) => Failure | null)
 export const heldAs = ({ services }: State, name: string | undefined): Service | undefined =>
   [...services.values()].find((service) => service.name === name);
 
-export const refuseHostAccess = (user: User, name: string, [what]: string[]): Failure | null =>
-  what === undefined
-    ? null
-    : refusal(user, `give ${name} ${what}, since that amounts to root access on its host`);
+export function refuseHostAccess(user: User, name: string, [what]: string[]): Failure | null {
+  if (what === undefined) return null;
+  const isMount = what.startsWith('the bind mount ') && !what.endsWith('.sock');
+  const advice = isMount ? 'ask an admin, or use `configs:` if a copy of the files is enough' : undefined;
+  return refusal(user, `give ${name} ${what}, since that amounts to root access on its host`, advice);
+}
 
 /** A name with a dot, or that of another stack's service, would take the place of that name in DNS. */
 function refuseName(state: State, user: User, { Name, Labels }: ServiceSpec, stack: string): Failure | null {
