@@ -68,7 +68,7 @@ const look = ({ lacks }: EngineModel, driver: Driver, requirements: Requirement[
 function pull(engine: EngineModel, driver: Driver, image: string): void {
   const fail = (reason: string): void => driver.report({ event: 'pullFailed', image, reason });
   if (driver.outage !== null) return fail(`the container engine is down: ${driver.outage}`);
-  if (!isReference(image)) return fail(`"${image}" is no image reference`);
+  if (!isReference(image)) return fail(`"${image}" is not a valid image reference`);
   const isHere = engine.images.has(image);
   const { pullMs, missing } = imageOf(engine, image);
   call(engine, driver, {

@@ -19,9 +19,13 @@ const QUOTED = /'[^'\n]*'|"[^"\n]*"/g;
 /** The other words of these commands belong to another program. */
 const PASSING_ON = ['agent', 'exec'];
 
+/** `-it` stands for `-i -t`. */
+const singleFlags = (word: string): string[] =>
+  /^-[a-z]{2,}$/i.test(word) ? [...word.slice(1)].map((letter) => `-${letter}`) : [word];
+
 function faultOf(call: string): string | undefined {
   let command = program;
-  const words = call.split(/ +/).values();
+  const words = call.split(/ +/).flatMap(singleFlags).values();
   for (const word of words) {
     if (word.startsWith('-')) {
       const option = [...command.options, ...program.options].find(({ short, long }) =>

@@ -42,13 +42,18 @@ import { reporter } from './reporter.ts';
 /** A container whose first process was killed has ended after this time. */
 const DYING_MS = 3_000;
 
+function connect(target: DockerTarget, { owner, timing }: EngineSetup) {
+  const connection = connectDocker(target);
+  const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
+  return { connection, observer, owner, timing, target };
+}
+
 /** Opens a Docker engine that listens on a socket. */
 export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const { owner, log, timing, pausedFile, logins } = setup;
-  const connection = connectDocker(target);
-  const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
+  const base = connect(target, setup);
+  const { connection, observer } = base;
   const closing = new AbortController();
-  const base = { connection, observer, owner, timing, target };
   const freezes = volumeFreezes({ ...base, file: pausedFile, closing: closing.signal });
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it is not connected yet';
@@ -112,8 +117,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
         setTimeout(() => events.runs(name, id) && events.tell({ event: 'oom', name }), DYING_MS).unref();
       }
       if (action === 'destroy') observer.forget(id);
-      // A rename changes two names at once, so list all containers. An event for each name would make the container
-      // seem gone.
+      // A rename changes two names at once. An event for each would make the container seem gone, so list them all.
       if (action === 'rename') perform({ op: 'inventory' });
       else observe(name, action === 'start' ? id : undefined);
     },

@@ -25,7 +25,7 @@ const CNAME = 5;
 /** Longer names count as complete. Otherwise a wildcard in a search domain would answer a mail server's queries to block lists. */
 const MAX_LABELS = 3;
 
-export interface Completed {
+interface Completed {
   name: Uint8Array;
   /** only the resolvers of the site may be asked */
   isOfSite: boolean;

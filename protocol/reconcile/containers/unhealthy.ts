@@ -40,7 +40,7 @@ export function failedCheckOf(
   return { kind: 'never-healthy', afterMs, output };
 }
 
-/** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0. */
+/** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0 (rule C55). */
 function doubledStartMs({ lastFailure }: ClaimBody): Millis {
   const lastMs = lastFailure?.reason.kind === 'never-healthy' ? lastFailure.reason.afterMs : undefined;
   return Math.min(MAX_START_MS, 2 * (lastMs ?? 0));
