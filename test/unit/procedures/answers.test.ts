@@ -141,7 +141,7 @@ it('a backup names the stack that saves a volume, and creates no repository in p
   const run = (name: string) => answerTo({ route: 'POST /backups/:name/run', params: { name }, body: {} });
   await expect(run(DB)).resolves.toContain('shop_db is backed up as part of shop');
   bed.repository.snapshots = null;
-  expect(await run('shop')).toMatch(/^failed: .*is gone: .*`shoal backups run --init shop`/);
+  expect(await run('shop')).toMatch(/^failed: .*no longer exists: .*`shoal backups run --init shop`/);
   expect(bed.repository.snapshots).toBeNull();
 });
 
