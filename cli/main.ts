@@ -88,6 +88,10 @@ const createProgram = (
       if (each.name() !== 'agent') addGlobals(each, globals);
     }
   });
+  program.hook('preAction', (_, command) => {
+    // `shoal compose logs` ends like `shoal logs`.
+    if (command.parent?.name() === 'compose') unheardCode = entries[command.name()]?.whenUnheard;
+  });
   return program;
 };
 

@@ -27,10 +27,9 @@ export const GUESSES: Readonly<Record<string, string>> = {
 /** Guesses that would change something, or have several meanings. An error names the command. */
 export const OTHER_WORDS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
-  compose: 'shoal deploy',
   create: 'shoal deploy',
   delete: 'shoal service rm',
-  down: 'shoal stack rm STACK',
+  down: 'shoal compose down',
   drain: 'shoal host drain HOST',
   export: 'shoal stack config STACK',
   get: 'shoal inspect',
@@ -40,7 +39,7 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   remove: 'shoal service rm',
   shell: 'shoal exec -it TASK sh',
   ssh: 'shoal exec -it TASK sh',
-  up: 'shoal deploy',
+  up: 'shoal compose up -d',
   upgrade: 'shoal update',
 };
 

@@ -1,6 +1,7 @@
 /** Explains a wrong command line in one line: the mistake, and what was probably meant. */
 import type { Command, CommanderError } from 'commander';
 import { hint, wordHint } from '../../protocol/base/text/nearest.ts';
+import { refusalOf } from './refusals.ts';
 
 /** `host drain` */
 const nameOf = (command: Command): string =>
@@ -39,6 +40,9 @@ const unknownFlag = (command: Command, flag: string): string => {
 /** Translates an error of the parser into one line. */
 export const usageText = (command: Command, { code, message }: CommanderError): string => {
   const [first = '', second = ''] = [...message.matchAll(/'([^']*)'/g)].map(([, word]) => word);
+  const isUnknown = code === 'commander.unknownOption' || code === 'commander.unknownCommand';
+  const refusal = isUnknown ? refusalOf(command, first) : undefined;
+  if (refusal) return `${nameOf(command)} ${refusal.word} is not supported: ${refusal.reason}`;
   switch (code) {
     case 'commander.unknownOption':
       return unknownFlag(command, first.split('=', 1)[0] ?? first);

@@ -46,6 +46,11 @@ export const COMMANDS = {
     shown: 'everyday',
     load: () => import('./deploy.ts'),
   },
+  compose: {
+    summary: 'run the commands of Docker Compose on the mesh',
+    shown: 'everyday',
+    load: () => import('./compose.ts'),
+  },
   stacks: { summary: sameAs('shoal stack ls'), load: () => import('./stacks.ts') },
   stack: {
     summary: 'list, remove or restore stacks, or print their Compose files',
@@ -203,7 +208,6 @@ export const COMMANDS = {
   },
   whatif: {
     summary: 'show what would happen if hosts failed or were drained',
-    shown: 'name',
     load: () => import('./whatif.ts'),
   },
   dns: { summary: "look up a name in the mesh's DNS", load: () => import('./dns.ts') },

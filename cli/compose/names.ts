@@ -2,13 +2,13 @@
 import { basename } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
-import { mapAt, type Origin } from './merge/layer.ts';
+import { type Layer, mapAt, type Origin } from './merge/layer.ts';
 import { readLayers } from './merge/layers.ts';
 import { type Choice, chooseProject, type Given } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import { interpolate, type Lookup } from './read/interpolate.ts';
 import type { Value } from './read/tree.ts';
-import { createReport, type Report } from './report.ts';
+import { ComposeError, createReport, problem, type Report } from './report.ts';
 
 export interface LoadOptions extends Given {
   /** name of the stack; wins over `name:` in the files */
@@ -19,6 +19,14 @@ export interface ProjectNames {
   stack: string;
   /** as the files write them, with those of all profiles */
   services: string[];
+}
+
+export interface Outline {
+  stack: string;
+  /** all services as the files write them, each with its profiles */
+  services: Map<string, string[]>;
+  /** the profiles that the flags or `COMPOSE_PROFILES` have chosen */
+  profiles: string[];
 }
 
 /** The `name:` of the last file that has one. */
@@ -45,18 +53,39 @@ export const originOf = (choice: Choice, stack: string, cwd: string, report: Rep
   return { report, folder: choice.folder, lookup, cwd, path: [] };
 };
 
-const namesOf = (options: LoadOptions): ProjectNames | null => {
-  const report: Report = { ...createReport(), refusesPipes: true };
+/** Returns the profiles of each service. Those of several layers add up. */
+const profilesOf = (layers: readonly Layer[]): Map<string, string[]> => {
+  const profiles = new Map<string, string[]>();
+  for (const { tree, origin } of layers) {
+    const services = mapAt(tree, 'services');
+    for (const name of services?.entries.keys() ?? []) {
+      const list = mapAt(services, name)?.entries.get('profiles')?.value;
+      const written = list?.kind === 'list' ? list.items.filter((item) => item.kind === 'scalar') : [];
+      const own = written.map(({ text }) => tryOr(text, () => interpolate(text, origin.lookup).text));
+      profiles.set(name, [...(profiles.get(name) ?? []), ...own]);
+    }
+  }
+  return profiles;
+};
+
+/** Throws ComposeError if a file cannot be read, or if the name of the stack is in doubt. */
+export const readOutline = (options: LoadOptions, report: Report = createReport()): Outline => {
   const choice = chooseProject(options, report);
   const trees = choice.files.flatMap((file) => readTree(file, report) ?? []);
   // A problem without a key concerns a file, which may be the one that names the stack.
-  if (report.problems.some(({ key }) => key === '')) return null;
-  const stack = options.stack ?? stackOf(trees, choice);
-  if (stackFault(stack) !== undefined) return null;
+  if (report.problems.some(({ key }) => key === '')) throw new ComposeError(report);
+  const stack = options.stack ?? tryOr(null, () => stackOf(trees, choice));
+  const fault = stack === null ? 'a variable in it is not set, or has a mistake' : stackFault(stack);
+  if (fault !== undefined)
+    problem(report, { file: choice.files[0]!.name, line: 1, column: 1 }, 'name', fault);
+  if (stack === null || fault !== undefined) throw new ComposeError(report);
   const layers = readLayers(trees, originOf(choice, stack, options.cwd, report));
-  const services = layers.flatMap(({ tree }) => [...(mapAt(tree, 'services')?.entries.keys() ?? [])]);
-  return { stack, services: [...new Set(services)] };
+  return { stack, services: profilesOf(layers), profiles: choice.profiles };
 };
 
 /** Never throws. Returns null if there is no project, or if the name of its stack is in doubt; `loadCompose` tells why. */
-export const readNames = (options: LoadOptions): ProjectNames | null => tryOr(null, () => namesOf(options));
+export const readNames = (options: LoadOptions): ProjectNames | null =>
+  tryOr(null, () => {
+    const { stack, services } = readOutline(options, { ...createReport(), refusesPipes: true });
+    return { stack, services: [...services.keys()] };
+  });

@@ -5,7 +5,7 @@
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import { STDIN } from '../../text/text-file.ts';
 import type { Report } from '../report.ts';
-import { defaultFiles } from './default-files.ts';
+import { defaultFiles, nearestFiles } from './default-files.ts';
 import { type Source, withFiles } from './files.ts';
 import type { Lookup } from './interpolate.ts';
 
@@ -15,6 +15,12 @@ export interface Given {
   /** files with variables instead of `.env` */
   envFiles?: string[] | undefined;
   profiles?: string[] | undefined;
+  /** replaces the folder of the first file */
+  projectDirectory?: string | undefined;
+  /** if no file is named, the parent folders are searched too */
+  searchesParents?: boolean;
+  /** for a command that reads the project more than once */
+  texts?: Source['texts'];
   cwd: string;
   /** the caller's environment */
   env: Readonly<Record<string, string | undefined>>;
@@ -35,11 +41,15 @@ const listed = (text: string | undefined, separator: string): string[] | undefin
 };
 
 export const chooseProject = (given: Given, report: Report): Choice => {
-  const { cwd, env } = given;
+  const { cwd, env, projectDirectory, texts } = given;
   const outer: Lookup = (name) => (Object.hasOwn(env, name) ? env[name] : undefined);
-  const sourceOf = (name: string): Source => ({ path: name === '-' ? STDIN : resolve(cwd, name), name });
+  const sourceOf = (name: string): Source => ({
+    path: name === '-' ? STDIN : resolve(cwd, name),
+    name,
+    texts,
+  });
   const folderOf = ([first]: string[] = []): string =>
-    first === undefined || first === '-' ? cwd : dirname(resolve(cwd, first));
+    resolve(cwd, projectDirectory ?? (first === undefined ? '.' : dirname(first)));
   const beside = (folder: string): Source => {
     const path = join(folder, '.env');
     return { path, name: relative(cwd, path) };
@@ -51,7 +61,8 @@ export const chooseProject = (given: Given, report: Report): Choice => {
     ? withFiles(outer, envFiles.map(sourceOf), report, false)
     : withFiles(outer, [beside(start)], report, true);
   const separator = variables('COMPOSE_PATH_SEPARATOR') || delimiter;
-  const files = given.files ?? listed(variables('COMPOSE_FILE'), separator) ?? defaultFiles(cwd);
+  const named = given.files ?? listed(variables('COMPOSE_FILE'), separator);
+  const files = named ?? (given.searchesParents ? nearestFiles(start, cwd) : defaultFiles(cwd));
   const folder = folderOf(files);
   return {
     files: files.map(sourceOf),

@@ -16,16 +16,21 @@ export interface Source {
   name: string;
   /** the key that names this file, if another file does */
   from?: { at: Position; key: string };
+  /** the texts that were read before, by path; a pipe gives its text only once */
+  texts?: Map<Source['path'], string> | undefined;
 }
 
 const isPipe = (path: Source['path']): boolean =>
   path === STDIN || path === '/dev/stdin' || tryOr(false, () => statSync(path).isFIFO());
 
 /** Reads a file. If that fails, the result is undefined, with a problem unless the file is optional. */
-const readSource = ({ path, name, from }: Source, report: Report, isOptional = false): string | undefined => {
+const readSource = (source: Source, report: Report, isOptional = false): string | undefined => {
+  const { path, name, from, texts } = source;
   try {
     if (report.refusesPipes && isPipe(path)) throw new TextFileError('a pipe, not a file');
-    return readTextFile(path, MAX_FILE_BYTES);
+    const text = texts?.get(path) ?? readTextFile(path, MAX_FILE_BYTES);
+    texts?.set(path, text);
+    return text;
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const { line, column, message, isMissing } = error;

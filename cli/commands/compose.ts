@@ -1,0 +1,48 @@
+/** `shoal compose`: the grammar of Docker Compose over the functions of the other commands. The subcommands are in `project/`. */
+import { type Command, Option } from 'commander';
+import { type Refusals, refuse } from '../arguments/refusals.ts';
+import { REFUSED_COMMANDS, SUBCOMMANDS } from '../project/index.ts';
+import { openProject } from '../project/project.ts';
+import { type CommandModule, collect } from './command.ts';
+
+const DRY_RUN: Refusals = { '--dry-run': '`shoal deploy --dry-run` shows what a deploy would change' };
+
+const REFUSED: Refusals = {
+  ...DRY_RUN,
+  '--all-resources': 'shoal creates only the networks and volumes that a service uses',
+};
+
+/** shoal always applies the `deploy` keys, which is what `--compatibility` asks for. */
+const IGNORED = ['--ansi <when>', '--no-ansi', '--progress <type>', '--parallel <number>', '--compatibility'];
+
+function ignore(command: Command, flags: readonly string[] = []): void {
+  for (const flag of flags) command.addOption(new Option(flag, 'has no effect').hideHelp());
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal compose ps', "list the tasks of this folder's project"],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  // As in Compose, these flags come before the subcommand, which may have an -f or a -p of its own.
+  command
+    .enablePositionalOptions()
+    .passThroughOptions()
+    .option('-f, --file <file>', 'compose file, - for standard input (repeatable)', collect)
+    .option(
+      '-p, --project-name <stack>',
+      "name of the stack (default: `name:` in the file, else the folder's name)",
+    )
+    .option('--profile <profile>', 'activate this profile, * for all (repeatable)', collect)
+    .option('--env-file <file>', 'file with variables, instead of .env (repeatable)', collect)
+    .option('--project-directory <dir>', 'where relative paths begin (default: the folder of the first file)')
+    .helpCommand('help [command]', 'show the help of a command');
+  ignore(command, IGNORED);
+  refuse(command, { ...REFUSED, ...REFUSED_COMMANDS });
+  for (const [name, { summary, refused, ignored, define }] of Object.entries(SUBCOMMANDS)) {
+    const subcommand = command.command(name).description(summary);
+    define(subcommand, (job) => act((context) => job(context, openProject(context, command.opts()))));
+    ignore(subcommand, ignored);
+    refuse(subcommand, { ...DRY_RUN, ...refused });
+  }
+};

@@ -1,0 +1,29 @@
+/** The subcommands of `shoal compose`, in the order of its help, and the commands of Compose that it refuses. */
+import type { Refusals } from '../arguments/refusals.ts';
+import { ps } from './ps.ts';
+import type { Subcommand } from './subcommand.ts';
+
+export const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
+  ps,
+};
+
+export const REFUSED_COMMANDS: Refusals = {
+  attach: 'use `shoal compose logs -f` or `shoal compose exec`',
+  bridge: 'shoal runs compose files as they are',
+  'commit, export': 'copy files out of a task with `shoal compose cp`',
+  create: 'a host creates a container when it starts it; use `shoal compose up -d`',
+  events: 'use `shoal events`',
+  images: 'use `shoal image ls`',
+  'kill, pause': 'use `shoal compose stop`',
+  port: 'a published port is the same on every host; `shoal compose ps` lists the ports',
+  'publish, push': '`shoal compose up` sends built images to the hosts; for a registry, use `docker compose`',
+  rm: 'shoal removes stopped containers by itself; `shoal compose down` removes services',
+  scale: 'use `shoal compose up -d --scale SERVICE=NUMBER`, or `shoal scale`',
+  stats: 'use `shoal top`',
+  top: 'use `shoal compose exec SERVICE ps` for processes, or `shoal top` for CPU and memory',
+  unpause: 'use `shoal compose start`',
+  version: 'use `shoal version`',
+  volumes: 'use `shoal volume ls`',
+  wait: '`shoal compose run` waits for a command, and ends with its exit code',
+  watch: 'run `shoal compose up -d --build` after a change',
+};

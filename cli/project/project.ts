@@ -1,0 +1,132 @@
+/** The project that the flags of `shoal compose` choose. Its names never reach another stack. */
+import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
+import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { hint } from '../../protocol/base/text/nearest.ts';
+import type { Loaded } from '../compose/load.ts';
+import { type LoadOptions, type Outline, readOutline } from '../compose/names.ts';
+import { ComposeError } from '../compose/report.ts';
+import type { Context, Io } from '../context.ts';
+import { CommandError, UsageError } from '../failure.ts';
+
+export interface ProjectFlags {
+  file?: string[];
+  projectName?: string;
+  profile?: string[];
+  envFile?: string[];
+  projectDirectory?: string;
+}
+
+/** Services are `named` as the compose file names them: `web`. An unknown name throws CommandError. */
+export interface Project {
+  stack: string;
+  /** True if only a name has chosen the project, as with `-p shop` without `-f`. `deployed` then ignores the files. */
+  isByName: boolean;
+  /** Reads the names in the files, which needs no secret files. Throws if there is no file. */
+  outline(): Outline;
+  /** Returns the services of the files that have no profile, or an active one. */
+  active(): string[];
+  /** Returns what `loadCompose` needs. Naming a service activates its profiles. */
+  loadOptions(named?: readonly string[]): LoadOptions;
+  load(named?: readonly string[]): Promise<Loaded>;
+  /** Returns those of the named services that the stack has. No names mean the active services, or all if `isByName`. */
+  deployed(named?: readonly string[]): Promise<ServiceInfo[]>;
+  /** Prints the first line, `project shop through h1: DETAIL`. Call it before anything else is printed or changed. */
+  announce(detail?: string): Promise<void>;
+}
+
+/** `shop_web` -> `web` */
+export const shortNameOf = ({ name, stack }: ServiceInfo): string => name.replace(`${stack}_`, '');
+
+function reading<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ComposeError) throw new CommandError({ code: 'BAD_SPEC', message: error.message });
+    throw error;
+  }
+}
+
+export const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
+  files: flags.file,
+  envFiles: flags.envFile,
+  profiles: flags.profile,
+  stack: flags.projectName || undefined,
+  projectDirectory: flags.projectDirectory,
+  searchesParents: true,
+  texts: new Map(),
+  cwd,
+  env,
+});
+
+/** As in Compose, `-p` without `-f` needs no file, and `COMPOSE_PROJECT_NAME` stands in for a file that cannot be read. */
+function chooseStack({ stack, files, env }: LoadOptions, outline: () => Outline) {
+  if (stack !== undefined && files === undefined) return { stack, isByName: true };
+  try {
+    return { stack: outline().stack, isByName: false };
+  } catch (error) {
+    const name = env['COMPOSE_PROJECT_NAME'];
+    // A file with a mistake is reported, since the whole stack may be more than the user means.
+    const isMissing = error instanceof CommandError && error.code === 'NOT_FOUND';
+    if (name && isMissing) return { stack: name, isByName: true };
+    throw error;
+  }
+}
+
+function checkNames(stack: string, named: readonly string[], known: string[]): void {
+  const unknown = named.find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  const advice = hint(unknown, known) || (known.length > 0 ? `; it has ${known.join(', ')}` : '');
+  const message = `no such service in the project ${stack}: ${unknown}${advice}`;
+  throw new CommandError({ code: 'NOT_FOUND', message });
+}
+
+function activeIn({ services, profiles }: Outline): string[] {
+  const isActive = (own: string[]): boolean =>
+    own.length === 0 || profiles.includes('*') || own.some((one) => profiles.includes(one));
+  return [...services].flatMap(([name, own]) => (isActive(own) ? name : []));
+}
+
+export function openProject(context: Context, flags: ProjectFlags): Project {
+  const options = optionsOf(context.io, flags);
+  let read: Outline | undefined;
+  const outline = (): Outline => {
+    read ??= reading(() => readOutline(options));
+    return read;
+  };
+  const { stack, isByName } = chooseStack(options, outline);
+  const fault = stackFault(stack);
+  if (fault !== undefined) throw new UsageError(fault);
+
+  const loadOptions = (named: readonly string[] = []): LoadOptions => {
+    const { services, profiles } = outline();
+    checkNames(stack, named, [...services.keys()]);
+    return {
+      ...options,
+      stack,
+      profiles: [...profiles, ...named.flatMap((name) => services.get(name) ?? [])],
+    };
+  };
+  return {
+    stack,
+    isByName,
+    outline,
+    active: () => activeIn(outline()),
+    loadOptions,
+    async load(named) {
+      const { loadCompose } = await import('../compose/load.ts');
+      return reading(() => loadCompose(loadOptions(named)));
+    },
+    async deployed(named = []) {
+      const { data } = await context.call('GET /services', {});
+      const own = data.filter((service) => service.stack === stack);
+      const known = isByName ? own.map(shortNameOf) : [...outline().services.keys()];
+      checkNames(stack, named, known);
+      const meant = named.length > 0 ? named : isByName ? known : activeIn(outline());
+      return own.filter((service) => meant.includes(shortNameOf(service)));
+    },
+    async announce(detail) {
+      const { data } = await context.call('GET /ping', {});
+      context.tell(`project ${stack} through ${data.host}${detail ? `: ${detail}` : ''}`);
+    },
+  };
+}

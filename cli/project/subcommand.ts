@@ -1,0 +1,21 @@
+/** The interface of a subcommand of `shoal compose`, and parts that several subcommands share. */
+import type { Command } from 'commander';
+import type { Refusals } from '../arguments/refusals.ts';
+import type { Context } from '../context.ts';
+import type { Project } from './project.ts';
+
+/** Does the work of a subcommand and returns its exit code; nothing means 0. */
+type ProjectJob = (context: Context, project: Project) => Promise<number | undefined> | Promise<void>;
+
+/** Each flag in Compose's help is defined, refused or ignored. */
+export interface Subcommand {
+  summary: string;
+  /** These flags end the command with exit code 2 before it runs: "compose ps --format is not supported: REASON". */
+  refused?: Refusals;
+  /** flags that are accepted without effect, such as `--quiet-pull` or `--progress <type>` */
+  ignored?: readonly string[];
+  /** Adds arguments, options and the action. Completion offers the file's services for an argument `service` or `services`. */
+  define(command: Command, act: (job: ProjectJob) => Promise<void>): void;
+}
+
+export const SERVICES = 'services of the compose file (default: all)';
