@@ -150,7 +150,7 @@ async function begin(context: Context, body: RunRequest, seen: Seen): Promise<nu
     return await print(context, context.operation('POST /run', { body }), seen);
   } catch (error) {
     if (!isUnknownKey(error)) throw error;
-    if (seen.mode.input || seen.mode.tty || body.entrypoint) throw agentTooOld();
+    if (seen.mode.input || seen.mode.tty || body.entrypoint || body.fromFile) throw agentTooOld();
   }
   seen.operation = Promise.withResolvers();
   seen.isOver = false;

@@ -18,6 +18,7 @@ import type { Logging } from '../gather/log-reader.ts';
 import { readBody } from '../inputs/body.ts';
 import { namedService } from '../inputs/named-service.ts';
 import { orFail } from '../inputs/or-fail.ts';
+import { checkFromFile, deployFromFile, fromFileBody } from './from-file.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitEnd } from './wait.ts';
@@ -28,6 +29,7 @@ const LOOK_MS = 250;
 
 const runBody = z.strictObject({
   service: z.string().min(1),
+  fromFile: fromFileBody.optional(),
   entrypoint: z.array(z.string()).optional(),
   command: z.array(z.string()).optional(),
   env: z.array(z.string().regex(/^[^=]+=/, 'write NAME=value')).optional(),
@@ -63,27 +65,29 @@ function possibleAttach(state: State, { attach }: RunSettings): RunSettings['att
 
 export function beginRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
   const wanted = readBody(runBody, request.body);
-  const original = member.loop.read((state) => namedService(state, wanted.service));
+  const { fromFile } = wanted;
+  if (fromFile) checkFromFile(wanted.service, fromFile);
+  const original = fromFile ? undefined : member.loop.read((state) => namedService(state, wanted.service));
   const attach = member.loop.read((state) => possibleAttach(state, wanted));
   return {
-    title: `run a one-off command for ${original.name}`,
+    title: `run a one-off command for ${original?.name ?? wanted.service}`,
     isCancellable: true,
     shortfall,
     async run(report, cancelled, followers) {
-      const { data: service } = await routes.call('GET /services/:service', {
-        params: { service: original.id },
-      });
+      const params = { service: original?.id ?? wanted.service };
+      const service = fromFile ?? (await routes.call('GET /services/:service', { params })).data;
       const host =
         wanted.host && (await routes.call('GET /hosts/:host', { params: { host: wanted.host } })).data.id;
       await removeLeftovers(routes, service.spec);
-      const spec = oneOffSpec(
-        service.spec,
-        { ...wanted, host, attach },
-        randomInt(36 ** 3, 36 ** 4).toString(36),
-      );
+      const settings = { ...wanted, host, attach };
+      const mark = randomInt(36 ** 3, 36 ** 4).toString(36);
+      const body = fromFile
+        ? deployFromFile(fromFile, settings, mark)
+        : { services: [oneOffSpec(service.spec, settings, mark)] };
+      const spec = body.services[0]!;
       const run = { routes, name: spec.Name, report, cancelled, followers };
       return keep(run, async (stop) => {
-        const { data } = await routes.call('POST /deploy', { body: { services: [spec] } });
+        const { data } = await routes.call('POST /deploy', { body });
         if (attach) report({ attachTo: spec.Name });
         const [code] = await Promise.all([
           awaitExit(run, stop),

@@ -12,7 +12,7 @@ import { refusal, refuseService } from '../../../protocol/control/users/host-acc
 import type { Happening } from '../../../protocol/membership/verdict/happened.ts';
 import { read as readObject } from '../../../protocol/model/objects/store.ts';
 import { stackFile } from '../../../protocol/model/objects/types/stack-file.ts';
-import { findService, findStack } from '../../../protocol/model/services/find.ts';
+import { findService, findStack, serviceNamed } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import type { Operations } from '../../between/operations/registry.ts';
 import { findRunning, findTarget } from '../../features/gather/containers.ts';
@@ -47,10 +47,13 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
       );
     return { services, verb: 'read the compose file of' };
   },
-  service: (state, { params, body }) => ({
-    services: [orFail(findService(state, String(params['service'] ?? Object(body).service)))],
-    verb: 'run a one-off command for',
-  }),
+  service(state, { params, body }) {
+    const name = String(params['service'] ?? Object(body).service);
+    // The service of a file need not exist. The core judges its command like any deploy.
+    const isOfFile = params['service'] === undefined && Object(body).fromFile !== undefined;
+    const found = isOfFile ? serviceNamed(state, name) : orFail(findService(state, name));
+    return { services: found ? [found] : [], verb: 'run a one-off command for' };
+  },
   task(state, { params: { task = '' } }) {
     const { service, slot } = orFail(findTarget(state, task));
     return {

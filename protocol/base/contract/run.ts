@@ -1,6 +1,8 @@
 /** The routes of one-off commands. */
+import type { FileInput } from './files.ts';
 import type { OperationLine } from './operations.ts';
 import type { ExecRequest } from './sessions.ts';
+import type { PullChoice, ServiceSpec } from './spec.ts';
 import type { LogLine } from './streams.ts';
 
 export interface RunRoutes {
@@ -30,6 +32,16 @@ export type RunNews = { service: string } | { log: LogLine } | { attachTo: strin
 export interface RunRequest extends RunSettings {
   /** service whose image and settings the command has */
   service: string;
+  /** takes the place of the service that runs, which need not exist; an agent of 0.4 refuses this key */
+  fromFile?: ServiceOfFile;
+}
+
+/** A service as a deploy would send it. The command starts once its `depends_on` is met, and gets its own copies of `files`. */
+export interface ServiceOfFile {
+  stack: string;
+  spec: ServiceSpec;
+  files?: FileInput[];
+  pull?: PullChoice;
 }
 
 /** How a one-off command differs from the specification that it is made from. */

@@ -5,8 +5,10 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isFolder } from '../../base/formats/folder.ts';
+import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
+import { serviceNamed } from '../../model/services/find.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../../model/volumes/of-slot.ts';
@@ -15,14 +17,16 @@ import type { Change, Guard } from './change.ts';
 import { faultsOfEach } from './change.ts';
 
 export const otherFolder: Guard = (state, change) =>
-  faultsOfEach(change, ({ held, spec }) => {
+  faultsOfEach(change, ({ held: own, spec }) => {
+    // A one-off command would create the empty volume, and the next deploy would then accept it.
+    const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
     if (!held || isGlobal(spec)) return null;
     const before = sourcesByTarget(held.spec);
     return [...sourcesByTarget(spec)].map(([target, source]) => {
       const old = before.get(target);
       const isSwapped =
         old !== undefined && old !== source && isCreated(state, old) && !isCreated(state, source);
-      return isSwapped ? swapFault(state, change, spec, old, source) : null;
+      return isSwapped ? swapFault(state, change, { ...spec, Name: held.name }, old, source) : null;
     });
   });
 

@@ -19,6 +19,7 @@ import { withLabels } from '../../model/services/write.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
+import { owningStack } from '../commands/deploy/owning-stack.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
 import { protectionOf } from './reach.ts';
 import { isGranted, ownsFile, usersOfFile } from './shared-things.ts';
@@ -65,7 +66,8 @@ function refuseSpec(state: State, user: User, spec: ServiceSpec, stack: string |
 }
 
 function refuseDeploy(state: State, user: User, command: Deploy): Failure | null {
-  const { stack, files = [], exact, succeeds, refused, edit, handovers } = command;
+  const { files = [], exact, succeeds, refused, edit, handovers } = command;
+  const stack = owningStack(state, command);
   if (exact || succeeds || refused || edit || handovers) return refusal(user, 'restore services');
   const ofSpecs = firstOf(specsAfter(state, command), (spec) =>
     refuseSpec(state, user, spec, stack ?? spec.Labels?.[STACK_LABEL]),

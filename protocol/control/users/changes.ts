@@ -26,25 +26,27 @@ import { SUCCEEDS_GROUP } from '../../model/volumes/writers.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { firstOf, heldAs, refuseHostAccess } from './asked.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
-import { protectionOf } from './reach.ts';
+import { labelSetting, protectionOf } from './reach.ts';
 import { ownsFile, type Place, sharedThings } from './shared-things.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
 const NOTES = [PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
 
-/** A command of `shoal run` may have what its service has, but for ports. Its containers' label takes all domains from it. */
+/**
+ * A one-off command may have what its service has, but for ports. Its containers' label takes all domains from it. If the service is
+ * only in a file, the command may have no more than a new service, and that label.
+ */
 function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec) {
   const { state, user, stack } = place;
   const name = Labels?.[ONE_OFF_LABEL];
-  const original =
-    held || TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== name ? undefined : heldAs(state, name);
+  const isNewRun = !held && TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] === name;
+  const original = isNewRun ? heldAs(state, name) : undefined;
+  if (isNewRun && !original && name?.startsWith(`${stack}_`)) return [labelSetting(ONE_OFF_LABEL, name)];
   if (original?.stack !== stack || whyBarred(state, user, original) !== null)
     return (held ? specsOf(held) : []).flatMap((spec) => sharedThings(place, spec));
-  const spec = withLabels(
-    { ...original.spec, EndpointSpec: {} },
-    { [ONE_OFF_LABEL]: name, [EXTERNAL_LABEL]: undefined },
-  );
-  return sharedThings(place, spec);
+  const spec = withLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
+  // Only a command from a file says which of its volumes are external.
+  return [spec, withLabels(spec, { [EXTERNAL_LABEL]: undefined })].flatMap((one) => sharedThings(place, one));
 }
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */

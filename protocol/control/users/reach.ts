@@ -84,6 +84,12 @@ export function reachOfLabel(key: string): Reach {
   return key.startsWith(label.LABEL_PREFIX) ? 'host' : 'stack';
 }
 
+export const labelSetting = (key: string, value: string): Setting => ({
+  reach: reachOfLabel(key),
+  what: `the label ${key}`,
+  value,
+});
+
 const OPTING_OUT = ['traefik.enable=false', `${label.UPDATE_LABEL}=${STAYS_OUT}`];
 
 export function settingsOf(spec: ServiceSpec): Setting[] {
@@ -104,7 +110,7 @@ export function settingsOf(spec: ServiceSpec): Setting[] {
     .sort();
   return [
     ...options,
-    ...labels.map(([key, value]) => ({ reach: reachOfLabel(key), what: `the label ${key}`, value })),
+    ...labels.map(([key, value]) => labelSetting(key, value)),
     { reach: value.length > 0 ? 'mesh' : 'stack', what: 'these labels for Traefik', value },
   ];
 }

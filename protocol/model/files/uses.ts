@@ -63,12 +63,33 @@ export function withVersions(spec: ServiceSpec, choose: (use: Use) => string): S
     ...use,
     SecretID: chosen('secret', use.SecretName, use.SecretID, use.File),
   }));
+  return withLists(spec, Configs, Secrets);
+}
+
+function withLists(spec: ServiceSpec, Configs: ConfigUse[], Secrets: SecretUse[]): ServiceSpec {
   const container = {
-    ...ContainerSpec,
+    ...spec.TaskTemplate.ContainerSpec,
     ...(Configs.length > 0 && { Configs }),
     ...(Secrets.length > 0 && { Secrets }),
   };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
+}
+
+/** The specification with other files in the same places. `rename` returns the name. */
+export function withFileNames(
+  spec: ServiceSpec,
+  rename: (file: Pick<Use, 'kind' | 'name'>) => string,
+): ServiceSpec {
+  const { ContainerSpec } = spec.TaskTemplate;
+  const Configs = readList<ConfigUse>(configs, ContainerSpec['Configs']).map((use) => ({
+    ...use,
+    ConfigName: rename({ kind: 'config', name: use.ConfigName }),
+  }));
+  const Secrets = readList<SecretUse>(secrets, ContainerSpec['Secrets']).map((use) => ({
+    ...use,
+    SecretName: rename({ kind: 'secret', name: use.SecretName }),
+  }));
+  return withLists(spec, Configs, Secrets);
 }
 
 /** Folders in which Docker mounts files whose name is not an absolute path. */

@@ -32,6 +32,7 @@ import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
 import { notesBefore } from './deploy-notes.ts';
 import { withFolders } from './folders.ts';
+import { owningStack } from './owning-stack.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
@@ -50,7 +51,7 @@ interface Checked extends Step {
 export function deploy(state: State, command: Deploy): DeployResult[] | Failure {
   const { stack, prune = false, files = [] } = command;
   if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: specify its name');
-  const prepared = prepareFiles(state, files, stack);
+  const prepared = prepareFiles(state, files, owningStack(state, command));
   if ('code' in prepared) return prepared;
   const source = sourceOf(state, command);
   const services = readServices(state, command, source, prepared.ids);

@@ -1,7 +1,7 @@
 /** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
 
+import { isOneOff } from '../../../auction/placement/one-off.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
-import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
@@ -48,7 +48,7 @@ export function volumeRecorder(state: State, command: Command): (answer: unknown
   const isDeploy = command.command === 'deploy';
   const findings =
     isDeploy || command.command === 'scale' || command.command === 'update' ? command.volumes : undefined;
-  const specs = specsAfter(state, command).filter(({ Labels }) => Labels?.[ONE_OFF_LABEL] === undefined);
+  const specs = specsAfter(state, command);
   const stacks = Map.groupBy(
     specs,
     ({ Labels }) => (isDeploy ? command.stack : null) ?? Labels?.[STACK_LABEL],
@@ -56,7 +56,9 @@ export function volumeRecorder(state: State, command: Command): (answer: unknown
   const records = [...stacks].flatMap(([stack, own]) => {
     if (stack === undefined) return [];
     const held = read(state, stackVolumes, stack) ?? NONE;
-    const forMs = lifetimeOf(state, command, stack, held);
+    // A one-off command may create a volume of its stack, but renews no expiry.
+    const renews = isDeploy && !own.every((spec) => isOneOff({ spec }));
+    const forMs = renews ? lifetimeOf(state, command, stack, held) : (held.expiry?.forMs ?? null);
     const created = forMs !== null || limited(command.user) ? own.flatMap(plainVolumes) : [];
     // A volume that was created without the flag must not expire with a later stack of this name.
     const kept = forMs !== null && !held.expiry ? [] : held.volumes;
@@ -64,13 +66,13 @@ export function volumeRecorder(state: State, command: Command): (answer: unknown
       (source) => !foundVolumes(findings).some((name) => isOfSource(source, name)),
     );
     const expiry =
-      isDeploy && forMs !== null ? { at: jobTime(state) + forMs, forMs } : isDeploy ? null : held.expiry;
-    return { stack, held, value: { volumes, expiry } };
+      renews && forMs !== null ? { at: jobTime(state) + forMs, forMs } : renews ? null : held.expiry;
+    return { stack, held, renews, value: { volumes, expiry } };
   });
   return (answer) => {
-    for (const { stack, held, value } of records) {
+    for (const { stack, held, renews, value } of records) {
       storeStackVolumes(state, stack, value);
-      const [first] = isDeploy && (value.expiry || held.expiry) ? (answer as DeployResult[]) : [];
+      const [first] = renews && (value.expiry || held.expiry) ? (answer as DeployResult[]) : [];
       const note = value.expiry
         ? `${stack} and the volumes that it has created are deleted on ${minuteText(value.expiry.at)}, unless it is deployed again; \`--expires never\` keeps it`
         : `${stack} no longer expires`;

@@ -1,0 +1,65 @@
+/** Makes the deploy of a one-off command whose service comes from a compose file, and need not run in the mesh. */
+import { z } from 'zod';
+import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { FileInput } from '../../../protocol/base/contract/files.ts';
+import type { RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
+import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL, ENCRYPTED_LABEL, EXTERNAL_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import { keyOf } from '../../../protocol/control/commands/objects/new-files.ts';
+import { usesOf, withFileNames } from '../../../protocol/model/files/uses.ts';
+import { checkSpec } from '../../../protocol/model/services/check.ts';
+import { withLabels } from '../../../protocol/model/services/write.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { deployBody } from '../inputs/deploy-body.ts';
+import { fileBody } from '../inputs/file-input.ts';
+import { oneOffSpec } from './spec.ts';
+
+export const fromFileBody = z.strictObject({
+  stack: deployBody.shape.stack.unwrap(),
+  spec: deployBody.shape.services.element,
+  files: z.array(fileBody).optional(),
+  pull: z.enum(PULL_CHOICES).optional(),
+});
+
+/** Throws ApiError if the specification is wrong, or is not that of the service `name`. */
+export function checkFromFile(name: string, { spec }: ServiceOfFile): void {
+  const checked = checkSpec(spec);
+  if ('why' in checked) throw new ApiError('BAD_SPEC', checked.why);
+  if (spec.Name !== name)
+    throw new ApiError('BAD_REQUEST', `the specification is that of ${spec.Name}, not of ${name}`);
+}
+
+/** Drops `restart: true`, since a command must not begin again when its dependency is updated (rule D13). */
+function withoutRestarts(text: string | undefined): string | undefined {
+  const dependsOn = readDependsOn(text ?? '');
+  return dependsOn ? dependsOnText(dependsOn.map((one) => ({ ...one, restart: false }))) : text;
+}
+
+/**
+ * Gives the command its own copies of the files. Under their own names they would become the newest versions, which backups and
+ * other stacks use.
+ */
+function withCopies(spec: ServiceSpec, given: readonly FileInput[], prefix: string) {
+  const used = given.filter((file) => usesOf(spec).some((use) => keyOf(use) === keyOf(file)));
+  const files = used.map((file, at) => ({ ...file, name: `${prefix}-${at + 1}` }));
+  const names = new Map(used.map((file, at) => [keyOf(file), files[at]?.name]));
+  return { services: [withFileNames(spec, (file) => names.get(keyOf(file)) ?? file.name)], files };
+}
+
+/** `mark`: as for `oneOffSpec`. */
+export function deployFromFile(
+  { stack, spec, files = [], pull }: ServiceOfFile,
+  settings: RunSettings,
+  mark: string,
+): Routes['POST /deploy']['body'] {
+  // No deploy has checked this service, so the guards need the labels that they go by.
+  const oneOff = withLabels(oneOffSpec(spec, settings, mark), {
+    [STACK_LABEL]: stack,
+    [EXTERNAL_LABEL]: spec.Labels?.[EXTERNAL_LABEL],
+    [ENCRYPTED_LABEL]: spec.Labels?.[ENCRYPTED_LABEL],
+    [DEPENDS_ON_LABEL]: withoutRestarts(spec.Labels?.[DEPENDS_ON_LABEL]),
+  });
+  return { ...withCopies(oneOff, files, `${stack}_run-${mark}`), pull };
+}
