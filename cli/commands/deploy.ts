@@ -1,175 +1,58 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 
 import { Option } from 'commander';
-import type { DeployResult } from '../../protocol/base/contract/api.ts';
-import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { lockText } from '../../protocol/base/formats/access.ts';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
-import { wantedOf } from '../../protocol/base/wait/standing.ts';
+import { shellWord } from '../../protocol/base/text/shell-word.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { pullOption } from '../arguments/pull-option.ts';
-import { ComposeError } from '../compose/report.ts';
-import type { ImageBuild } from '../compose/resolve/builds.ts';
-import { type Context, show } from '../context.ts';
-import { storeFile, wayBack } from '../deploy/after-deploy.ts';
-import { withClientProxies } from '../deploy/client-proxies.ts';
-import { showPlan } from '../deploy/dry-run.ts';
-import { checkExternalNetworks } from '../deploy/external-networks.ts';
-import { tellFileNotes } from '../deploy/file-notes.ts';
-import { foldNotes } from '../deploy/fold-notes.ts';
-import { foreignBackupNotes } from '../deploy/foreign-backups.ts';
-import { tellLeftovers, tellPruned } from '../deploy/left-out.ts';
-import { checkLocalFiles } from '../deploy/local-files.ts';
-import { refuseOldAgent } from '../deploy/old-agent.ts';
-import { replaceCompose } from '../deploy/replace-compose.ts';
-import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
-import { untilLocked } from '../domains/locks.ts';
-import { recordNotes } from '../domains/records.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { createDetails, type Details } from '../output/details.ts';
-import { oneLine } from '../output/output.ts';
-import { table } from '../output/table.ts';
-import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
+import type { Context } from '../context.ts';
+import { type DeployOptions, deployFiles, loadFiles } from '../deploy/steps.ts';
+import { UsageError } from '../failure.ts';
+import { withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
 
-type Options = {
+interface Options extends DeployOptions {
+  stack?: string;
   file?: string[];
   envFile?: string[];
   profile?: string[];
-  prune?: boolean;
-  pull?: PullChoice;
-  dryRun?: boolean;
-  verbose?: boolean;
-  expires?: number | 'never';
-  replaceCompose?: boolean;
-  /** false: `--no-build` */
-  build?: boolean;
-} & ReleaseOptions;
+  only?: string[];
+}
 
-/** Reads the compose files. The parser is imported here, since it would slow down every other command. */
-const load = async ({ io }: Context, stack: string | undefined, { file, envFile, profile }: Options) => {
-  const { loadCompose } = await import('../compose/load.ts');
-  if (stack !== undefined && /\.ya?ml$/i.test(stack))
-    throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);
-  const fault = stack === undefined ? undefined : stackFault(stack);
-  if (fault !== undefined) throw new UsageError(fault);
-  try {
-    return loadCompose({
-      files: file,
-      envFiles: envFile,
-      profiles: profile,
-      stack,
-      cwd: io.cwd,
-      env: io.env,
-    });
-  } catch (error) {
-    if (error instanceof ComposeError) throw new CommandError({ code: 'BAD_SPEC', message: error.message });
-    throw error;
+/** Repeats the flags that choose the files, for a command that a message advises. */
+function fileFlags({ file = [], envFile = [], profile = [] }: Options): string[] {
+  const flags = Object.entries({ '-f': file, '--env-file': envFile, '--profile': profile });
+  return flags.flatMap(([flag, values]) => values.map((value) => `${flag} ${shellWord(value)}`));
+}
+
+/** A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time. */
+async function refuseServiceName(context: Context, name: string, options: Options): Promise<void> {
+  const { readNames } = await import('../compose/names.ts');
+  const { cwd, env } = context.io;
+  const project = readNames({ files: options.file, envFiles: options.envFile, cwd, env });
+  if (!project?.services.includes(name)) return;
+  const { data: services } = await context.call('GET /services', {});
+  const stacks = services.map(({ stack }) => stack);
+  if (stacks.includes(name) || !stacks.includes(project.stack)) return;
+  const compose = ['shoal compose', ...fileFlags(options)].join(' ');
+  throw new UsageError(
+    `${name} is a service of the stack ${project.stack}, but this argument names a stack: \`${compose} up -d ${name}\` deploys that service, and \`${compose} -p ${name} up -d\` deploys the whole file as a second stack`,
+  );
+}
+
+async function deploy(context: Context, options: Options): Promise<number> {
+  const { stack, only, file: files, envFile: envFiles, profile: profiles } = options;
+  if (stack !== undefined) {
+    if (/\.ya?ml$/i.test(stack))
+      throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);
+    const fault = stackFault(stack);
+    if (fault !== undefined) throw new UsageError(fault);
+    await refuseServiceName(context, stack, options);
   }
-};
-
-/** Prints the agent's notes on its results. With `--json` they are in the document. */
-export const tellResults = (context: Context, results: readonly Pick<DeployResult, 'notes'>[]): void => {
-  for (const note of foldNotes(results.flatMap(({ notes = [] }) => notes)))
-    context.tell(`note: ${oneLine(note)}`);
-};
-
-/** Holds back only the notes that the agent has marked as information. An agent of 0.4 marks none. */
-const tellDeployed = (context: Context, details: Details, results: readonly DeployResult[]): void => {
-  const info = results.flatMap(({ infoNotes = [] }) => infoNotes);
-  const all = results.flatMap(({ notes = [] }) => notes);
-  tellResults(context, [{ notes: all.filter((note) => !info.includes(note)) }]);
-  for (const note of foldNotes(info)) details.tell(`note: ${oneLine(note)}`);
-};
-
-export const resultTable = (context: Context, results: readonly DeployResult[]): string => {
-  const rows = results.map(({ service, result, changed, changes }) => [
-    service,
-    result,
-    changes?.join('; ') ?? changed.join(', '),
-  ]);
-  return table(['service', 'result', 'changed'], rows, context.style);
-};
-
-/** Builds images only if the files ask for any. A dry run builds none. */
-const withBuilt = async (
-  context: Context,
-  services: ServiceSpec[],
-  builds: readonly ImageBuild[],
-  { build, dryRun = false }: Options,
-): Promise<ServiceSpec[]> => {
-  if (builds.length === 0) return services;
-  const { buildImages } = await import('../build/images.ts');
-  const mode = build === undefined ? 'missing' : build ? 'always' : 'never';
-  return buildImages(context, services, builds, { mode, isDry: dryRun });
-};
-
-const carryOut = async (
-  context: Context,
-  details: Details,
-  stackName: string | undefined,
-  options: Options,
-): Promise<number> => {
-  const loaded = await load(context, stackName, options);
-  const { stack, services: written, files, builds, binds, externalNetworks, notes } = loaded;
-  tellFileNotes(context, details, notes);
-  await refuseOldAgent(context);
-  await checkExternalNetworks(context, stack, written, externalNetworks);
-  const given = withClientProxies(context, stack, written);
-  const { prune, pull, expires } = options;
-  const rest = { stack, ...(files.length > 0 && { files }), ...(prune && { prune }) };
-  await checkLocalFiles(context, { ...rest, services: given }, binds);
-  const services = await withBuilt(context, given, builds, options);
-  const body = {
-    ...rest,
-    services,
-    ...(pull && { pull }),
-    ...(expires && { expiresMs: expires === 'never' ? null : expires }),
-  };
-  const store = async () =>
-    tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
-  const locked = services.flatMap((spec) => (lockText(spec) === undefined ? [] : spec.Name));
-  const confirm = () =>
-    locked.length > 0 ? untilLocked(context, ({ name }) => locked.includes(name)) : EXIT.done;
-  if (prune) await tellPruned(context, stack, loaded.inactive);
-  if (options.replaceCompose) {
-    const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
-    const code = await replaceCompose(context, request, options.detach ?? false, (results) =>
-      resultTable(context, results),
-    );
-    if (!options.dryRun && !options.detach) await store();
-    return code || (options.dryRun ? EXIT.done : confirm());
-  }
-  if (options.dryRun) return showPlan(context, body);
-  const unnamed = options.detach ? null : await listUnnamed(context);
-  const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
-  if (!context.json) tellDeployed(context, details, envelope.data);
-  tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive);
-  if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
-  await store();
-  const foreign = foreignBackupNotes(context, stack, services, envelope.data);
-  const code = options.detach
-    ? EXIT.done
-    : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, () =>
-        wayBack(context, stack, envelope.data),
-      );
-  if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
-  const ofRecords = options.detach ? [] : await recordNotes(context, services);
-  tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);
-  return (await confirm()) || code;
-};
-
-const deploy = async (context: Context, stack: string | undefined, options: Options): Promise<number> => {
-  const details = createDetails(context, Boolean(options.verbose || options.dryRun));
-  try {
-    const code = await carryOut(context, details, stack, options);
-    if (code !== EXIT.done) details.release();
-    return code;
-  } catch (error) {
-    details.release();
-    throw error;
-  }
-};
+  const { cwd, env } = context.io;
+  const loaded = await loadFiles({ stack, only, files, envFiles, profiles, cwd, env });
+  return deployFiles(context, loaded, options);
+}
 
 export const examples: CommandModule['examples'] = [
   ['shoal deploy', "deploy this folder's compose.yaml"],
@@ -177,6 +60,7 @@ export const examples: CommandModule['examples'] = [
     'shoal deploy -f shop.yml -f live.yml shop',
     'deploy two files as one stack; the later file overrides the earlier one',
   ],
+  ['shoal deploy --only web', 'deploy one service and its dependencies, and leave the others alone'],
   ['shoal deploy --prune -f shop.yml', 'also remove services that the file no longer has'],
   ['shoal deploy --dry-run -f shop.yml', 'show what would change and where it would run, and change nothing'],
   ['shoal deploy --replace-compose', "replace this folder's running Compose project, and keep its data"],
@@ -194,6 +78,11 @@ export const define: CommandModule['define'] = (command, act) => {
     // The flag of `docker stack deploy`.
     .addOption(
       new Option('-c, --compose-file <file>', sameAs('shoal deploy --file')).argParser(collect).hideHelp(),
+    )
+    .addOption(
+      new Option('--only <service>', 'deploy only this service and its dependencies (repeatable)')
+        .argParser(collect)
+        .conflicts('replaceCompose'),
     )
     .option('--profile <name>', 'also deploy services of this profile, * for all (repeatable)', collect)
     .option(
@@ -228,7 +117,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .action(
       (stack: string | undefined, { composeFile, ...options }: Options & { composeFile?: string[] }) => {
         const file = composeFile ? [...composeFile, ...(options.file ?? [])] : options.file;
-        return act((context) => deploy(context, stack, { ...options, file }));
+        return act((context) => deploy(context, { ...options, stack, file }));
       },
     );
 };

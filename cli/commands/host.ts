@@ -3,6 +3,7 @@
 import { type Command, Option } from 'commander';
 import { type Context, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
+import { tellResults } from '../deploy/results.ts';
 import { UsageError } from '../failure.ts';
 import { tree } from '../output/output.ts';
 import type { AddOptions } from '../provision/add.ts';
@@ -11,7 +12,6 @@ import type { VolumesOptions } from '../provision/volumes.ts';
 import { type DrainOptions, drain } from '../wait/drain.ts';
 import { parseTimeout, withWaitOptions } from '../wait/settle.ts';
 import { type Act, type CommandModule, collect, spelling, subcommand } from './command.ts';
-import { tellResults } from './deploy.ts';
 import * as hosts from './hosts.ts';
 import * as ps from './ps.ts';
 

@@ -2,10 +2,10 @@
 import type { Envelope, Routes, ServiceInfo } from '../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
 import { type Context, show } from '../context.ts';
+import { tellResults } from '../deploy/results.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
-import { tellResults } from './deploy.ts';
 
 interface Target {
   service: string;

@@ -2,12 +2,12 @@
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { endedText } from '../../protocol/base/words/stopped.ts';
 import { type Context, sayJson, show } from '../context.ts';
+import { resultTable, tellResults } from '../deploy/results.ts';
 import { EXIT } from '../failure.ts';
 import { detachable } from '../wait/detachable.ts';
 import { lookUntil } from '../wait/look.ts';
 import { parseTimeout, type ReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, STACKS } from './command.ts';
-import { resultTable, tellResults } from './deploy.ts';
 
 /** Longer than the grace periods of most stacks together. */
 const WAIT_MS = 600_000;

@@ -9,10 +9,10 @@ import type { Wanted } from '../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../protocol/base/contract/spec.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { type Context, show } from '../context.ts';
+import { resultTable, tellResults } from '../deploy/results.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
-import { resultTable, tellResults } from './deploy.ts';
 
 interface Options extends ReleaseOptions {
   image?: string;

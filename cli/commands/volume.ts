@@ -8,6 +8,7 @@ import { copyText, pauseWarning, standbyLines } from '../../protocol/base/words/
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';
+import { tellResults } from '../deploy/results.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { confirm } from '../output/confirm.ts';
 import { since, span, tree } from '../output/output.ts';
@@ -15,7 +16,6 @@ import { type Cell, table } from '../output/table.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../recover/volume.ts';
 import { withWaitOptions } from '../wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
-import { tellResults } from './deploy.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
 const MEASURE_MS = 120_000;

@@ -7,7 +7,7 @@ import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { convertService } from './convert/service.ts';
-import type { ProjectDraft } from './draft.ts';
+import type { ProjectDraft, ServiceDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';
 import { TOP_KEYS } from './keys/top.ts';
 import { type Layer, scopeOf } from './merge/layer.ts';
@@ -22,7 +22,7 @@ import { parseTree, type Value } from './read/tree.ts';
 import { ComposeError, createReport, joined, problem, type Remark, type Report } from './report.ts';
 import { resolveBackups } from './resolve/backups.ts';
 import { takeFilesAlong } from './resolve/beside.ts';
-import { buildsOf, type ImageBuild } from './resolve/builds.ts';
+import type { ImageBuild } from './resolve/builds.ts';
 import { checkService } from './resolve/check.ts';
 import { applyContainerNames, applyLinks } from './resolve/container-names.ts';
 import { resolveDrill } from './resolve/drill.ts';
@@ -33,6 +33,15 @@ import { type BindSource, resolveFolders } from './resolve/folders.ts';
 import { resolvePorts } from './resolve/ports.ts';
 import { selectProfiles } from './resolve/profiles.ts';
 import { resolveSchedules } from './resolve/schedules.ts';
+import {
+  buildsFor,
+  notesFor,
+  otherNames,
+  partOf,
+  profilesOfNamed,
+  type Selection,
+  selectServices,
+} from './resolve/selection.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
 import { resolveVolumes } from './resolve/volumes.ts';
@@ -40,8 +49,12 @@ import { findWriters, followWriters, writersOf } from './resolve/writers.ts';
 
 export interface Loaded {
   stack: string;
-  /** in the order of the files */
+  /** the chosen services, in the order of the files */
   services: ServiceSpec[];
+  /** full names of the services that `only` names */
+  named: string[];
+  /** full names of the files' other services, with those of inactive profiles */
+  alsoInFile: string[];
   /** content of the configs and secrets that they use */
   files: FileInput[];
   /** paths of those that were read from disk, as the compose file has them, by `KIND NAME` */
@@ -58,6 +71,8 @@ export interface Loaded {
   merged(deployed: readonly ServiceSpec[]): string | null;
 }
 
+type Options = LoadOptions & Selection;
+
 const startOf = (file: string): Position => ({ file, line: 1, column: 1 });
 
 const readLayer = ({ tree, origin }: Layer): ProjectDraft => {
@@ -67,23 +82,34 @@ const readLayer = ({ tree, origin }: Layer): ProjectDraft => {
 };
 
 /** A service without an image was reported already, and is left out. */
-const convertAll = (stack: string, project: ProjectDraft, report: Report): ServiceSpec[] =>
-  [...project.services].flatMap(([name, draft]) => {
+const convertAll = (
+  stack: string,
+  chosen: [string, ServiceDraft][],
+  project: ProjectDraft,
+  report: Report,
+): ServiceSpec[] =>
+  chosen.flatMap(([name, draft]) => {
     const image = checkService(stack, name, project, report);
     return image === undefined ? [] : convertService(stack, name, image, draft, project);
   });
 
 /** Merges the files into one project, with the services that the chosen profiles have. */
-const readProject = (trees: readonly Value[], choice: Choice, stack: string, cwd: string, report: Report) => {
+const readProject = (
+  trees: readonly Value[],
+  choice: Choice,
+  stack: string,
+  options: Options,
+  report: Report,
+) => {
   const empty: ProjectDraft = { services: new Map() };
-  const layers = readLayers(trees, originOf(choice, stack, cwd, report));
+  const layers = readLayers(trees, originOf(choice, stack, options.cwd, report));
   const project = layers.map(readLayer).reduce(mergeProjects, empty);
-  selectProfiles(project, choice.profiles);
+  selectProfiles(project, [...choice.profiles, ...profilesOfNamed(project, options)]);
   return { layers, project };
 };
 
 /** Throws ComposeError with all mistakes in the files. */
-export const loadCompose = (options: LoadOptions): Loaded => {
+export const loadCompose = (options: Options): Loaded => {
   const report = createReport();
   const choice = chooseProject(options, report);
   const trees = choice.files.flatMap((file) => readTree(file, report) ?? []);
@@ -107,18 +133,21 @@ const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpe
     return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
   });
 
-const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions, report: Report): Loaded => {
+const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, report: Report): Loaded => {
   // The reader of the key `name` reports a mistake in it.
   const stack = options.stack ?? tryOr(folderStack(choice.folder), () => stackOf(trees, choice));
-  const { layers, project } = readProject(trees, choice, stack, options.cwd, report);
+  const { layers, project } = readProject(trees, choice, stack, options, report);
   const isRead = report.problems.length === 0;
+  const first = startOf(choice.files[0]!.name);
+  // All services are resolved, so that a chosen one gets the same specification as in a deploy of the whole file.
+  const chosen = isRead ? selectServices(project, options, first, report) : project.services;
   const home = options.env['HOME'];
   resolveVolumes(project, report);
   const writers = findWriters(project, home);
   const leftBehind = takeFilesAlong(project, writers, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
   followWriters(project, writers, report);
-  readEnvFiles(project, { cwd: options.cwd, home, report });
+  readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
   resolveShares(project, report);
   resolvePorts(project, report);
   dropFixedResolvers(project, report);
@@ -128,9 +157,9 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions
   resolveSchedules(project, report);
   resolveBackups(project, stack, report);
   resolveDrill(project, stack, report);
-  const contents = readFiles(project, stack, { cwd: options.cwd, home, report });
-  const services = convertAll(stack, project, report);
-  const first = startOf(choice.files[0]!.name);
+  const part = partOf(project, chosen, stack);
+  const contents = readFiles(part, stack, { cwd: options.cwd, home, report });
+  const services = convertAll(stack, [...chosen], project, report);
   if (isRead && project.services.size === 0) problem(report, first, 'services', noServices(project));
   const fault = stackFault(stack);
   if (fault !== undefined) problem(report, first, 'name', fault);
@@ -138,9 +167,11 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions
   return {
     stack,
     services,
+    named: (options.only ?? []).map((name) => `${stack}_${name}`),
+    alsoInFile: otherNames(project, chosen).map((name) => `${stack}_${name}`),
     files: contents,
-    filePaths: pathsOfFiles(project, stack),
-    builds: buildsOf(project, stack),
+    filePaths: pathsOfFiles(part, stack),
+    builds: buildsFor(project, chosen, stack),
     binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
     externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
       external ? (name ?? key) : [],
@@ -148,7 +179,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: LoadOptions
     inactive: new Map(
       [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),
-    notes: joined(report, report.notes),
+    notes: joined(report, notesFor(project, chosen, report.notes)),
     merged(deployed) {
       const ids = deployed.map(
         ({ Name, TaskTemplate }) => [Name, TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]] as const,

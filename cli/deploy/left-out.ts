@@ -5,7 +5,12 @@ import type { Context } from '../context.ts';
 type Inactive = Loaded['inactive'];
 
 /** Services that the deploy did not send go on running, since another file or profile may deploy them. */
-export function tellLeftovers(context: Context, names: readonly string[], inactive: Inactive): void {
+export function tellLeftovers(
+  context: Context,
+  names: readonly string[],
+  inactive: Inactive,
+  flag = '--prune',
+): void {
   const kept = names.filter((name) => inactive.has(name));
   const gone = names.filter((name) => !inactive.has(name));
   for (const name of kept)
@@ -14,7 +19,9 @@ export function tellLeftovers(context: Context, names: readonly string[], inacti
   const [are, run, them] = gone.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
   // `--prune` would remove the services of inactive profiles too.
   const how =
-    kept.length === 0 ? 'repeat the command with --prune' : `run \`shoal service rm ${gone.join(' ')}\``;
+    kept.length === 0 || flag !== '--prune'
+      ? `repeat the command with ${flag}`
+      : `run \`shoal service rm ${gone.join(' ')}\``;
   context.tell(
     `note: ${gone.join(', ')} ${are} no longer in the file but still ${run}: ${how} to remove ${them}`,
   );

@@ -3,9 +3,9 @@
 import type { StoredFile } from '../../protocol/base/contract/files.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import type { CommandModule } from '../commands/command.ts';
-import { resultTable } from '../commands/deploy.ts';
 import { settleAll } from '../commands/update.ts';
 import { type Context, sayJson, show, writeTo } from '../context.ts';
+import { resultTable } from '../deploy/results.ts';
 import { badRequest, EXIT } from '../failure.ts';
 import { harmless } from '../output/harmless.ts';
 import { withInspect } from '../output/inspect.ts';

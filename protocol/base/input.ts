@@ -54,6 +54,10 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
+      /** these three are those of `PartialDeploy` */
+      alsoInFile?: string[];
+      named?: string[];
+      renew?: boolean;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */

@@ -21,6 +21,7 @@ import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { NotifyRoutes } from './notify.ts';
 import type { OperationRoutes } from './operations.ts';
+import type { PartialDeploy, TagRoutes } from './partial-deploy.ts';
 import type { RecoverRoutes } from './recover.ts';
 import type { RestoreRoutes } from './restore.ts';
 import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
@@ -86,6 +87,7 @@ export interface Routes
     CloneRoutes,
     HistoryRoutes,
     LocalFileRoutes,
+    TagRoutes,
     ImageRoutes,
     InviteRoutes,
     JobRoutes,
@@ -133,6 +135,7 @@ export interface Routes
    * also resets settings that compose files cannot express, and accepts keys that nothing applies, as older
    * backups contain some. A restore also sends `succeeds` and `refused`, as `BackupService` has them, by the services' names.
    * `expiresMs`: the stack is removed this long after its last deploy, with the volumes that it has created; null ends that.
+   * `alsoInFile`, `named` and `renew` deploy a part of a file: see `PartialDeploy`.
    */
   'POST /deploy': {
     query: Monitor;
@@ -146,7 +149,7 @@ export interface Routes
       refused?: Record<string, string[]>;
       files?: FileInput[];
       expiresMs?: number | null;
-    };
+    } & PartialDeploy;
     out: DeployResult[];
   };
   /** Answers what such a deploy would do, and changes nothing. */
@@ -158,7 +161,7 @@ export interface Routes
       pull?: PullChoice;
       files?: FileInput[];
       expiresMs?: number | null;
-    };
+    } & PartialDeploy;
     out: DeployPlan[];
   };
   /** Lists all services, or those of one stack. */

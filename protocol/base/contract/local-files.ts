@@ -1,5 +1,6 @@
 /** The API that compares the sources of bind mounts on the client's machine with those on the hosts. */
 import type { FileInput } from './files.ts';
+import type { PartialDeploy } from './partial-deploy.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface LocalFileRoutes {
@@ -14,7 +15,7 @@ export interface LocalFileRoutes {
       prune?: boolean;
       files?: FileInput[];
       local: LocalFile[];
-    };
+    } & PartialDeploy;
     out: { notes: string[] };
   };
 }

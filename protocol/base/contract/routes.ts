@@ -58,6 +58,7 @@ export const ROUTE_TABLE = {
   'POST /deploy': { needs: 'deploy', scope: 'command', kind: 'json' },
   // A plan tells whether a guessed secret or variable is the stored one, and sends stored logins to registries.
   'POST /deploy/plan': { needs: 'deploy', scope: 'command', kind: 'json' },
+  'POST /deploy/tags': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /deploy/local-files': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /deploy/replace-compose': { needs: 'admin', kind: 'operation' },
   'GET /services': { needs: 'read', kind: 'json' },

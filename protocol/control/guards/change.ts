@@ -68,6 +68,8 @@ export interface Change {
   findings?: Findings;
   /** The stack whose file is deployed. */
   stack?: string | null;
+  /** The services that this file still has, although the deploy leaves them out. */
+  kept?: readonly Service[];
   /** New versions of secrets and configs, which are written together with the services. */
   files?: { has(kind: FileKind, name: string): boolean; write(): void };
   /** How long the stack lives after this deploy. */

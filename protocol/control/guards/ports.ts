@@ -42,8 +42,9 @@ export function ports(state: State, change: Change, checked = change.services): 
   });
 }
 
-function adviceOn(holder: Service, { origin, stack }: Change): string {
+function adviceOn(holder: Service, { origin, stack, kept }: Change): string {
   if (origin === 'rollback' || origin === 'restore') return ': deploy one of the two with another port';
+  if (kept?.includes(holder)) return ': deploy both services together, or choose another port';
   if (stack && holder.stack === stack && !isOneOff(holder))
     return ', which is not part of this deploy: repeat the command with --prune to remove it';
   return ': choose another port';

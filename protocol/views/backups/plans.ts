@@ -27,7 +27,9 @@ export interface BackupPlan {
 export const nameOfPlan = (spec: ServiceSpec, { volume }: BackupSettings): string =>
   volume === undefined ? (spec.Labels?.[STACK_LABEL] ?? spec.Name) : withSlot(volume, 'N');
 
-const sharedText = ({ before: _, after: __, ...shared }: BackupSettings): string => JSON.stringify(shared);
+/** The settings that all services of a backup have in common. */
+export const sharedText = ({ before: _, after: __, ...shared }: BackupSettings): string =>
+  JSON.stringify(shared);
 
 /** A service that a deploy has left over keeps its former label. So the settings of most services count, and then the newest. */
 function leaderOf(members: BackupPlan['members']): BackupPlan['members'][number] {

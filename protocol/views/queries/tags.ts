@@ -81,12 +81,17 @@ export function tagUsesIn(state: State, command: Command): TagUse[] {
       const checked = checkStored(candidate);
       if ('why' in checked) return [];
       const { spec } = checked;
-      return useOf(serviceNamed(state, spec.Name), spec, imageIn(spec), command.pull);
+      const pull = command.pull ?? (keepsDigest(spec, command.named) ? 'missing' : undefined);
+      return useOf(serviceNamed(state, spec.Name), spec, imageIn(spec), pull);
     });
   if (command.command !== 'update' || command.change.image === undefined) return [];
   const service = findService(state, command.service);
   return isFailure(service) ? [] : useOf(service, service.spec, command.change.image, command.change.pull);
 }
+
+/** True for a dependency that was not named, unless its file says when to pull (rule C56). */
+const keepsDigest = ({ Name, Labels }: ServiceSpec, named: readonly string[] | undefined): boolean =>
+  named !== undefined && !named.includes(Name) && Labels?.[PULL_POLICY_LABEL] === undefined;
 
 function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): TagUse[] {
   const isOwn = isBuilt(spec) && image === imageIn(spec);

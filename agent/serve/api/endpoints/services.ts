@@ -52,7 +52,7 @@ export const services = {
     const beside = besideCompose(memberOf(request), wanted.stack);
     const answer = await informed<DeployResult[]>(request, wanted);
     addNotes(answer.data, await beside);
-    const notInFile = read(request, (state) => othersIn(state, wanted.stack, answer.data));
+    const notInFile = read(request, (state) => othersIn(state, wanted, answer.data));
     const data = await withUnnamedNotes(memberOf(request), wanted.services, answer.data);
     return {
       ...answer,
@@ -72,8 +72,17 @@ export const services = {
       read(request, (state) => planDeploy(state, { ...wanted, ...known, user: request.caller.user }, lacks)),
     );
     addNotes(data, beside);
-    const notInFile = read(request, (state) => othersIn(state, wanted.stack, data));
+    const notInFile = read(request, (state) => othersIn(state, wanted, data));
     return { data: await withUnnamedNotes(memberOf(request), wanted.services, data), notInFile };
+  },
+  'POST /deploy/tags': async (request) => {
+    const tags = await findTags(memberOf(request), allowed(request, deployIn(request)));
+    const data = Object.entries(tags).map(([image, found]) =>
+      'digest' in found
+        ? { image, digest: found.digest, why: null }
+        : { image, digest: null, why: found.why },
+    );
+    return { data };
   },
   'GET /services': async (request) => {
     const stack = request.query.get('stack');
@@ -116,6 +125,7 @@ export const services = {
     command(request, { command: 'removeServices', services: [request.params['service'] ?? ''] }),
 } satisfies Partial<Handlers<Parts>>;
 
+type Deploy = Extract<Command, { command: 'deploy' }>;
 type Informed = Extract<Command, { command: 'deploy' | 'scale' | 'update' }>;
 
 /** Asks registries and other hosts about the images and volumes of a command. */
@@ -140,7 +150,7 @@ function addNotes([first]: DeployResult[], notes: string[]): void {
   if (first) first.notes = [...(first.notes ?? []), ...notes];
 }
 
-function deployIn({ body, query }: Request): Extract<Command, { command: 'deploy' }> {
+function deployIn({ body, query }: Request): Deploy {
   const {
     stack = null,
     files = [],
@@ -150,10 +160,16 @@ function deployIn({ body, query }: Request): Extract<Command, { command: 'deploy
 }
 
 /** Lists services of the stack that the deployed file no longer contains. They run until an operator removes them. */
-const othersIn = (state: State, stack: string | null, deployed: readonly DeployResult[]): string[] =>
+const othersIn = (
+  state: State,
+  { stack, alsoInFile = [] }: Deploy,
+  deployed: readonly DeployResult[],
+): string[] =>
   [...state.services.values()]
     .filter((service) => service.stack !== null && service.stack === stack && !isOneOff(service))
-    .filter(({ id }) => !deployed.some((result) => result.id === id))
+    .filter(
+      ({ id, ownName }) => !alsoInFile.includes(ownName) && !deployed.some((result) => result.id === id),
+    )
     .map(({ name }) => name)
     .sort();
 

@@ -19,6 +19,7 @@ import { sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-s
 import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { listVolumes } from '../../../views/queries/volumes.ts';
 import { howToKeep } from '../../guards/other-folder.ts';
+import { keptBy } from './partial.ts';
 
 /**
  * Returns the notes on data that the deployed services leave aside, by service name. Call this before the command writes its rows.
@@ -27,13 +28,14 @@ export function formerNameNotes(state: State, command: Command): Map<string, str
   const notes = new Map<string, string[]>();
   if (command.command !== 'deploy' || command.exact) return notes;
   const specs = specsAfter(state, command);
+  const inFile = [...specs, ...keptBy(state, command).map(({ spec }) => spec)];
   for (const spec of specs) {
     const held = serviceNamed(state, spec.Name);
     const stack = command.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
     const { volumes } = command;
     const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, volumes));
     const lines = fresh.flatMap(([target, source]) => {
-      const former = formerNames(state, { spec, stack, target, source }, specs, volumes);
+      const former = formerNames(state, { spec, stack, target, source }, inFile, volumes);
       return former.length === 0
         ? []
         : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
@@ -97,7 +99,7 @@ function otherOwner(state: State, volume: string, own: string | null): string | 
   return longest === own ? undefined : longest;
 }
 
-/** Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all services of the deploy. */
+/** Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all services of the file. */
 function formerNames(
   state: State,
   mount: NewMount,

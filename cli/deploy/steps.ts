@@ -1,0 +1,159 @@
+/** The steps of a deploy, from reading the compose files to the end of the wait. `shoal deploy` and `shoal compose` share them. */
+import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
+import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { lockText } from '../../protocol/base/formats/access.ts';
+import { wantedOf } from '../../protocol/base/wait/standing.ts';
+import type { Loaded } from '../compose/load.ts';
+import type { LoadOptions } from '../compose/names.ts';
+import { ComposeError } from '../compose/report.ts';
+import type { Selection } from '../compose/resolve/selection.ts';
+import { type Context, show } from '../context.ts';
+import { untilLocked } from '../domains/locks.ts';
+import { recordNotes } from '../domains/records.ts';
+import { CommandError, EXIT } from '../failure.ts';
+import { createDetails, type Details } from '../output/details.ts';
+import { monitorQuery, type ReleaseOptions, settle } from '../wait/settle.ts';
+import { storeFile, wayBack } from './after-deploy.ts';
+import { withClientProxies } from './client-proxies.ts';
+import { showPlan } from './dry-run.ts';
+import { checkExternalNetworks } from './external-networks.ts';
+import { tellFileNotes } from './file-notes.ts';
+import { foreignBackupNotes } from './foreign-backups.ts';
+import { tellLeftovers, tellPruned } from './left-out.ts';
+import { checkLocalFiles } from './local-files.ts';
+import { refuseOldAgent } from './old-agent.ts';
+import { replaceCompose } from './replace-compose.ts';
+import { resultTable, tellDeployed, tellResults } from './results.ts';
+import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
+
+export interface DeployOptions extends ReleaseOptions {
+  /** `orphans` spares the services of inactive profiles, as Compose does */
+  prune?: boolean | 'orphans';
+  /** the flag that a note advises for services that have left the file */
+  pruneFlag?: string;
+  pull?: PullChoice;
+  /** replaces containers even if nothing has changed */
+  renew?: boolean;
+  dryRun?: boolean;
+  verbose?: boolean;
+  expires?: number | 'never';
+  replaceCompose?: boolean;
+  /** false: `--no-build` */
+  build?: boolean;
+  /** the services differ from their files, so these are not stored */
+  isEdited?: boolean;
+}
+
+/** Reads the compose files. The parser is imported here, since it would slow down every other command. */
+export async function loadFiles(options: LoadOptions & Selection): Promise<Loaded> {
+  const { loadCompose } = await import('../compose/load.ts');
+  try {
+    return loadCompose(options);
+  } catch (error) {
+    if (error instanceof ComposeError) throw new CommandError({ code: 'BAD_SPEC', message: error.message });
+    throw error;
+  }
+}
+
+/** Builds images only if the files ask for any. A dry run builds none. */
+async function withBuilt(
+  context: Context,
+  services: ServiceSpec[],
+  { builds }: Loaded,
+  { build, dryRun = false }: DeployOptions,
+): Promise<ServiceSpec[]> {
+  if (builds.length === 0) return services;
+  const { buildImages } = await import('../build/images.ts');
+  const mode = build === undefined ? 'missing' : build ? 'always' : 'never';
+  return buildImages(context, services, builds, { mode, isDry: dryRun });
+}
+
+/** A plain deploy gets none of these keys, so that an agent of the previous release takes it. */
+function partOf({ named, alsoInFile }: Loaded, { prune, renew }: DeployOptions): PartialDeploy {
+  const part: PartialDeploy = {};
+  if (named.length > 0) part.named = named;
+  if (named.length > 0 || prune === 'orphans') part.alsoInFile = alsoInFile;
+  if (renew) part.renew = true;
+  return part;
+}
+
+function newFeatureIn({ named, alsoInFile, renew }: PartialDeploy): string | undefined {
+  if (named) return 'deploying only some services of a file';
+  if (alsoInFile) return '--remove-orphans';
+  return renew ? '--force-recreate' : undefined;
+}
+
+/** Runs the checks that come before a deploy, builds and sends its images, and returns its request. */
+export async function prepareRequest(context: Context, loaded: Loaded, options: DeployOptions) {
+  const { stack, services: written, files, binds, externalNetworks } = loaded;
+  const { prune, pull, expires } = options;
+  const part = partOf(loaded, options);
+  await refuseOldAgent(context, newFeatureIn(part));
+  await checkExternalNetworks(context, stack, written, externalNetworks);
+  const given = withClientProxies(context, stack, written);
+  const rest = { stack, ...part, ...(files.length > 0 && { files }), ...(prune && { prune: true }) };
+  await checkLocalFiles(context, { ...rest, services: given }, binds);
+  return {
+    ...rest,
+    services: await withBuilt(context, given, loaded, options),
+    ...(pull && { pull }),
+    ...(expires && { expiresMs: expires === 'never' ? null : expires }),
+  };
+}
+
+async function carryOut(
+  context: Context,
+  details: Details,
+  loaded: Loaded,
+  options: DeployOptions,
+): Promise<number> {
+  tellFileNotes(context, details, loaded.notes);
+  const body = await prepareRequest(context, loaded, options);
+  const { stack, services } = body;
+  const store = async () => {
+    if (body.named || options.isEdited) return;
+    tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
+  };
+  const locked = services.flatMap((spec) => (lockText(spec) === undefined ? [] : spec.Name));
+  const confirm = () =>
+    locked.length > 0 ? untilLocked(context, ({ name }) => locked.includes(name)) : EXIT.done;
+  if (body.prune && !body.alsoInFile) await tellPruned(context, stack, loaded.inactive);
+  if (options.replaceCompose) {
+    const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
+    const code = await replaceCompose(context, request, options.detach ?? false, (results) =>
+      resultTable(context, results),
+    );
+    if (!options.dryRun && !options.detach) await store();
+    return code || (options.dryRun ? EXIT.done : confirm());
+  }
+  if (options.dryRun) return showPlan(context, body);
+  const unnamed = options.detach ? null : await listUnnamed(context);
+  const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
+  if (!context.json) tellDeployed(context, details, envelope.data);
+  tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive, options.pruneFlag);
+  if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
+  await store();
+  const foreign = foreignBackupNotes(context, stack, services, envelope.data);
+  const code = options.detach
+    ? EXIT.done
+    : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, () =>
+        wayBack(context, stack, envelope.data),
+      );
+  if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
+  const ofRecords = options.detach ? [] : await recordNotes(context, services);
+  tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);
+  return (await confirm()) || code;
+}
+
+/** Deploys what `loadFiles` has read, and returns the exit code. */
+export async function deployFiles(context: Context, loaded: Loaded, options: DeployOptions): Promise<number> {
+  const details = createDetails(context, Boolean(options.verbose || options.dryRun));
+  try {
+    const code = await carryOut(context, details, loaded, options);
+    if (code !== EXIT.done) details.release();
+    return code;
+  } catch (error) {
+    details.release();
+    throw error;
+  }
+}

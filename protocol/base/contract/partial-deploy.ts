@@ -1,0 +1,24 @@
+/** The API for deploying only a part of a compose file (rule C56). */
+import type { ServiceSpec } from './spec.ts';
+
+/** Further keys of a deploy. All names are full names, such as `shop_web`. */
+export interface PartialDeploy {
+  /** services of the file that are not sent: they stay as they are, also with `prune` */
+  alsoInFile?: string[];
+  /** the services that the user has named; the others that are sent are their dependencies, and keep their digests */
+  named?: string[];
+  /** replaces the containers of the named services, or of all without `named`, even if nothing has changed */
+  renew?: boolean;
+}
+
+export interface TagRoutes {
+  /** Looks up the image tags that a deploy of these services would look up. Changes nothing. */
+  'POST /deploy/tags': { body: { stack: string; services: ServiceSpec[] }; out: CheckedTag[] };
+}
+
+export interface CheckedTag {
+  image: string;
+  digest: string | null;
+  /** why there is no digest */
+  why: string | null;
+}

@@ -1,0 +1,67 @@
+/** Keeps a deploy of a part of a compose file from harming the services that it leaves out (rule C56). */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { readDependsOn } from '../../../base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
+import { backupSettingsOf } from '../../../model/services/backups.ts';
+import { isAtStop, type Service } from '../../../model/services/read.ts';
+import { sharedText } from '../../../views/backups/plans.ts';
+import { membersOf } from '../../../views/queries/stacks.ts';
+import type { Step } from '../../guards/change.ts';
+
+type Deploy = Extract<Command, { command: 'deploy' }>;
+
+/** Lists the deployed services that the file still has, although the command does not send them. */
+export function keptBy(state: State, { stack, alsoInFile, services }: Deploy): Service[] {
+  if (stack === null || alsoInFile === undefined) return [];
+  return membersOf(state, stack).filter(
+    ({ ownName }) => alsoInFile.includes(ownName) && services.every(({ Name }) => Name !== ownName),
+  );
+}
+
+export function refusePartial(state: State, command: Deploy, steps: readonly Step[]): Failure | null {
+  const { stack, alsoInFile, named } = command;
+  if (alsoInFile === undefined && named === undefined) return null;
+  if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');
+  const feature = named ? 'deploying only some services of a file' : '--remove-orphans';
+  const refusal = refuseUntilUpgraded(state, feature);
+  const kept = keptBy(state, command);
+  if (refusal || named === undefined || kept.length === 0) return refusal;
+  return refuseNewBackup(state, stack, steps) ?? refuseStoppedDependency(steps, kept);
+}
+
+const stackBackupOf = (spec: ServiceSpec): string | undefined =>
+  backupSettingsOf(spec)
+    .filter(({ volume }) => volume === undefined)
+    .map(sharedText)[0];
+
+/** Every service has the settings of its stack's backup, so a change in only some would take no effect, or would skip their commands. */
+function refuseNewBackup(state: State, stack: string, steps: readonly Step[]): Failure | null {
+  const present = membersOf(state, stack).map(({ spec }) => stackBackupOf(spec));
+  if (steps.every(({ spec }) => present.includes(stackBackupOf(spec)))) return null;
+  return failure(
+    'BAD_SPEC',
+    `the backup settings of ${stack} have changed, and they concern all its services: deploy the whole stack first`,
+  );
+}
+
+/** A service that has to start would wait for ever for a dependency that stays stopped. */
+function refuseStoppedDependency(steps: readonly Step[], kept: readonly Service[]): Failure | null {
+  const stopped = kept.filter(isAtStop).map(({ ownName }) => ownName);
+  for (const { held, spec } of steps) {
+    if (held && !isAtStop(held)) continue;
+    const dependsOn = readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+    const awaited = dependsOn.find(({ service, required }) => required && stopped.includes(service));
+    if (awaited)
+      return failure(
+        'BAD_REQUEST',
+        `${spec.Name} would wait for ${awaited.service}, which is stopped: run \`shoal start ${awaited.service}\` first`,
+      );
+  }
+  return null;
+}
