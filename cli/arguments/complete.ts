@@ -69,7 +69,7 @@ const candidates = async (
   const { command, words } = descend(found, rest);
   if (current.startsWith('-')) return [...flagsOf(command), ...GLOBAL_FLAGS];
   const option = optionBefore(command, words.at(-1));
-  if (option) return named(/<(\w+)>/.exec(option.flags)?.[1], context);
+  if (option) return named(command, /<(\w+)>/.exec(option.flags)?.[1], context);
   const given = positionals(command, words);
   const subs = given.length === 0 ? command.commands.map((sub) => sub.name()) : [];
   return [...subs, ...(await names(command, given, context))];
@@ -89,8 +89,12 @@ const define = async (name: string): Promise<Command | undefined> => {
 
 /** Finds the innermost command, such as `drain` of `host drain ...`, and the words after its name. */
 const descend = (outer: Command, words: string[]): { command: Command; words: string[] } => {
-  const sub = subcommandNamed(outer, words[0] ?? '');
-  return sub ? descend(sub, words.slice(1)) : { command: outer, words };
+  const at = words.findIndex((_, index) => isPositional(outer, words, index));
+  const sub = subcommandNamed(outer, words[at] ?? '');
+  if (!sub) return { command: outer, words };
+  // The flags of `compose` choose the file whose services are completed.
+  if (outer.name() === 'compose') outer.parseOptions(words.slice(0, at));
+  return descend(sub, words.slice(at + 1));
 };
 
 const flagsOf = (command: Command): string[] => command.options.flatMap(({ long }) => (long ? [long] : []));
@@ -101,20 +105,27 @@ const optionBefore = (command: Command, word: string | undefined): Option | unde
     ({ long, short, required }) => required && word !== undefined && [long, short].includes(word),
   );
 
+const isPositional = (command: Command, words: readonly string[], at: number): boolean =>
+  !words[at]?.startsWith('-') && !optionBefore(command, words[at - 1]);
+
 /** Drops flags and their values. */
 const positionals = (command: Command, words: readonly string[]): string[] =>
-  words.filter((word, at) => !word.startsWith('-') && !optionBefore(command, words[at - 1]));
+  words.filter((_, at) => isPositional(command, words, at));
 
 const names = (command: Command, given: readonly string[], context: Context): Promise<string[]> => {
   const declared = command.registeredArguments;
   const last = declared.at(-1);
   const argument = declared[given.length] ?? (last?.variadic ? last : undefined);
-  return named(argument?.name(), context);
+  return named(command, argument?.name(), context);
 };
 
 /** Names of the mesh that fit an argument or a flag's value. Empty if the agent does not answer in time. */
-const named = async (word: string | undefined, context: Context): Promise<string[]> => {
+const named = async ({ parent }: Command, word: string | undefined, context: Context): Promise<string[]> => {
   const kinds = KINDS[word ?? ''] ?? [];
+  if (parent?.name() === 'compose' && kinds.includes('service')) {
+    const { servicesInFiles } = await import('../project/project.ts');
+    return servicesInFiles(context.io, parent.opts());
+  }
   const late = new Promise<string[]>((resolve) => setTimeout(resolve, NAMES_MS, []).unref());
   const lists = kinds.map((kind) => Promise.race([LISTS[kind](context).catch(() => []), late]));
   return [...new Set((await Promise.all(lists)).flat())];

@@ -20,6 +20,9 @@ function ignore(command: Command, flags: readonly string[] = []): void {
 }
 
 export const examples: CommandModule['examples'] = [
+  ['shoal compose up -d --build web', 'build and deploy one service, with its dependencies'],
+  ['shoal compose exec -T db psql < dump.sql', 'pass a file to a command in a task'],
+  ['shoal compose -p shop logs -f', 'follow the logs of a project, without its file'],
   ['shoal compose ps', "list the tasks of this folder's project"],
 ];
 
@@ -41,7 +44,7 @@ export const define: CommandModule['define'] = (command, act) => {
   refuse(command, { ...REFUSED, ...REFUSED_COMMANDS });
   for (const [name, { summary, refused, ignored, define }] of Object.entries(SUBCOMMANDS)) {
     const subcommand = command.command(name).description(summary);
-    define(subcommand, (job) => act((context) => job(context, openProject(context, command.opts()))));
+    define(subcommand, (job) => act((context) => job(context, openProject(context, command.opts()))), act);
     ignore(subcommand, ignored);
     refuse(subcommand, { ...DRY_RUN, ...refused });
   }

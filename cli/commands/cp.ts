@@ -81,7 +81,15 @@ const copyIn = async (context: Context, from: string, { target, path }: InTask):
   await ended;
 };
 
-const copy = async (context: Context, from: string, to: string): Promise<void> => {
+/** Turns the name before a path's colon into the tasks to read or to write. */
+type FindTasks = (name: string, isWritten: boolean) => Promise<string[]>;
+
+export const copy = async (
+  context: Context,
+  from: string,
+  to: string,
+  find: FindTasks = async (name) => [name],
+): Promise<void> => {
   const [source, target] = [inTask(from), inTask(to)];
   if (source && target)
     throw new UsageError('both paths are in tasks: copy to this machine first, then to the other task');
@@ -89,8 +97,12 @@ const copy = async (context: Context, from: string, to: string): Promise<void> =
     throw new UsageError(
       'neither path is in a task: write SERVICE:/PATH or SERVICE.REPLICA:/PATH for one of them',
     );
-  if (source) await copyOut(context, source, to);
-  if (target) await copyIn(context, from, target);
+  if (source)
+    for (const task of await find(source.target, false))
+      await copyOut(context, { ...source, target: task }, to);
+  if (target)
+    for (const task of await find(target.target, true))
+      await copyIn(context, from, { ...target, target: task });
   if (context.json && to !== '-') sayJson(context, { data: { from, to } });
 };
 

@@ -21,7 +21,7 @@ export const readEnv = (entries: string[], env: Context['io']['env']): string[] 
     return value === undefined ? [] : [`${entry}=${value}`];
   });
 
-const exec = async (
+export const execIn = async (
   context: Context,
   target: string,
   command: string[],
@@ -59,6 +59,6 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('-u, --user <user>', 'run as this user')
     .passThroughOptions()
     .action((target: string, words: string[], options: Options) =>
-      act((context) => exec(context, target, words, options)),
+      act((context) => execIn(context, target, words, options)),
     );
 };

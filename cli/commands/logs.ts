@@ -24,9 +24,11 @@ interface Options {
   timestamps?: boolean;
   /** false with --no-prefix, else undefined: commander sets no default for options that are defined this late */
   prefix?: boolean;
+  /** prints the standard error of tasks on standard output, as Compose does */
+  isMerged?: boolean;
 }
 
-const parseTail = (text: string): number => {
+export const parseTail = (text: string): number => {
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected a whole number.');
   return Number(text);
 };
@@ -57,7 +59,11 @@ const headOf = (context: Context, { prefix = true, timestamps }: Options, line: 
 
 const NOTHING_TO_FOLLOW = '--previous shows exited tasks, which write no new lines: omit --follow';
 
-const stream = async (context: Context, names: readonly string[], options: Options): Promise<void> => {
+export const showLogs = async (
+  context: Context,
+  names: readonly string[],
+  options: Options,
+): Promise<void> => {
   const { follow, previous, tail, since, host } = options;
   if (names.length === 0 && host === undefined)
     throw new UsageError('specify a service, a task, a stack or a host to read logs from');
@@ -68,8 +74,10 @@ const stream = async (context: Context, names: readonly string[], options: Optio
   const query = { follow, previous, tail, sinceMs: since, host };
   const service = names.length === 0 ? `host:${host}` : names.join();
   const print = logPrinter(context, (line) => headOf(context, options, line));
-  for await (const line of context.logs({ params: { service }, query }))
-    if (isWanted(line, options)) await print(line);
+  for await (const line of context.logs({ params: { service }, query })) {
+    const isMoved = options.isMerged && !context.json && line.stream === 'stderr';
+    if (isWanted(line, options)) await print(isMoved ? { ...line, stream: 'stdout' } : line);
+  }
 };
 
 export const examples: CommandModule['examples'] = [
@@ -104,5 +112,5 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option('-t, --timestamps', 'print the time of each line')
     .option('--no-prefix', 'omit the task and host before each line')
-    .action((names: string[], options: Options) => act((context) => stream(context, names, options)));
+    .action((names: string[], options: Options) => act((context) => showLogs(context, names, options)));
 };

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { TaskInfo } from '../../protocol/base/contract/api.ts';
+import type { Envelope, TaskInfo } from '../../protocol/base/contract/api.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { tellEditedFiles } from '../deploy/edited-files.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
@@ -32,6 +32,20 @@ const restart = async (context: Context, task: TaskInfo, timeoutMs: number): Pro
   }
 };
 
+export async function restartInTurn(
+  context: Context,
+  tasks: Envelope<TaskInfo[]>,
+  timeoutMs: number,
+): Promise<void> {
+  const restarted: TaskInfo[] = [];
+  for (const task of tasks.data) {
+    const seen = await restart(context, task, timeoutMs);
+    restarted.push(seen);
+    if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
+  }
+  if (context.json) sayJson(context, { ...tasks, data: restarted });
+}
+
 const restartAll = async (
   context: Context,
   names: readonly string[],
@@ -57,13 +71,7 @@ const restartAll = async (
     );
     return EXIT.done;
   }
-  const restarted: TaskInfo[] = [];
-  for (const task of running) {
-    const seen = await restart(context, task, waitOptions.timeout);
-    restarted.push(seen);
-    if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
-  }
-  if (context.json) sayJson(context, { ...envelope, data: restarted });
+  await restartInTurn(context, { ...envelope, data: running }, waitOptions.timeout);
   return EXIT.done;
 };
 

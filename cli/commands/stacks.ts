@@ -1,8 +1,8 @@
 /** `shoal stacks`: derives stacks from the services, since a stack is only a label that they share. */
 
-import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
+import type { Envelope, ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { isFailed } from '../../protocol/base/words/job-words.ts';
-import { show } from '../context.ts';
+import { type Context, show } from '../context.ts';
 import { count } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
@@ -22,7 +22,7 @@ interface Stack {
   jobs?: { scheduled: number; failed: number };
 }
 
-const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
+export const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   const stacks = new Map<string, Stack>();
   for (const {
     stack: name,
@@ -61,6 +61,22 @@ const runningText = ({ running, desired, services, stopped }: Stack): string =>
 const jobsText = ({ jobs }: Stack): string =>
   jobs ? `${jobs.scheduled} scheduled${jobs.failed > 0 ? `, ${jobs.failed} failed` : ''}` : '';
 
+export function showStacks(context: Context, envelope: Envelope<Stack[]>): void {
+  show(context, envelope, (stacks) => {
+    const rows = stacks.map((stack) => [
+      stack.cloneOf === undefined ? stack.name : `${stack.name} (clone of ${stack.cloneOf})`,
+      String(stack.services),
+      runningText(stack) + (stack.expiresAt ? `, expires on ${stack.expiresAt.slice(0, 10)}` : ''),
+      jobsText(stack),
+    ]);
+    return table(
+      ['name', 'services', 'running', ...(stacks.some(({ jobs }) => jobs) ? ['jobs'] : [])],
+      rows,
+      context.style,
+    );
+  });
+}
+
 export const examples: CommandModule['examples'] = [
   ['shoal stack ls', 'list each stack with its number of tasks'],
 ];
@@ -69,19 +85,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command.action(() =>
     act(async (context) => {
       const envelope = await context.call('GET /services', {});
-      show(context, { ...envelope, data: stacksOf(envelope.data) }, (stacks) => {
-        const rows = stacks.map((stack) => [
-          stack.cloneOf === undefined ? stack.name : `${stack.name} (clone of ${stack.cloneOf})`,
-          String(stack.services),
-          runningText(stack) + (stack.expiresAt ? `, expires on ${stack.expiresAt.slice(0, 10)}` : ''),
-          jobsText(stack),
-        ]);
-        return table(
-          ['name', 'services', 'running', ...(stacks.some(({ jobs }) => jobs) ? ['jobs'] : [])],
-          rows,
-          context.style,
-        );
-      });
+      showStacks(context, { ...envelope, data: stacksOf(envelope.data) });
     }),
   );
 };

@@ -12,7 +12,11 @@ import { type CommandModule, STACKS } from './command.ts';
 /** Longer than the grace periods of most stacks together. */
 const WAIT_MS = 600_000;
 
-async function stop(context: Context, names: string[], { timeout, detach }: ReleaseOptions): Promise<number> {
+export async function stopAll(
+  context: Context,
+  names: string[],
+  { timeout, detach }: ReleaseOptions,
+): Promise<number> {
   const answer = await context.call('POST /stop', { body: { names } });
   const envelope = { ...answer, data: answer.data.map(({ result }) => result) };
   if (!context.json || detach) show(context, envelope, (results) => resultTable(context, results));
@@ -44,5 +48,5 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('<names...>', STACKS)
     .option('--timeout <duration>', 'longest time to wait (default: 10m)', parseTimeout)
     .option('-d, --detach', 'do not wait')
-    .action((names: string[], options: ReleaseOptions) => act((context) => stop(context, names, options)));
+    .action((names: string[], options: ReleaseOptions) => act((context) => stopAll(context, names, options)));
 };

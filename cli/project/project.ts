@@ -2,13 +2,15 @@
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { hint } from '../../protocol/base/text/nearest.ts';
+import { shellWord } from '../../protocol/base/text/shell-word.ts';
 import type { Loaded } from '../compose/load.ts';
-import { type LoadOptions, type Outline, readOutline } from '../compose/names.ts';
+import { type LoadOptions, type Outline, readNames, readOutline } from '../compose/names.ts';
 import { ComposeError } from '../compose/report.ts';
+import type { Selection } from '../compose/resolve/selection.ts';
 import type { Context, Io } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
 
-export interface ProjectFlags {
+interface ProjectFlags {
   file?: string[];
   projectName?: string;
   profile?: string[];
@@ -27,11 +29,14 @@ export interface Project {
   active(): string[];
   /** Returns what `loadCompose` needs. Naming a service activates its profiles. */
   loadOptions(named?: readonly string[]): LoadOptions;
-  load(named?: readonly string[]): Promise<Loaded>;
+  /** Loads all active services, unless `selection` narrows them. */
+  load(named?: readonly string[], selection?: Selection): Promise<Loaded>;
   /** Returns those of the named services that the stack has. No names mean the active services, or all if `isByName`. */
   deployed(named?: readonly string[]): Promise<ServiceInfo[]>;
   /** Prints the first line, `project shop through h1: DETAIL`. Call it before anything else is printed or changed. */
   announce(detail?: string): Promise<void>;
+  /** Writes a command for a message, with the flags that chose this project: `shoal compose -p shop WORDS`. */
+  command(words: string): string;
 }
 
 /** `shop_web` -> `web` */
@@ -46,7 +51,7 @@ function reading<T>(read: () => T): T {
   }
 }
 
-export const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
+const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
   files: flags.file,
   envFiles: flags.envFile,
   profiles: flags.profile,
@@ -57,6 +62,23 @@ export const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions =>
   cwd,
   env,
 });
+
+/** For completion: never throws, and reads no pipe. */
+export const servicesInFiles = (io: Io, flags: ProjectFlags): string[] =>
+  readNames(optionsOf(io, flags))?.services ?? [];
+
+function flagWords({ file, projectName, profile, envFile, projectDirectory }: ProjectFlags): string[] {
+  const flags = {
+    '-f': file,
+    '-p': projectName,
+    '--profile': profile,
+    '--env-file': envFile,
+    '--project-directory': projectDirectory,
+  };
+  return Object.entries(flags).flatMap(([flag, values = []]) =>
+    [values].flat().flatMap((value) => [flag, shellWord(value)]),
+  );
+}
 
 /** As in Compose, `-p` without `-f` needs no file, and `COMPOSE_PROJECT_NAME` stands in for a file that cannot be read. */
 function chooseStack({ stack, files, env }: LoadOptions, outline: () => Outline) {
@@ -112,9 +134,9 @@ export function openProject(context: Context, flags: ProjectFlags): Project {
     outline,
     active: () => activeIn(outline()),
     loadOptions,
-    async load(named) {
+    async load(named, selection) {
       const { loadCompose } = await import('../compose/load.ts');
-      return reading(() => loadCompose(loadOptions(named)));
+      return reading(() => loadCompose({ ...loadOptions(named), ...selection }));
     },
     async deployed(named = []) {
       const { data } = await context.call('GET /services', {});
@@ -124,6 +146,7 @@ export function openProject(context: Context, flags: ProjectFlags): Project {
       const meant = named.length > 0 ? named : isByName ? known : activeIn(outline());
       return own.filter((service) => meant.includes(shortNameOf(service)));
     },
+    command: (words) => ['shoal compose', ...flagWords(flags), words].join(' '),
     async announce(detail) {
       const { data } = await context.call('GET /ping', {});
       context.tell(`project ${stack} through ${data.host}${detail ? `: ${detail}` : ''}`);

@@ -1,7 +1,8 @@
 /** The interface of a subcommand of `shoal compose`, and parts that several subcommands share. */
 import type { Command } from 'commander';
 import type { Refusals } from '../arguments/refusals.ts';
-import type { Context } from '../context.ts';
+import type { Act } from '../commands/command.ts';
+import { type Context, sayJson } from '../context.ts';
 import type { Project } from './project.ts';
 
 /** Does the work of a subcommand and returns its exit code; nothing means 0. */
@@ -15,7 +16,17 @@ export interface Subcommand {
   /** flags that are accepted without effect, such as `--quiet-pull` or `--progress <type>` */
   ignored?: readonly string[];
   /** Adds arguments, options and the action. Completion offers the file's services for an argument `service` or `services`. */
-  define(command: Command, act: (job: ProjectJob) => Promise<void>): void;
+  define(command: Command, act: (job: ProjectJob) => Promise<void>, actWithoutProject: Act): void;
 }
 
+export const NO_GRACE_PERIOD: Refusals = {
+  '-t, --timeout': 'set `stop_grace_period` in the compose file',
+};
+
 export const SERVICES = 'services of the compose file (default: all)';
+
+/** Prints one item a line, and nothing at all for an empty list, since scripts test for empty output. */
+export function showLines(context: Context, lines: readonly string[]): void {
+  if (context.json) sayJson(context, { data: lines });
+  else if (lines.length > 0) context.say(lines.join('\n'));
+}

@@ -23,7 +23,7 @@ afterAll(() => agent.close());
 
 const cases: [string[], string[]][] = [
   [['dep'], ['deploy']],
-  [['com'], ['completion']],
+  [['com'], ['completion', 'compose']],
   [['deploy', '--de'], ['--detach']],
   [
     ['--json', 'sta'],

@@ -1,0 +1,124 @@
+/** `shoal compose restart [SERVICE...]`: restarts running services in the order of `depends_on`, and starts stopped ones. */
+import type { ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
+import { restartInTurn } from '../commands/restart.ts';
+import { startAll } from '../commands/start.ts';
+import type { Context } from '../context.ts';
+import { type EditedFile, findEditedFiles } from '../deploy/edited-files.ts';
+import { badRequest, CommandError, EXIT } from '../failure.ts';
+import { isRestartable } from '../words/restarting.ts';
+import { type Project, shortNameOf } from './project.ts';
+import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
+import { tasksOf } from './tasks.ts';
+
+interface Options {
+  /** false with --no-deps */
+  deps?: boolean;
+}
+
+/** Adds the services that depend on these with `restart: true`, also through others. */
+function withDependants(services: ServiceInfo[], all: ServiceInfo[]): ServiceInfo[] {
+  const found = new Map(services.map((service) => [service.name, service]));
+  for (const name of found.keys())
+    for (const other of all)
+      if (other.dependsOn?.some(({ service, restart }) => restart && service === name))
+        found.set(other.name, other);
+  return [...found.values()];
+}
+
+function inStartOrder(services: ServiceInfo[]): ServiceInfo[] {
+  const waiting = new Map(services.map((service) => [service.name, service]));
+  const take = (name: string): ServiceInfo[] => {
+    const service = waiting.get(name);
+    waiting.delete(name);
+    return service ? [...(service.dependsOn ?? []).flatMap((one) => take(one.service)), service] : [];
+  };
+  return services.flatMap(({ name }) => take(name));
+}
+
+/** A restart needs no secret files, so a project that cannot be loaded gets only a note. */
+async function editedFiles(
+  context: Context,
+  project: Project,
+  services: ServiceInfo[],
+): Promise<EditedFile[]> {
+  try {
+    const inFiles = services.map(shortNameOf).filter((name) => project.outline().services.has(name));
+    if (inFiles.length === 0) return [];
+    const loaded = await project.load(inFiles, { only: inFiles, withoutDependencies: true });
+    const names = services.map(({ name }) => name);
+    return await findEditedFiles(context, loaded, names);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    const hasNoFile = project.isByName && error.code === 'NOT_FOUND';
+    if (!hasNoFile)
+      context.tell(
+        `note: a restart does not send edited files, and shoal could not check for any: ${error.message}`,
+      );
+    return [];
+  }
+}
+
+/** Sending the files instead would let a stale checkout change production. */
+async function refuseEdited(context: Context, project: Project, services: ServiceInfo[]): Promise<void> {
+  const edited = await editedFiles(context, project, services);
+  if (edited.length === 0) return;
+  const paths = [...new Set(edited.map(({ path }) => path))].join(', ');
+  const users = services.filter(({ name }) => edited.some(({ service }) => service === name));
+  const up = project.command(`up -d ${users.map(shortNameOf).join(' ')}`);
+  throw badRequest(
+    `nothing was restarted, since a restart would keep the deployed copy of ${paths}: send your version with \`${up}\``,
+  );
+}
+
+/** Only a running task can be restarted. That is an error for a service that was named, and a note for the others. */
+function checkIdle(
+  context: Context,
+  project: Project,
+  named: string[],
+  services: ServiceInfo[],
+  tasks: TaskInfo[],
+): void {
+  for (const service of services.filter(({ stopped }) => !stopped)) {
+    const own = tasks.filter(({ serviceId }) => serviceId === service.id);
+    if (own.length === 0 || own.some(isRestartable)) continue;
+    const name = shortNameOf(service);
+    const message = `${name} has no running task to restart: \`${project.command(`up -d --force-recreate ${name}`)}\` runs it again`;
+    if (named.includes(name)) throw new CommandError({ code: 'NOT_RUNNING', message });
+    context.tell(`note: ${message}`);
+  }
+}
+
+async function restartNamed(
+  context: Context,
+  project: Project,
+  named: string[],
+  { deps }: Options,
+): Promise<number> {
+  await project.announce();
+  const meant = await project.deployed(named);
+  if (meant.length === 0) context.tell('note: there is nothing to restart');
+  const services = inStartOrder(deps === false ? meant : withDependants(meant, await project.deployed()));
+  await refuseEdited(context, project, services);
+  const tasks = await tasksOf(context, services);
+  checkIdle(context, project, named, services, tasks.data);
+  const stopped = services.flatMap(({ name, stopped }) => (stopped ? name : []));
+  const running = tasks.data.filter((task) => isRestartable(task) && !stopped.includes(task.service));
+  await restartInTurn(context, { ...tasks, data: running }, DEFAULT_TIMEOUT_MS);
+  if (stopped.length === 0) return EXIT.done;
+  // With --json, the restart has printed the one document.
+  return startAll(context.json ? { ...context, say: () => {} } : context, stopped, {});
+}
+
+export const restart: Subcommand = {
+  summary: 'restart services in new containers, one task after the other',
+  refused: NO_GRACE_PERIOD,
+  define(command, act) {
+    command
+      .argument('[services...]', SERVICES)
+      .option('--no-deps', 'do not restart the services that depend on these with `restart: true`')
+      .action((named: string[], options: Options) =>
+        act((context, project) => restartNamed(context, project, named, options)),
+      );
+  },
+};

@@ -1,0 +1,25 @@
+/** `shoal compose stop [SERVICE...]`: stops services of the project, and waits until their tasks have ended. */
+import { stopAll } from '../commands/stop.ts';
+import type { Context } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import type { Project } from './project.ts';
+import { NO_GRACE_PERIOD, SERVICES, type Subcommand, showLines } from './subcommand.ts';
+
+async function stopNamed(context: Context, project: Project, named: string[]): Promise<number> {
+  await project.announce();
+  const names = (await project.deployed(named)).map(({ name }) => name);
+  if (names.length > 0) return stopAll(context, names, {});
+  context.tell('note: there is nothing to stop');
+  showLines(context, []);
+  return EXIT.done;
+}
+
+export const stop: Subcommand = {
+  summary: 'stop services without removing them',
+  refused: NO_GRACE_PERIOD,
+  define(command, act) {
+    command
+      .argument('[services...]', SERVICES)
+      .action((named: string[]) => act((context, project) => stopNamed(context, project, named)));
+  },
+};
