@@ -214,6 +214,17 @@ const presentImage = async (
 const unbuilt = (names: string, why: string): CommandError =>
   new CommandError({ code: 'BAD_SPEC', message: `${names} ${why}` });
 
+/** Builds one image of these services, and sends it nowhere. */
+export const buildHere = (
+  context: Context,
+  services: readonly ServiceSpec[],
+  wanted: ImageBuild,
+): Promise<void> =>
+  build(context, wanted, usersOf(services, wanted.image)).catch((error) => {
+    if (!(error instanceof NoDocker)) throw error;
+    throw unbuilt(wanted.image, `was not built: ${oneLine(error.message)}`);
+  });
+
 /** Returns the services with the images that were built for them. */
 export const buildImages = async (
   context: Context,

@@ -14,7 +14,7 @@ interface Target {
 
 type Scaled = Routes['POST /services/:service/scale']['out'];
 
-const parseTarget = (text: string): Target => {
+export const parseTarget = (text: string): Target => {
   const match = /^([^=]+)=(\d{1,9})$/.exec(text);
   if (!match) throw new UsageError(`'${text}': use SERVICE=NUMBER, such as web=3`);
   return { service: match[1]!, replicas: Number(match[2]) };

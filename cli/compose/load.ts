@@ -147,7 +147,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const leftBehind = takeFilesAlong(project, writers, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
   followWriters(project, writers, report);
-  readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
+  if (!options.withoutFiles) readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
   resolveShares(project, report);
   resolvePorts(project, report);
   dropFixedResolvers(project, report);
@@ -158,7 +158,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   resolveBackups(project, stack, report);
   resolveDrill(project, stack, report);
   const part = partOf(project, chosen, stack);
-  const contents = readFiles(part, stack, { cwd: options.cwd, home, report });
+  const contents = options.withoutFiles ? [] : readFiles(part, stack, { cwd: options.cwd, home, report });
   const services = convertAll(stack, [...chosen], project, report);
   if (isRead && project.services.size === 0) problem(report, first, 'services', noServices(project));
   const fault = stackFault(stack);

@@ -13,6 +13,8 @@ export interface Selection {
   only?: readonly string[] | undefined;
   /** leaves out their dependencies */
   withoutDependencies?: boolean | undefined;
+  /** reads no `env_file`, config or secret, for a command that needs only the images */
+  withoutFiles?: boolean | undefined;
 }
 
 export const profilesOfNamed = ({ services }: ProjectDraft, { only = [] }: Selection): string[] =>

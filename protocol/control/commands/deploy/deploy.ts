@@ -21,6 +21,7 @@ import { tagUsesIn } from '../../../views/queries/tags.ts';
 import { volumesLeftBy } from '../../../views/queries/volumes.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import { withExposed, withLockOf } from '../../change/labels.ts';
+import { renewed } from '../../change/renewal.ts';
 import type { Change, Step } from '../../guards/change.ts';
 import type { Source } from '../../guards/folders.ts';
 import { chooseVersions } from '../objects/files.ts';
@@ -33,6 +34,7 @@ import { withDefaultPort } from './default-port.ts';
 import { notesBefore } from './deploy-notes.ts';
 import { withFolders } from './folders.ts';
 import { owningStack } from './owning-stack.ts';
+import { keptBy, refusePartial } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
@@ -56,12 +58,16 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   const source = sourceOf(state, command);
   const services = readServices(state, command, source, prepared.ids);
   if (isFailure(services)) return services;
-  const removed = prune ? othersIn(state, stack, services) : [];
+  const refusal = refusePartial(state, command, services);
+  if (refusal) return refusal;
+  const kept = keptBy(state, command);
+  const removed = prune ? othersIn(state, stack, services).filter((one) => !kept.includes(one)) : [];
   const change: Change = {
     ...source,
     services,
     removed,
     stack,
+    kept,
     files: prepared,
     expiresMs: command.expiresMs,
     replacesCompose: command.handovers !== undefined,
@@ -122,9 +128,15 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: De
   const { stack, prune, platforms, volumes } = command;
   const file = change.services.map(({ held, spec }, at) => ({ id: results[at]!.id, spec, isNew: !held }));
   const specs = file.map(({ spec }) => spec);
-  const left = stack === null || prune ? [] : leftOver(state, stack, specs);
+  const kept = (change.kept ?? []).map(({ id, spec, ownName }) => ({
+    id,
+    spec: { ...spec, Name: ownName },
+    isNew: false,
+  }));
+  const left =
+    stack === null || prune ? [] : leftOver(state, stack, [...specs, ...kept.map(({ spec }) => spec)]);
   const removed = (change.removed ?? []).map(({ id }) => id);
-  if (stack !== null) noteShares(state, file);
+  if (stack !== null) noteShares(state, [...file, ...kept]);
   for (const [at, step] of change.services.entries()) {
     const { id, notes } = results[at]!;
     restoreRefused(state, id, step.spec, command);
@@ -161,8 +173,10 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   });
   const notes = [...(settled.note === null ? [] : [settled.note]), ...(ports?.notes ?? [])];
   if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
+  const isRenewed = held && command.renew && (command.named?.includes(spec.Name) ?? true);
+  const last = isRenewed ? renewed(state, held, spec) : withRerun(state, held, spec);
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
-  return { held, spec: withRerun(state, held, spec), pin: settled.pin, writtenImage: imageIn(given), notes };
+  return { held, spec: last, pin: settled.pin, writtenImage: imageIn(given), notes };
 }
 
 /** Keeps settings that compose files cannot express. Otherwise each deploy would reset them. */
