@@ -40,7 +40,7 @@ export const cp: Subcommand = {
   summary: 'copy files between this machine and a service',
   refused: {
     '--all': 'the container of a one-off command cannot be reached; pass it the files as input',
-    '-a, --archive': 'set the owner afterwards with `shoal compose exec SERVICE chown`',
+    '-a, --archive': 'files copied into a task always keep their owners, and files copied out belong to you',
     '-L, --follow-link': 'specify the path that the link points to',
   },
   define(command, act) {

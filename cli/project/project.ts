@@ -51,9 +51,12 @@ function reading<T>(read: () => T): T {
   }
 }
 
+const skipsEnvFile = (env: Io['env']): boolean =>
+  /^(1|t|true)$/i.test(env['COMPOSE_DISABLE_ENV_FILE'] ?? '') && !env['COMPOSE_ENV_FILES'];
+
 const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
   files: flags.file,
-  envFiles: flags.envFile,
+  envFiles: flags.envFile ?? (skipsEnvFile(env) ? [] : undefined),
   profiles: flags.profile,
   stack: flags.projectName || undefined,
   projectDirectory: flags.projectDirectory,
