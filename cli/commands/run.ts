@@ -3,7 +3,7 @@
  * code.
  */
 
-import type { RunRequest } from '../../protocol/base/contract/run.ts';
+import type { RunSettings } from '../../protocol/base/contract/run.ts';
 import { splitWords, WordsError } from '../compose/read/words.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
@@ -12,9 +12,11 @@ import { addInputOptions, type InputOptions, readMode } from '../process/input.t
 import { type CommandModule, collect } from './command.ts';
 import { readEnv } from './exec.ts';
 
-interface Options extends InputOptions, Pick<RunRequest, 'env' | 'workdir' | 'user' | 'host'> {
+export interface SettingOptions extends Pick<RunSettings, 'env' | 'workdir' | 'user' | 'host'> {
   entrypoint?: string;
 }
+
+type Options = InputOptions & SettingOptions;
 
 /** Reads the command from the words that follow the service, with or without `--` before it. */
 const commandIn = ([first = '', ...rest]: string[]): string[] => {
@@ -32,14 +34,19 @@ const readEntrypoint = (text: string): string[] => {
   }
 };
 
-const run = (context: Context, service: string, words: string[], options: Options): Promise<number> => {
+export const readSettings = (context: Context, words: string[], options: SettingOptions): RunSettings => {
   const { workdir, user, host } = options;
   const [command, env] = [commandIn(words), readEnv(options.env ?? [], context.io.env)];
   const entrypoint = options.entrypoint === undefined ? undefined : readEntrypoint(options.entrypoint);
+  return { entrypoint, command, env, workdir, user, host };
+};
+
+const run = (context: Context, service: string, words: string[], options: Options): Promise<number> => {
+  const settings = readSettings(context, words, options);
   if (context.json && (options.interactive || options.tty))
     throw new UsageError('--json prints the output as lines, and cannot be used with -i or -t');
   const attach = context.json ? undefined : readMode(context, options);
-  return showRun(context, { service, entrypoint, command, env, workdir, user, host, attach });
+  return showRun(context, { service, ...settings, attach });
 };
 
 export const examples: CommandModule['examples'] = [

@@ -9,7 +9,7 @@ export function tellLeftovers(
   context: Context,
   names: readonly string[],
   inactive: Inactive,
-  flag = '--prune',
+  flag: string | null = '--prune',
 ): void {
   const kept = names.filter((name) => inactive.has(name));
   const gone = names.filter((name) => !inactive.has(name));
@@ -19,7 +19,7 @@ export function tellLeftovers(
   const [are, run, them] = gone.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
   // `--prune` would remove the services of inactive profiles too.
   const how =
-    kept.length === 0 || flag !== '--prune'
+    flag !== null && (kept.length === 0 || flag !== '--prune')
       ? `repeat the command with ${flag}`
       : `run \`shoal service rm ${gone.join(' ')}\``;
   context.tell(

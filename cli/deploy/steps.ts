@@ -29,8 +29,8 @@ import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
 export interface DeployOptions extends ReleaseOptions {
   /** `orphans` spares the services of inactive profiles, as Compose does */
   prune?: boolean | 'orphans';
-  /** the flag that a note advises for services that have left the file */
-  pruneFlag?: string;
+  /** the flag that a note advises for services that have left the file; null if the command has none */
+  pruneFlag?: string | null;
   pull?: PullChoice;
   /** replaces containers even if nothing has changed */
   renew?: boolean;

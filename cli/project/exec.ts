@@ -1,21 +1,18 @@
 /** `shoal compose exec SERVICE COMMAND...`: runs a command in a task of the project, and passes it the input. */
-import { Option } from 'commander';
 import { collect } from '../commands/command.ts';
 import { execIn } from '../commands/exec.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
+import { type AttachOptions, modeOf, withAttachOptions } from './input.ts';
 import type { Project } from './project.ts';
 import type { Subcommand } from './subcommand.ts';
 import { replicaOf, serviceOf, withIndex } from './tasks.ts';
 
-interface Options {
+interface Options extends AttachOptions {
   env?: string[];
   workdir?: string;
   user?: string;
   index?: number;
-  /** false with -T */
-  tty?: boolean;
-  'interactive=false'?: boolean;
 }
 
 async function execute(
@@ -32,9 +29,7 @@ async function execute(
     );
   await project.announce();
   const target = replicaOf(await serviceOf(project, name), options.index);
-  const { stdin, stdout } = context.io;
-  const interactive = !options['interactive=false'];
-  const tty = options.tty !== false && Boolean(stdin?.isTTY && stdout.isTTY);
+  const { input: interactive, tty } = modeOf(context.io, options);
   return execIn(context, target, command, { ...options, interactive, tty });
 }
 
@@ -47,14 +42,12 @@ export const exec: Subcommand = {
   },
   ignored: ['-i, --interactive', '-t'],
   define(command, act) {
-    withIndex(command, '1')
+    withIndex(withAttachOptions(command), '1')
       .argument('<service>', 'service of the compose file')
       .argument('<command...>', 'the command and its arguments')
-      .option('-T, --no-tty', 'run it without a terminal, even if input and output are terminals')
       .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
       .option('-w, --workdir <dir>', 'working directory of the command')
       .option('-u, --user <user>', 'run as this user')
-      .addOption(new Option('--interactive=false', 'pass no input to the command').hideHelp())
       .passThroughOptions()
       .action((name: string, words: string[], options: Options) =>
         act((context, project) => execute(context, project, name, words, options)),

@@ -30,6 +30,7 @@ const LOOK_MS = 250;
 const runBody = z.strictObject({
   service: z.string().min(1),
   fromFile: fromFileBody.optional(),
+  dryRun: z.boolean().optional(),
   entrypoint: z.array(z.string()).optional(),
   command: z.array(z.string()).optional(),
   env: z.array(z.string().regex(/^[^=]+=/, 'write NAME=value')).optional(),
@@ -78,12 +79,16 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
       const service = fromFile ?? (await routes.call('GET /services/:service', { params })).data;
       const host =
         wanted.host && (await routes.call('GET /hosts/:host', { params: { host: wanted.host } })).data.id;
-      await removeLeftovers(routes, service.spec);
       const settings = { ...wanted, host, attach };
       const mark = randomInt(36 ** 3, 36 ** 4).toString(36);
       const body = fromFile
         ? deployFromFile(fromFile, settings, mark)
         : { services: [oneOffSpec(service.spec, settings, mark)] };
+      if (wanted.dryRun) {
+        await routes.call('POST /deploy/plan', { body });
+        return { data: { exitCode: 0 } };
+      }
+      await removeLeftovers(routes, service.spec);
       const spec = body.services[0]!;
       const run = { routes, name: spec.Name, report, cancelled, followers };
       return keep(run, async (stop) => {

@@ -38,6 +38,19 @@ async function tasksOf(routes: OwnRoutes, service: string): Promise<TaskInfo[]> 
   }
 }
 
+/** True while a dependency is starting for the first time, or is a job that still runs. */
+async function isDependencyOnItsWay(routes: OwnRoutes, service: string): Promise<boolean> {
+  const { data: services } = await routes.call('GET /services');
+  const dependsOn = services.find(({ name }) => name === service)?.dependsOn ?? [];
+  if (dependsOn.length === 0) return false;
+  const { data: tasks } = await routes.call('GET /tasks');
+  return dependsOn.some(({ service: name, condition }) => {
+    const states = tasks.filter((task) => task.service === name && !task.restarts).map(({ state }) => state);
+    const isAtWork = condition === 'service_completed_successfully' && states.includes('running');
+    return isAtWork || states.includes('pulling') || states.includes('starting');
+  });
+}
+
 /** Returns the exit code of the command. Throws the reason of `stop` once that aborts. */
 export async function awaitEnd(
   routes: OwnRoutes,
@@ -62,6 +75,7 @@ export async function awaitEnd(
       tell(`the command is waiting: ${why}`);
       told = why;
     }
+    if (waitedMs >= TELL_AFTER_MS && (await isDependencyOnItsWay(routes, service))) openSince = undefined;
     await delay(POLL_MS, stop);
   }
 }

@@ -34,6 +34,8 @@ export interface RunRequest extends RunSettings {
   service: string;
   /** takes the place of the service that runs, which need not exist; an agent of 0.4 refuses this key */
   fromFile?: ServiceOfFile;
+  /** runs nothing, and ends with exit code 0 unless the command would be refused */
+  dryRun?: boolean;
 }
 
 /** A service as a deploy would send it. The command starts once its `depends_on` is met, and gets its own copies of `files`. */

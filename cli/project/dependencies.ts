@@ -1,0 +1,43 @@
+/** Starts the dependencies of `shoal compose run`. Those that exist keep their version, whatever the file says now. */
+
+import { followAll } from '../commands/update.ts';
+import type { Loaded } from '../compose/load.ts';
+import type { Context } from '../context.ts';
+import { type DeployOptions, deployFiles, loadFiles } from '../deploy/steps.ts';
+import { EXIT } from '../failure.ts';
+import type { Project } from './project.ts';
+
+export interface Idle {
+  /** the part of the files with the dependencies that the stack lacks */
+  missing: Loaded | null;
+  /** full names */
+  stopped: string[];
+}
+
+/** Finds the direct and indirect dependencies of a service that have to be started. Returns null if there are none. */
+export async function findIdle(context: Context, project: Project, name: string): Promise<Idle | null> {
+  const options = project.loadOptions([name]);
+  const { stack, services, named } = await loadFiles({ ...options, only: [name] });
+  const needed = services.map(({ Name }) => Name).filter((one) => !named.includes(one));
+  const { data } = await context.call('GET /services', {});
+  const held = data.filter((one) => one.stack === stack && needed.includes(one.name));
+  const stopped = held.filter((one) => one.stopped).map((one) => one.name);
+  const lacking = needed.filter((one) => held.every((other) => other.name !== one));
+  if (lacking.length === 0) return stopped.length > 0 ? { missing: null, stopped } : null;
+  const only = lacking.map((one) => one.slice(stack.length + 1));
+  return { missing: await loadFiles({ ...options, only, withoutDependencies: true }), stopped };
+}
+
+/** Waits until they run, and returns the exit code. */
+export async function startIdle(
+  given: Context,
+  { missing, stopped }: Idle,
+  options: DeployOptions,
+): Promise<number> {
+  // Standard output belongs to the command, whose output may go into a file.
+  const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
+  // Wait for neither group before both are on their way, since each may depend on the other.
+  const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
+  const code = missing ? await deployFiles(context, missing, options) : EXIT.done;
+  return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
+}
