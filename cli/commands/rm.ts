@@ -29,7 +29,7 @@ const text = ({ removed, volumes = [], outside = [] }: Removed): string => {
 };
 
 /** The agent answers once the services that depend on others have ended, each within its grace period. */
-const ENDING_MS = 3_600_000;
+export const ENDING_MS = 3_600_000;
 
 export const removeStack = async (context: Context, stack: string): Promise<void> => {
   show(

@@ -96,7 +96,8 @@ const textOf = (removed: readonly { removed: string; hosts: string[] }[]): strin
     })
     .join('\n');
 
-const remove = async (context: Context, volumes: readonly string[], host?: string): Promise<void> => {
+/** Prints what was deleted, unless the output is JSON. Returns null if there are no volumes. */
+export const deleteVolumes = async (context: Context, volumes: readonly string[], host?: string) => {
   const removed: { removed: string; hosts: string[] }[] = [];
   let last: Envelope<unknown> | undefined;
   try {
@@ -111,7 +112,15 @@ const remove = async (context: Context, volumes: readonly string[], host?: strin
     if (removed.length > 0) context.tell(textOf(removed));
     throw error;
   }
-  if (last) show(context, { ...last, data: removed }, textOf);
+  if (!last) return null;
+  const answer = { ...last, data: removed };
+  if (!context.json) show(context, answer, textOf);
+  return answer;
+};
+
+const remove = async (context: Context, volumes: readonly string[], host?: string): Promise<void> => {
+  const answer = await deleteVolumes(context, volumes, host);
+  if (context.json) sayJson(context, answer);
 };
 
 /**

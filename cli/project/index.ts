@@ -1,9 +1,11 @@
 /** The subcommands of `shoal compose`, in the order of its help, and the commands of Compose that it refuses. */
 import type { Refusals } from '../arguments/refusals.ts';
+import { down } from './down.ts';
 import { ps } from './ps.ts';
 import type { Subcommand } from './subcommand.ts';
 
 export const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
+  down,
   ps,
 };
 

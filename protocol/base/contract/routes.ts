@@ -70,6 +70,7 @@ export const ROUTE_TABLE = {
   'POST /services/:service/rollback': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   'DELETE /services/:service': { needs: 'deploy', scope: 'command', kind: 'json' },
   'DELETE /stacks/:stack': { needs: 'deploy', scope: 'command', kind: 'json' },
+  'POST /stacks/:stack/down': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /stop': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   'POST /start': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   'GET /stacks/:stack/history': { needs: 'read', kind: 'json', inConsole: true },

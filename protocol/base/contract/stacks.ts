@@ -46,11 +46,43 @@ export interface StackConfig {
   deployer?: string;
 }
 
+/** Services have their full names here. */
+export interface DownRequest {
+  /** the services to remove, as far as the stack has them; null: all */
+  services: string[] | null;
+  /** all services of the compose file; the stack's other services are orphans */
+  inFile?: string[] | undefined;
+  removeOrphans?: boolean | undefined;
+  /** the client deletes the project's volumes afterwards, so the request is refused if it could not */
+  deleteVolumes?: boolean | undefined;
+  /** the named volumes that the file declares; by default those of the removed services */
+  volumes?: string[] | undefined;
+  dryRun?: boolean | undefined;
+}
+
+export interface DownPlan {
+  removed: string[];
+  /** the stack's services that stay */
+  left: string[];
+  /** domains from `shoal domain add`, which go with their services */
+  domains: string[];
+  /** domains of the file that lose an access rule from `shoal domain add` */
+  unprotected: string[];
+  /** the volumes to delete, with the hosts of their copies and standbys */
+  deleted: { name: string; hosts: string[] }[];
+  /** the project's volumes that are kept, since services that stay use them */
+  inUse: { name: string; services: string[] }[];
+  /** only after a removal: hosts that do not answer, so that tasks may run on there */
+  mayRunOn?: string[];
+}
+
 export interface StackRoutes {
   /** Stops services, and answers before their tasks have ended. `names`: services or stacks. */
   'POST /stop': { body: { names: string[] }; out: Wanted[] };
   /** Starts stopped services, and the stopped services that they depend on. */
   'POST /start': { body: { names: string[] }; out: Wanted[] };
+  /** Stops services, waits until their containers have ended, and removes them. Deletes no volume. A deployer is refused if it could not deploy them again. */
+  'POST /stacks/:stack/down': { body: DownRequest; out: DownPlan };
   /** Lists the last deploys of a stack that have changed something, newest first. */
   'GET /stacks/:stack/history': { out: StackDeploy[] };
   /** Answers what a rollback of the stack would do. */

@@ -24,7 +24,7 @@ import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { SHARES_GROUP } from '../../model/volumes/strangers.ts';
 import { SUCCEEDS_GROUP } from '../../model/volumes/writers.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { firstOf, heldAs, refuseHostAccess } from './asked.ts';
+import { firstOf, heldAs, refuseAsked, refuseHostAccess } from './asked.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
 import { labelSetting, protectionOf } from './reach.ts';
 import { ownsFile, type Place, sharedThings } from './shared-things.ts';
@@ -70,6 +70,15 @@ function refuseSpec(place: Place, held: Service | undefined, spec: ServiceSpec):
   return (
     refuseHostAccess(user, spec.Name, hostAccess(state, user, spec)) ??
     (added ? refusal(user, `give ${spec.Name} ${added.what}`, 'ask an admin to deploy that once') : null)
+  );
+}
+
+/** Judges the deploy that would create these services anew. `state`: a copy from which they were removed. */
+export function refuseReturn(state: State, user: User, stack: string, specs: ServiceSpec[]): Failure | null {
+  const place = { state, user, stack, created: specs.map(({ Name }) => Name) };
+  return (
+    refuseAsked(state, user, { command: 'deploy', stack, services: specs }) ??
+    firstOf(specs, (spec) => refuseSpec(place, undefined, spec))
   );
 }
 

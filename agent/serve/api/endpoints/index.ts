@@ -19,6 +19,7 @@ import { backups, planBackupRun } from './backups.ts';
 import { beginClone, beginDrill, clones } from './clones.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
+import { down } from './down.ts';
 import { planDrain } from './drain.ts';
 import { encryption } from './encryption.ts';
 import { entry } from './entry.ts';
@@ -77,6 +78,7 @@ export const HANDLERS = {
   ...whatif,
   ...notify,
   ...stacks,
+  ...down,
   ...status,
   ...operations,
 } satisfies Handlers<never>;

@@ -4,7 +4,7 @@ import { isStopping, stopAllowanceMs } from '../../../../protocol/auction/placem
 import type { State } from '../../../../protocol/base/state.ts';
 import { planRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
-import { isAtStop } from '../../../../protocol/model/services/read.ts';
+import { isAtStop, type Service } from '../../../../protocol/model/services/read.ts';
 import { membersOf, stackConfig, stackHistory } from '../../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { until } from '../../../base/waiting.ts';
@@ -60,18 +60,30 @@ export const stacks = {
   },
 } satisfies Partial<Handlers>;
 
-/** The claims of a removed service are void, so no host would learn when its containers have ended. So the stack is stopped first. */
 async function endDependants(request: Request, stack: string): Promise<void> {
   const members = () => read(request, (state) => membersOf(state, stack));
   const dependants = () => members().filter(({ dependsOn }) => dependsOn.length > 0);
-  if (dependants().length === 0) return;
-  await command(request, { command: 'stop', names: [`stack:${stack}`] });
-  const forMs = read(request, (state) => stopAllowanceMs(state, dependants()));
-  const hasEnded = () => !dependants().some((one) => read(request, (state) => isStopping(state, one)));
-  await until(hasEnded, { everyMs: 100, forMs, ref: false });
-  if (!members().every(isAtStop))
+  if (dependants().length > 0) await endServices(request, stack, members, dependants);
+}
+
+/**
+ * The claims of a removed service are void, so no host would learn when its containers have ended. So the services are stopped first.
+ * Returns false if the containers of `awaited` have not ended in time.
+ */
+export async function endServices(
+  request: Request,
+  stack: string,
+  services: () => Service[],
+  awaited = services,
+): Promise<boolean> {
+  await command(request, { command: 'stop', names: services().map(({ name }) => name) });
+  const forMs = read(request, (state) => stopAllowanceMs(state, awaited()));
+  const hasEnded = () => !awaited().some((one) => read(request, (state) => isStopping(state, one)));
+  const isInTime = await until(hasEnded, { everyMs: 100, forMs, ref: false });
+  if (!services().every(isAtStop))
     throw new ApiError(
       'CANCELLED',
       `${stack} was deployed or started in the meantime, so it was not removed`,
     );
+  return isInTime;
 }

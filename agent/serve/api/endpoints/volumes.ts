@@ -31,7 +31,7 @@ import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
-type Parts = Keeping & Listing;
+export type Parts = Keeping & Listing;
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
@@ -203,6 +203,22 @@ export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Pr
       return { ...copy, bytes: found?.bytes ?? null, ...(isMissing && { isMissing }) };
     }),
   }));
+}
+
+/** Throws if the volume could not be deleted with all its standbys, even once its services are removed. */
+export async function refuseUnreachable(request: Request<Parts>, volume: VolumeInfo): Promise<void> {
+  const { name } = volume;
+  const copies = copiesToRemove(request, volume);
+  const standbys = standbysToRemove(volume, null).filter(({ state }) => state !== 'left');
+  const hosts = new Set([...volume.copies, ...standbys].map(({ hostId }) => hostId));
+  const asked = await look(memberOf(request), [...hosts], [name]);
+  read(request, (state) => refuseRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked));
+  const silent = standbys.find(({ hostId }) => asked.some((one) => one.host === hostId && 'reason' in one));
+  if (silent)
+    throw new ApiError(
+      'UNREACHABLE',
+      `${silent.host}, which has a standby of ${name}, does not answer. If it is lost, run \`shoal host rm ${silent.host}\``,
+    );
 }
 
 type Copies = VolumeInfo['copies'];

@@ -1,0 +1,120 @@
+/** `shoal compose down [SERVICE...]`: removes services once their containers have ended, and with `-v` deletes the project's volumes. */
+import type { DownPlan, DownRequest } from '../../protocol/base/contract/stacks.ts';
+import { ownSourcesOf } from '../../protocol/base/formats/own-volumes.ts';
+import { endedText } from '../../protocol/base/words/stopped.ts';
+import { ENDING_MS } from '../commands/rm.ts';
+import { deleteVolumes } from '../commands/volume.ts';
+import { type Context, sayJson, show } from '../context.ts';
+import { tellLeftovers } from '../deploy/left-out.ts';
+import { refuseOldAgent } from '../deploy/old-agent.ts';
+import { EXIT } from '../failure.ts';
+import { ask } from '../output/confirm.ts';
+import { endOnInterrupt } from '../process/interrupt.ts';
+import type { Project } from './project.ts';
+import { SERVICES, type Subcommand } from './subcommand.ts';
+
+interface Options {
+  volumes?: boolean;
+  removeOrphans?: boolean;
+  yes?: boolean;
+}
+
+/** Only `-v` loads the files, so a plain `down` needs no secret files. */
+async function requestOf(project: Project, named: string[], options: Options): Promise<DownRequest> {
+  const { volumes: deleteVolumes, removeOrphans } = options;
+  const inFull = (name: string): string => `${project.stack}_${name}`;
+  // This refuses unknown names.
+  if (named.length > 0) await project.deployed(named);
+  if (project.isByName) return { services: named.length > 0 ? named.map(inFull) : null, deleteVolumes };
+  const services = (named.length > 0 ? named : project.active()).map(inFull);
+  const inFile = [...project.outline().services.keys()].map(inFull);
+  if (!deleteVolumes) return { services, inFile, removeOrphans };
+  const specs = services.length > 0 ? (await project.load(named)).services : [];
+  const volumes = specs.filter(({ Name }) => services.includes(Name)).flatMap(ownSourcesOf);
+  return { services, inFile, removeOrphans, deleteVolumes, volumes };
+}
+
+/** Lists what no `up` brings back, each as the rest of a sentence that begins with "this". */
+function lossesOf({ domains, unprotected, deleted }: DownPlan): string[] {
+  const volumes = deleted.map(({ name, hosts }) => `${name} (on ${hosts.join(', ')})`);
+  const losses: [string[], (names: string) => string][] = [
+    [volumes, (names) => `deletes the data in ${names}`],
+    [domains, (names) => `removes ${names}, which only \`shoal domain add\` can bring back`],
+    [unprotected, (names) => `removes the access rule of ${names}, which the next \`up\` would make public`],
+  ];
+  return losses.flatMap(([names, words]) => (names.length > 0 ? words(names.join(', ')) : []));
+}
+
+function tellRest(context: Context, project: Project, request: DownRequest, plan: DownPlan): void {
+  const { removed, left, domains, unprotected, inUse, mayRunOn = [] } = plan;
+  const note = (text: string): void => context.tell(`note: ${text}`);
+  if (mayRunOn.length > 0) note(endedText(mayRunOn));
+  if (removed.length > 0 && left.length === 0)
+    note(`the history and the stored compose file of ${project.stack} are gone too`);
+  else if (removed.length > 0) note(`the history of ${removed.join(', ')} is gone too`);
+  if (domains.length > 0)
+    note(`after the next \`up\`, run \`shoal domain add\` again for ${domains.join(', ')}`);
+  if (unprotected.length > 0) note(`the next \`up\` serves ${unprotected.join(', ')} without an access rule`);
+  for (const { name, services } of inUse) note(`kept ${name}, which is still used by ${services.join(', ')}`);
+  if (project.isByName) return;
+  const active = project.active();
+  const inactive = new Map(
+    [...project.outline().services]
+      .filter(([name]) => !active.includes(name))
+      .map(([name, [profile = '']]) => [`${project.stack}_${name}`, profile]),
+  );
+  const unexpected = left.filter((name) => inactive.has(name) || !request.inFile?.includes(name));
+  tellLeftovers(context, unexpected, inactive, '--remove-orphans');
+}
+
+async function takeDown(context: Context, project: Project, named: string[], options: Options) {
+  await project.announce();
+  await refuseOldAgent(context, '`compose down`');
+  const request = await requestOf(project, named, options);
+  const params = { stack: project.stack };
+  const send = (body: DownRequest) =>
+    context.call('POST /stacks/:stack/down', { params, body, deadlineMs: ENDING_MS });
+  const { data: plan } = await send({ ...request, dryRun: true });
+  const losses = lossesOf(plan).join(', and ');
+  if (losses && !options.yes && !(await ask(context, losses, `This ${losses}. Continue?`))) {
+    context.tell('nothing was removed');
+    return EXIT.failed;
+  }
+  const rest = plan.deleted.length > 0 ? ', but volumes are only deleted if you repeat the command' : '';
+  const stopListening = endOnInterrupt(() => context.tell(`stopped waiting; the removal continues${rest}`));
+  const envelope = await send(request).finally(stopListening);
+  if (!context.json) {
+    show(context, envelope, ({ removed }) =>
+      removed.length > 0 ? `removed ${removed.join(', ')}` : 'no services to remove',
+    );
+    tellRest(context, project, request, envelope.data);
+  }
+  // Only the volumes that the user has confirmed are deleted.
+  const confirmed = plan.deleted.map(({ name }) => name);
+  const deleted = envelope.data.deleted.filter(({ name }) => confirmed.includes(name));
+  const names = deleted.map(({ name }) => name);
+  await deleteVolumes(context, names);
+  if (context.json) sayJson(context, { ...envelope, data: { ...envelope.data, deleted } });
+  return EXIT.done;
+}
+
+export const down: Subcommand = {
+  summary: 'stop and remove the services of the project, with their history',
+  refused: {
+    '--rmi': 'the stacks of a mesh share their images; use `shoal image prune`',
+    '-t, --timeout': 'set `stop_grace_period` in the compose file',
+  },
+  define(command, act) {
+    command
+      .argument('[services...]', SERVICES)
+      .option('-v, --volumes', "also delete the project's volumes on all hosts, except for external ones")
+      .option('--remove-orphans', 'also remove services that the files no longer have')
+      .option('-y, --yes', 'do not ask before volumes, or domains from `shoal domain add`, are lost')
+      .action((named: string[], options: Options) =>
+        act((context, project) => {
+          const removeOrphans = /^(1|t|true|y)$/i.test(context.io.env['COMPOSE_REMOVE_ORPHANS'] ?? '');
+          return takeDown(context, project, named, { removeOrphans, ...options });
+        }),
+      );
+  },
+};

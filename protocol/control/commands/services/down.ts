@@ -1,0 +1,150 @@
+/** Decides what `shoal compose down` removes and what is lost by that. Changes nothing (rule A8). */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { User } from '../../../base/contract/rights.ts';
+import type { DownPlan, DownRequest } from '../../../base/contract/stacks.ts';
+import type { VolumeInfo } from '../../../base/contract/volume-info.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { accessOf, lockText } from '../../../base/formats/access.ts';
+import { ownSourcesOf } from '../../../base/formats/own-volumes.ts';
+import { limited } from '../../../base/formats/rights.ts';
+import { routeKey } from '../../../base/formats/route.ts';
+import { slotService } from '../../../base/slot.ts';
+import type { State } from '../../../base/state.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { holdersOf } from '../../../model/volumes/home.ts';
+import { isOfSource, unnamedUseOf } from '../../../model/volumes/of-slot.ts';
+import { givenRoutes, writtenRoutes } from '../../../network/domains/routes.ts';
+import { membersOf } from '../../../views/queries/stacks.ts';
+import { listVolumes } from '../../../views/queries/volumes.ts';
+import { firstOf, heldAs } from '../../users/asked.ts';
+import { refuseReturn } from '../../users/changes.ts';
+import { refusal, refuseService } from '../../users/host-access.ts';
+import { copyOf } from '../copy-state.ts';
+import { carryOut } from '../execute.ts';
+import { readOnlyRefusal } from '../state.ts';
+
+const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
+
+export function planDown(
+  state: State,
+  stack: string,
+  request: DownRequest,
+  user: User | undefined,
+): DownPlan | Failure {
+  const members = membersOf(state, stack);
+  const meant = members.filter(({ name }) => request.services?.includes(name) ?? true);
+  const others = members.filter((one) => !meant.includes(one));
+  const orphans = others.filter(({ name }) => request.inFile?.includes(name) === false);
+  const removed = request.removeOrphans ? [...meant, ...orphans] : meant;
+  const refused = refuseDown(state, { stack, meant, removed }, request, user);
+  if (refused) return refused;
+  const volumes = request.deleteVolumes ? ownVolumes(state, stack, removed, request) : [];
+  if (isFailure(volumes)) return volumes;
+  const staysWith = ({ services }: VolumeInfo): string[] =>
+    services.filter((name) => !namesOf(removed).includes(name));
+  return {
+    removed: namesOf(removed),
+    left: namesOf(members.filter((one) => !removed.includes(one))),
+    domains: removed.flatMap(exposedDomains),
+    unprotected: meant.flatMap(unprotectedDomains),
+    deleted: volumes
+      .filter((volume) => staysWith(volume).length === 0)
+      .map((volume) => ({ name: volume.name, hosts: hostsOf(volume) })),
+    inUse: volumes
+      .map((volume) => ({ name: volume.name, services: staysWith(volume) }))
+      .filter(({ services }) => services.length > 0),
+  };
+}
+
+interface Chosen {
+  stack: string;
+  /** the services that a later `up` brings back */
+  meant: Service[];
+  /** those, and the orphans that go */
+  removed: Service[];
+}
+
+/** Tries the removal on a copy of the state. A deployer must also be allowed to deploy the services again afterwards. */
+function refuseDown(
+  state: State,
+  { stack, meant, removed }: Chosen,
+  { deleteVolumes, services }: DownRequest,
+  user: User | undefined,
+): Failure | null {
+  const deployer = limited(user);
+  const barred = deployer && firstOf(removed, (one) => refuseService(state, deployer, one, 'remove'));
+  if (barred) return barred;
+  const isWhole = services === null || meant.length === membersOf(state, stack).length;
+  const stop = `\`shoal stop ${isWhole ? `stack:${stack}` : namesOf(meant).join(' ')}\``;
+  const advice = meant.length > 0 ? `use ${stop} instead, or ask an admin` : 'ask an admin';
+  if (deployer && deleteVolumes) return refusal(deployer, 'delete volumes', advice);
+  if (removed.length === 0) return null;
+  if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
+  const after = copyOf(state);
+  const tried = carryOut(after, { command: 'removeServices', services: namesOf(removed), user });
+  if (isFailure(tried)) return deployer && tried.code === 'NOT_ALLOWED' ? advised(tried, '', advice) : tried;
+  if (!deployer) return null;
+  for (const { id } of removed) after.services.delete(id);
+  const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
+  const later = refuseReturn(after, deployer, stack, specs);
+  return later && advised(later, '`up` could not undo this `down`, because ', advice);
+}
+
+/** Replaces the advice of a deployer's refusal, which concerns a deploy. */
+const advised = ({ code, message }: Failure, lead: string, advice: string): Failure =>
+  failure(code, `${lead}${message.replace(/: (ask an admin|write ).*$/, '')}: ${advice}`);
+
+/** No compose file has these domains, so no deploy brings them back. */
+function exposedDomains({ spec }: Service): string[] {
+  const written = writtenRoutes(spec).map(routeKey);
+  return givenRoutes(spec)
+    .map(routeKey)
+    .filter((key) => !written.includes(key));
+}
+
+/** These domains come back with the file, but their access rule is from `shoal domain add`. */
+const unprotectedDomains = ({ spec }: Service): string[] =>
+  lockText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec).map(routeKey) : [];
+
+/** A host that was removed from the mesh holds nothing that could be deleted. */
+function hostsOf({ copies, standby }: VolumeInfo): string[] {
+  const present = [...copies, ...(standby?.copies ?? [])].filter(({ state }) => state !== 'left');
+  return [...new Set(present.map(({ host }) => host))];
+}
+
+/** The copy of a lost host no longer counts after `volume forget`. */
+const hasData = (state: State, { name, copies }: VolumeInfo): boolean =>
+  holdersOf(state, name).length > 0 || copies.some((copy) => copy.isUsed || copy.state === 'alive');
+
+/** Returns the volumes with data that the project declares, for all replicas, and the anonymous volumes of the removed services. */
+function ownVolumes(
+  state: State,
+  stack: string,
+  removed: readonly Service[],
+  { volumes: declared }: DownRequest,
+): VolumeInfo[] | Failure {
+  const all = listVolumes(state).filter((volume) => hasData(state, volume));
+  const unused = all.filter(({ name, services }) => name.startsWith(`${stack}_`) && services.length === 0);
+  // The name alone proves nothing: `shop_x_data` may be of the stack `shop` or `shop_x`.
+  if (declared === undefined && removed.length === 0 && unused.length > 0)
+    return failure(
+      'BAD_REQUEST',
+      `${stack} has no services, so only its compose file can tell which volumes are its own: add -f FILE, or run \`shoal volume rm ${namesOf(unused).join(' ')}\``,
+    );
+  const sources = declared ?? removed.flatMap(({ spec }) => ownSourcesOf(spec));
+  const isAnonymous = (name: string): boolean =>
+    removed.some(({ id }) => id === slotService(unnamedUseOf(state, name)?.slot ?? ''));
+  const own = all.filter(({ name }) => isAnonymous(name) || sources.some((one) => isOfSource(one, name)));
+  return firstOf(own, (volume) => refuseShared(state, stack, volume)) ?? own;
+}
+
+function refuseShared(state: State, stack: string, { name, services }: VolumeInfo): Failure | null {
+  const stranger = services.find((service) => heldAs(state, service)?.stack !== stack);
+  if (stranger === undefined) return null;
+  return failure(
+    'BUSY',
+    `${stranger}, which is not in the project ${stack}, uses the volume ${name}: remove that service first, or leave out -v`,
+  );
+}
