@@ -11,7 +11,7 @@ import { EXIT } from '../failure.ts';
 import { ask } from '../output/confirm.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand } from './subcommand.ts';
+import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
 
 interface Options {
   volumes?: boolean;
@@ -102,7 +102,7 @@ export const down: Subcommand = {
   summary: 'stop and remove the services of the project, with their history',
   refused: {
     '--rmi': 'the stacks of a mesh share their images; use `shoal image prune`',
-    '-t, --timeout': 'set `stop_grace_period` in the compose file',
+    ...NO_GRACE_PERIOD,
   },
   define(command, act) {
     command
