@@ -81,7 +81,7 @@ export function ComposeFile({ stack, services }: Props) {
   if (data.text === null)
     return (
       <Empty title="The stack has no current file" command={['shoal', 'deploy']}>
-        A deploy stores one.
+        A deploy of the whole file stores one.
       </Empty>
     );
   return (
