@@ -36,8 +36,7 @@ async function execute(
 export const exec: Subcommand = {
   summary: 'run a command in a running task of a service',
   refused: {
-    '-d, --detach':
-      "the command ends with its connection; start it in the background with `sh -c 'COMMAND &'`",
+    '-d, --detach': "start the command in the background with `sh -c 'COMMAND >/dev/null 2>&1 &'`",
     '--privileged': 'set `privileged` or `cap_add` in the compose file',
   },
   ignored: ['-i, --interactive', '-t'],

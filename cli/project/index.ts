@@ -1,12 +1,36 @@
 /** The subcommands of `shoal compose`, in the order of its help, and the commands of Compose that it refuses. */
 import type { Refusals } from '../arguments/refusals.ts';
+import { build } from './build.ts';
+import { config } from './config.ts';
+import { cp } from './cp.ts';
 import { down } from './down.ts';
+import { exec } from './exec.ts';
+import { logs } from './logs.ts';
+import { ls } from './ls.ts';
 import { ps } from './ps.ts';
+import { pull } from './pull.ts';
+import { restart } from './restart.ts';
+import { run } from './run.ts';
+import { start } from './start.ts';
+import { stop } from './stop.ts';
 import type { Subcommand } from './subcommand.ts';
+import { up } from './up.ts';
 
 export const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
+  up,
   down,
+  run,
+  exec,
   ps,
+  ls,
+  logs,
+  stop,
+  start,
+  restart,
+  cp,
+  config,
+  build,
+  pull,
 };
 
 export const REFUSED_COMMANDS: Refusals = {
@@ -17,7 +41,7 @@ export const REFUSED_COMMANDS: Refusals = {
   events: 'use `shoal events`',
   images: 'use `shoal image ls`',
   'kill, pause': 'use `shoal compose stop`',
-  port: 'a published port is the same on every host; `shoal compose ps` lists the ports',
+  port: '`shoal compose ps` lists the published ports',
   'publish, push': '`shoal compose up` sends built images to the hosts; for a registry, use `docker compose`',
   rm: 'shoal removes stopped containers by itself; `shoal compose down` removes services',
   scale: 'use `shoal compose up -d --scale SERVICE=NUMBER`, or `shoal scale`',
