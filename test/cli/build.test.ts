@@ -172,3 +172,28 @@ it('a deployer deploys an image that Compose has built from its registry, if it 
   env['PUSHED'] = '';
   expect(await deploy()).toMatchObject({ code: 1, err: 'shoal: push the image to a registry\n' });
 });
+
+const composeRun = (...args: string[]) =>
+  shoal(['compose', 'run', ...args], { socket: agent.socket, cwd, env: { ...env, HOME: cwd } });
+const runs = () => agent.asked.filter(({ path }) => path === '/run').map(({ body }) => body);
+
+it('`compose run` builds only its own image, and again only with --build', async () => {
+  await composeRun('web');
+  expect(asked()).toEqual([expect.stringContaining('build --tag shop-web')]);
+  await composeRun('web');
+  expect(asked()).toEqual([]);
+  await composeRun('--build', 'web');
+  expect(asked()).toHaveLength(1);
+  const request = { fromFile: { spec: { TaskTemplate: { ContainerSpec: { Image: BUILT[0] } } } } };
+  expect(runs()).toMatchObject([request, request, request]);
+});
+
+it('`compose run` never falls back to the running service on an agent of 0.4', async () => {
+  agent.answers['POST /run'] = () =>
+    refuse('BAD_REQUEST', 'request body: value: Unrecognized key: "fromFile"');
+  const refused = { code: 1, err: expect.stringContaining('shoal host upgrade') };
+  expect(await composeRun('--interactive=false', 'web')).toMatchObject(refused);
+  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.4.0' });
+  expect(await composeRun('web')).toMatchObject(refused);
+  expect(runs()).toHaveLength(1);
+});
