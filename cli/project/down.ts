@@ -10,7 +10,7 @@ import { refuseOldAgent } from '../deploy/old-agent.ts';
 import { EXIT } from '../failure.ts';
 import { ask } from '../output/confirm.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
-import type { Project } from './project.ts';
+import { isSwitchedOn, type Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
 
 interface Options {
@@ -112,7 +112,7 @@ export const down: Subcommand = {
       .option('-y, --yes', 'do not ask before volumes, or domains from `shoal domain add`, are lost')
       .action((named: string[], options: Options) =>
         act((context, project) => {
-          const removeOrphans = /^(1|t|true|y)$/i.test(context.io.env['COMPOSE_REMOVE_ORPHANS'] ?? '');
+          const removeOrphans = isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
           return takeDown(context, project, named, { removeOrphans, ...options });
         }),
       );

@@ -51,8 +51,11 @@ function reading<T>(read: () => T): T {
   }
 }
 
+/** Reads a switch such as `COMPOSE_REMOVE_ORPHANS`. */
+export const isSwitchedOn = (value = ''): boolean => /^(1|t|true|y)$/i.test(value);
+
 const skipsEnvFile = (env: Io['env']): boolean =>
-  /^(1|t|true)$/i.test(env['COMPOSE_DISABLE_ENV_FILE'] ?? '') && !env['COMPOSE_ENV_FILES'];
+  isSwitchedOn(env['COMPOSE_DISABLE_ENV_FILE']) && !env['COMPOSE_ENV_FILES'];
 
 const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
   files: flags.file,

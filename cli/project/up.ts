@@ -9,7 +9,7 @@ import type { Context } from '../context.ts';
 import { deployFiles } from '../deploy/steps.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { type AttachOptions, followUntilEnd } from './attach.ts';
-import type { Project } from './project.ts';
+import { isSwitchedOn, type Project } from './project.ts';
 import { SERVICES, type Subcommand } from './subcommand.ts';
 
 interface Options extends AttachOptions {
@@ -62,6 +62,7 @@ async function bringUp(
   options: Options,
 ): Promise<number> {
   const { scale = [] } = options;
+  const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
   const withoutDependencies = options.deps === false;
   const loaded = await project.load(only, { only, withoutDependencies });
   const services = scaled(loaded, scale);
@@ -74,7 +75,7 @@ async function bringUp(
       build: options.build,
       pull: options.pull,
       renew: options.forceRecreate,
-      prune: options.removeOrphans && 'orphans',
+      prune: removesOrphans ? 'orphans' : undefined,
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout || undefined,
       isEdited: scale.length > 0,

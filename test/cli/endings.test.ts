@@ -18,6 +18,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   network: 'ls',
   context: 'ls',
   deploy: '-d -f DIR/web.yml test',
+  compose: '-p test ps',
   stacks: '',
   stack: 'restore test',
   service: 'ls',
