@@ -16,7 +16,7 @@ export interface TagRoutes {
   'POST /deploy/tags': { body: { stack: string; services: ServiceSpec[] }; out: CheckedTag[] };
 }
 
-export interface CheckedTag {
+interface CheckedTag {
   image: string;
   digest: string | null;
   /** why there is no digest */

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { DownRequest } from '../../../protocol/base/contract/stacks.ts';
 import { BUILT_ID_LABEL, DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
-import { planDown } from '../../../protocol/control/commands/services/down.ts';
+import { planDown } from '../../../protocol/control/down/plan.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from './users.ts';
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { silentAtWork } from '../../../../protocol/auction/placement/stopping.ts';
 import type { DownPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { limited } from '../../../../protocol/base/formats/rights.ts';
-import { planDown } from '../../../../protocol/control/commands/services/down.ts';
+import { planDown } from '../../../../protocol/control/down/plan.ts';
 import { refuseStack } from '../../../../protocol/control/users/host-access.ts';
 import { membersOf } from '../../../../protocol/views/queries/stacks.ts';
 import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';

@@ -1,29 +1,29 @@
 /** Decides what `shoal compose down` removes and what is lost by that. Changes nothing (rule A8). */
 
-import type { Failure } from '../../../base/contract/errors.ts';
-import type { User } from '../../../base/contract/rights.ts';
-import type { DownPlan, DownRequest } from '../../../base/contract/stacks.ts';
-import type { VolumeInfo } from '../../../base/contract/volume-info.ts';
-import { failure } from '../../../base/failures/errors.ts';
-import { accessOf, lockText } from '../../../base/formats/access.ts';
-import { ownSourcesOf } from '../../../base/formats/own-volumes.ts';
-import { limited } from '../../../base/formats/rights.ts';
-import { routeKey } from '../../../base/formats/route.ts';
-import { slotService } from '../../../base/slot.ts';
-import type { State } from '../../../base/state.ts';
-import { isFailure } from '../../../model/services/find.ts';
-import type { Service } from '../../../model/services/read.ts';
-import { holdersOf } from '../../../model/volumes/home.ts';
-import { isOfSource, unnamedUseOf } from '../../../model/volumes/of-slot.ts';
-import { givenRoutes, writtenRoutes } from '../../../network/domains/routes.ts';
-import { membersOf } from '../../../views/queries/stacks.ts';
-import { listVolumes } from '../../../views/queries/volumes.ts';
-import { firstOf, heldAs } from '../../users/asked.ts';
-import { refuseReturn } from '../../users/changes.ts';
-import { refusal, refuseService } from '../../users/host-access.ts';
-import { copyOf } from '../copy-state.ts';
-import { carryOut } from '../execute.ts';
-import { readOnlyRefusal } from '../state.ts';
+import type { Failure } from '../../base/contract/errors.ts';
+import type { User } from '../../base/contract/rights.ts';
+import type { DownPlan, DownRequest } from '../../base/contract/stacks.ts';
+import type { VolumeInfo } from '../../base/contract/volume-info.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { accessOf, lockText } from '../../base/formats/access.ts';
+import { ownSourcesOf } from '../../base/formats/own-volumes.ts';
+import { limited } from '../../base/formats/rights.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isFailure } from '../../model/services/find.ts';
+import type { Service } from '../../model/services/read.ts';
+import { holdersOf } from '../../model/volumes/home.ts';
+import { isOfSource, unnamedUseOf } from '../../model/volumes/of-slot.ts';
+import { givenRoutes, writtenRoutes } from '../../network/domains/routes.ts';
+import { membersOf } from '../../views/queries/stacks.ts';
+import { listVolumes } from '../../views/queries/volumes.ts';
+import { copyOf } from '../commands/copy-state.ts';
+import { carryOut } from '../commands/execute.ts';
+import { readOnlyRefusal } from '../commands/state.ts';
+import { firstOf, heldAs } from '../users/asked.ts';
+import { refuseReturn } from '../users/changes.ts';
+import { refusal, refuseService } from '../users/host-access.ts';
 
 const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
 
