@@ -10,6 +10,7 @@ import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
 import { CONFIG_EXAMPLE } from './pages/agent.ts';
 import { SECTIONS } from './pages/compose.ts';
+import { commandsSection, FROM_COMPOSE, withCommands } from './pages/from-compose.ts';
 import { PAGES, pathOf, render } from './pages/index.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -17,6 +18,13 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 test.each(Object.keys(PAGES))('docs/reference/%s.md is up to date', async (name) => {
   const fix = `${pathOf(name)} is out of date: run \`npm run docs\` and commit the result`;
   expect(read(pathOf(name)), fix).toBe(await render(name));
+});
+
+test('the section "Commands" of docs/from-compose.md is up to date, and short', () => {
+  const page = read(FROM_COMPOSE);
+  expect(page, 'run `npm run docs` and commit the result').toBe(withCommands(page));
+  expect(page).toContain(commandsSection());
+  expect(commandsSection().match(/\S+/g)?.length).toBeLessThanOrEqual(250);
 });
 
 test('the page of the API has exactly the routes that the agent serves, each with its answer', () => {

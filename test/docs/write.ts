@@ -1,14 +1,17 @@
-/** `npm run docs`: writes the generated pages of docs/reference/. */
+/** `npm run docs`: writes the generated pages of docs/reference/, and a section of docs/from-compose.md. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ROOT } from '../style/tree.ts';
+import { FROM_COMPOSE, withCommands } from './pages/from-compose.ts';
 import { PAGES, pathOf, render } from './pages/index.ts';
 
-for (const name of Object.keys(PAGES)) {
-  const file = join(ROOT, pathOf(name));
-  const text = await render(name);
-  if (existsSync(file) && readFileSync(file, 'utf8') === text) continue;
+function write(path: string, text: string): void {
+  const file = join(ROOT, path);
+  if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
-  process.stdout.write(`wrote ${pathOf(name)}\n`);
+  process.stdout.write(`wrote ${path}\n`);
 }
+
+for (const name of Object.keys(PAGES)) write(pathOf(name), await render(name));
+write(FROM_COMPOSE, withCommands(readFileSync(join(ROOT, FROM_COMPOSE), 'utf8')));

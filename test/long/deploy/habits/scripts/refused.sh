@@ -1,0 +1,12 @@
+# what shoal refuses, and wrong command lines
+app 'environment: [RELEASE]'
+does '$COMPOSE up -d'
+fails '$COMPOSE up -d --typo'
+fails '$COMPOSE typo'
+fails '$COMPOSE exec app'
+does 'RELEASE=2 $COMPOSE up -d --no-recreate'
+does '$COMPOSE exec -d app true'
+does '$COMPOSE run --rm -v $PWD:/src app true'
+does '$COMPOSE ps --format json'
+does '$COMPOSE top'
+does '$COMPOSE down --rmi local'
