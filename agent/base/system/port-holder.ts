@@ -43,7 +43,7 @@ export async function holderText(protocol: Protocol, port: number): Promise<stri
 async function programOf(pid: string): Promise<string> {
   const words = (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')).split('\0');
   if (words.some((word) => /(^|\/)agent\/main\.[jt]s$/.test(word))) return 'another shoal agent';
-  const [program = '', script = ''] = words.map((word) => basename(word));
+  const [program = '', script = ''] = words.filter((word) => word !== '--').map((word) => basename(word));
   return /^(node|python[\d.]*|ruby|perl|java)$/.test(program) ? `${program} ${script}`.trim() : program;
 }
 

@@ -67,7 +67,7 @@ describe('the launcher', () => {
 
   it("uses the caller's Node if that is new enough", async () => {
     const { stdout } = await exec(shoal, ['ps', 'a b'], { env: { PATH: plantNode('v24.1.0') } });
-    expect(stdout).toBe(`ran ${root}/cli/main.ts ps a b\n`);
+    expect(stdout).toBe(`ran -- ${root}/cli/main.ts ps a b\n`);
   });
 
   it("leaves the caller's variables as they are, since compose files may use them", async () => {
