@@ -100,7 +100,9 @@ export const run: Subcommand = {
         act((context, project) => {
           // With --json the output comes as lines, and the command gets no input.
           const attach = context.json ? undefined : modeOf(context.io, options);
-          const settings = { ...readSettings(context, words, options), attach };
+          // As in Compose, a word after the service belongs to the command even if it begins with a dash.
+          const marked = words[0] === '--' ? words : ['--', ...words];
+          const settings = { ...readSettings(context, marked, options), attach };
           return runOnce(context, project, name, settings, options);
         }),
       );
