@@ -12,6 +12,7 @@ import { untilLocked } from '../domains/locks.ts';
 import { recordNotes } from '../domains/records.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { createDetails, type Details } from '../output/details.ts';
+import { untilOldEnded } from '../wait/old-containers.ts';
 import { monitorQuery, type ReleaseOptions, settle } from '../wait/settle.ts';
 import { storeFile, wayBack } from './after-deploy.ts';
 import { withClientProxies } from './client-proxies.ts';
@@ -42,6 +43,8 @@ export interface DeployOptions extends ReleaseOptions {
   build?: boolean;
   /** the services differ from their files, so these are not stored */
   isEdited?: boolean;
+  /** also waits until the containers that were replaced or removed have ended */
+  awaitsOld?: boolean;
 }
 
 /** Reads the compose files. The parser is imported here, since it would slow down every other command. */
@@ -139,6 +142,8 @@ async function carryOut(
     : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, () =>
         wayBack(context, stack, envelope.data),
       );
+  const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
+  if (options.awaitsOld && code === EXIT.done) await untilOldEnded(context, changed);
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);

@@ -1,5 +1,11 @@
-/** Starts the dependencies of `shoal compose run`. Those that exist keep their version, whatever the file says now. */
+/**
+ * Dependencies that are missing or stopped: `shoal compose run` starts them, and `up --no-deps` does without them. Those that exist
+ * keep their version, whatever the file says now.
+ */
 
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { dependsOnText, readDependsOn } from '../../protocol/base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../protocol/base/formats/labels.ts';
 import { followAll } from '../commands/update.ts';
 import type { Loaded } from '../compose/load.ts';
 import type { Context } from '../context.ts';
@@ -40,4 +46,20 @@ export async function startIdle(
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
   const code = missing ? await deployFiles(context, missing, options) : EXIT.done;
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
+}
+
+/** Takes the dependencies that are missing or stopped out of `depends_on`, since their dependants would wait for ever. */
+export async function withoutIdleDependencies(
+  context: Context,
+  specs: ServiceSpec[],
+): Promise<ServiceSpec[]> {
+  const { data } = await context.call('GET /services', {});
+  const active = data.filter(({ stopped }) => !stopped).map(({ name }) => name);
+  const available = [...active, ...specs.map(({ Name }) => Name)];
+  return specs.map((spec) => {
+    const { [DEPENDS_ON_LABEL]: text = '', ...Labels } = spec.Labels ?? {};
+    const kept = (readDependsOn(text) ?? []).filter(({ service }) => available.includes(service));
+    if (kept.length > 0) Labels[DEPENDS_ON_LABEL] = dependsOnText(kept);
+    return { ...spec, Labels };
+  });
 }

@@ -6,6 +6,7 @@ import { startAll } from '../commands/start.ts';
 import type { Context } from '../context.ts';
 import { type EditedFile, findEditedFiles } from '../deploy/edited-files.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';
+import { untilOldEnded } from '../wait/old-containers.ts';
 import { isRestartable } from '../words/restarting.ts';
 import { type Project, shortNameOf } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
@@ -105,6 +106,10 @@ async function restartNamed(
   const stopped = services.flatMap(({ name, stopped }) => (stopped ? name : []));
   const running = tasks.data.filter((task) => isRestartable(task) && !stopped.includes(task.service));
   await restartInTurn(context, { ...tasks, data: running }, DEFAULT_TIMEOUT_MS);
+  await untilOldEnded(
+    context,
+    services.map(({ id, name }) => ({ id, service: name })),
+  );
   if (stopped.length === 0) return EXIT.done;
   // With --json, the restart has printed the one document.
   return startAll(context.json ? { ...context, say: () => {} } : context, stopped, {});

@@ -9,6 +9,7 @@ import type { Context } from '../context.ts';
 import { deployFiles } from '../deploy/steps.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { type AttachOptions, followUntilEnd } from './attach.ts';
+import { withoutIdleDependencies } from './dependencies.ts';
 import { isSwitchedOn, type Project } from './project.ts';
 import { SERVICES, type Subcommand } from './subcommand.ts';
 
@@ -65,8 +66,9 @@ async function bringUp(
   const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
   const withoutDependencies = options.deps === false;
   const loaded = await project.load(only, { only, withoutDependencies });
-  const services = scaled(loaded, scale);
+  const wanted = scaled(loaded, scale);
   await project.announce(chosenText(loaded));
+  const services = withoutDependencies ? await withoutIdleDependencies(context, wanted) : wanted;
   const since = Date.now();
   const code = await deployFiles(
     context,
@@ -79,6 +81,7 @@ async function bringUp(
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout || undefined,
       isEdited: scale.length > 0,
+      awaitsOld: true,
     },
   );
   if (code !== EXIT.done || options.detach || options.wait) return code;

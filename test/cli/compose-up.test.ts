@@ -128,6 +128,27 @@ describe('compose up', () => {
     expect((await run('compose up -d --scale wep=3 web')).code).toBe(2);
   });
 
+  it('with --no-deps does not depend on a service that is missing or stopped', async () => {
+    const dependsOn = async (...deployed: ReturnType<typeof service>[]) => {
+      agent.answers['GET /services'] = () => deployed;
+      await run('compose up -d --no-deps web');
+      return sent().services[0]?.Labels?.['shoal.depends-on'];
+    };
+    expect(await dependsOn()).toBeUndefined();
+    expect(await dependsOn(service({ name: 'shop_db', stopped: 'stopped' }))).toBeUndefined();
+    expect(await dependsOn(service({ name: 'shop_db' }))).toBe('shop_db:service_started');
+  });
+
+  it('waits until the containers of a removed service have ended', async () => {
+    const answers = [['beta'], ['beta'], []];
+    agent.answers['POST /deploy'] = () => [{ service: 'shop_old', id: 's9', result: 'removed', changed: [] }];
+    agent.answers['GET /stopping/:id'] = () => answers.shift();
+    expect(await run('compose up -d --remove-orphans web')).toMatchObject({ code: 0 });
+    expect(answers).toEqual([]);
+    delete agent.answers['GET /stopping/:id'];
+    expect(await run('compose up -d --remove-orphans web'), 'an agent of 0.4').toMatchObject({ code: 0 });
+  });
+
   it('spares inactive profiles with --remove-orphans, and advises that flag', async () => {
     addMailFiles();
     await run('compose up -d --remove-orphans --scale web=2');

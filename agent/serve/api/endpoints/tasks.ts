@@ -19,10 +19,14 @@ import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
 import { whyService } from '../../../../protocol/views/queries/why.ts';
 import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
+import { searchEnded } from '../../../features/gather/ended.ts';
 import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type Handlers, memberOf, read } from '../../requests/handler.ts';
 import { restartTask } from '../restart-task.ts';
+
+/** Less than a client waits for an answer. */
+const SEARCH_MS = 4_000;
 
 export const tasks = {
   'GET /tasks': async (request) => {
@@ -43,6 +47,12 @@ export const tasks = {
     };
   },
   'POST /tasks/:task/restart': async (request) => ({ data: await restartTask(request) }),
+  'GET /stopping/:id': async (request) => {
+    const search = searchEnded(memberOf(request), request.params['id'] ?? '', AbortSignal.timeout(SEARCH_MS));
+    await search.look();
+    const stopping = read(request, search.found).filter(({ state }) => state === 'stopping');
+    return { data: [...new Set(stopping.map(({ host }) => host))] };
+  },
   'GET /targets/:names': async (request) => ({
     data: read(request, (state) => targets(state, request.params['names'] ?? '')),
   }),
