@@ -2,11 +2,11 @@
 
 import { Option } from 'commander';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
-import { shellWord } from '../../protocol/base/text/shell-word.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import type { Context } from '../context.ts';
-import { type DeployOptions, deployFiles, loadFiles } from '../deploy/steps.ts';
+import { loadFiles } from '../deploy/load-files.ts';
+import { type DeployOptions, deployFiles } from '../deploy/steps.ts';
 import { UsageError } from '../failure.ts';
 import { withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
@@ -19,12 +19,6 @@ interface Options extends DeployOptions {
   only?: string[];
 }
 
-/** Repeats the flags that choose the files, for a command that a message advises. */
-function fileFlags({ file = [], envFile = [], profile = [] }: Options): string[] {
-  const flags = Object.entries({ '-f': file, '--env-file': envFile, '--profile': profile });
-  return flags.flatMap(([flag, values]) => values.map((value) => `${flag} ${shellWord(value)}`));
-}
-
 /** A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time. */
 async function refuseServiceName(context: Context, name: string, options: Options): Promise<void> {
   const { readNames } = await import('../compose/names.ts');
@@ -34,9 +28,11 @@ async function refuseServiceName(context: Context, name: string, options: Option
   const { data: services } = await context.call('GET /services', {});
   const stacks = services.map(({ stack }) => stack);
   if (stacks.includes(name) || !stacks.includes(project.stack)) return;
-  const compose = ['shoal compose', ...fileFlags(options)].join(' ');
+  const { composeCommand } = await import('../project/project.ts');
+  const one = composeCommand(options, `up -d ${name}`);
+  const whole = composeCommand(options, `-p ${name} up -d`);
   throw new UsageError(
-    `${name} is a service of the stack ${project.stack}, but this argument names a stack: \`${compose} up -d ${name}\` deploys that service, and \`${compose} -p ${name} up -d\` deploys the whole file as a second stack`,
+    `${name} is a service of the stack ${project.stack}, but this argument names a stack: \`${one}\` deploys that service, and \`${whole}\` deploys the whole file as a second stack`,
   );
 }
 

@@ -146,7 +146,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const writers = findWriters(project, home);
   const leftBehind = takeFilesAlong(project, writers, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
-  followWriters(project, writers, report);
+  followWriters(project, writers, home, report);
   if (!options.withoutFiles) readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
   resolveShares(project, report);
   resolvePorts(project, report);

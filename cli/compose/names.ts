@@ -69,23 +69,32 @@ const profilesOf = (layers: readonly Layer[]): Map<string, string[]> => {
 };
 
 /** Throws ComposeError if a file cannot be read, or if the name of the stack is in doubt. */
-export const readOutline = (options: LoadOptions, report: Report = createReport()): Outline => {
+const readAsFarAsPossible = (options: LoadOptions, report: Report): Outline => {
   const choice = chooseProject(options, report);
   const trees = choice.files.flatMap((file) => readTree(file, report) ?? []);
   // A problem without a key concerns a file, which may be the one that names the stack.
   if (report.problems.some(({ key }) => key === '')) throw new ComposeError(report);
   const stack = options.stack ?? tryOr(null, () => stackOf(trees, choice));
   const fault = stack === null ? 'a variable in it is not set, or has a mistake' : stackFault(stack);
-  if (fault !== undefined)
-    problem(report, { file: choice.files[0]!.name, line: 1, column: 1 }, 'name', fault);
+  const start = { file: choice.files[0]!.name, line: 1, column: 1 };
+  if (fault !== undefined) problem(report, start, 'name', fault);
   if (stack === null || fault !== undefined) throw new ComposeError(report);
-  const layers = readLayers(trees, originOf(choice, stack, options.cwd, report));
-  return { stack, services: profilesOf(layers), profiles: choice.profiles };
+  const services = profilesOf(readLayers(trees, originOf(choice, stack, options.cwd, report)));
+  if (services.size === 0) problem(report, start, 'services', 'expected at least one service');
+  return { stack, services, profiles: choice.profiles };
+};
+
+/** Also throws if services may be missing, as after a broken `include`. Otherwise a command would skip them, or take them for orphans. */
+export const readOutline = (options: LoadOptions): Outline => {
+  const report = createReport();
+  const outline = readAsFarAsPossible(options, report);
+  if (report.problems.length > 0) throw new ComposeError(report);
+  return outline;
 };
 
 /** Never throws. Returns null if there is no project, or if the name of its stack is in doubt; `loadCompose` tells why. */
 export const readNames = (options: LoadOptions): ProjectNames | null =>
   tryOr(null, () => {
-    const { stack, services } = readOutline(options, { ...createReport(), refusesPipes: true });
+    const { stack, services } = readAsFarAsPossible(options, { ...createReport(), refusesPipes: true });
     return { stack, services: [...services.keys()] };
   });

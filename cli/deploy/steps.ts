@@ -4,13 +4,10 @@ import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.
 import { lockText } from '../../protocol/base/formats/access.ts';
 import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import type { Loaded } from '../compose/load.ts';
-import type { LoadOptions } from '../compose/names.ts';
-import { ComposeError } from '../compose/report.ts';
-import type { Selection } from '../compose/resolve/selection.ts';
 import { type Context, show } from '../context.ts';
 import { untilLocked } from '../domains/locks.ts';
 import { recordNotes } from '../domains/records.ts';
-import { CommandError, EXIT } from '../failure.ts';
+import { EXIT } from '../failure.ts';
 import { createDetails, type Details } from '../output/details.ts';
 import { untilOldEnded } from '../wait/old-containers.ts';
 import { monitorQuery, type ReleaseOptions, settle } from '../wait/settle.ts';
@@ -35,6 +32,8 @@ export interface DeployOptions extends ReleaseOptions {
   pull?: PullChoice;
   /** replaces containers even if nothing has changed */
   renew?: boolean;
+  /** runs the named services again if they have finished */
+  rerun?: boolean;
   dryRun?: boolean;
   verbose?: boolean;
   expires?: number | 'never';
@@ -45,17 +44,6 @@ export interface DeployOptions extends ReleaseOptions {
   isEdited?: boolean;
   /** also waits until the containers that were replaced or removed have ended */
   awaitsOld?: boolean;
-}
-
-/** Reads the compose files. The parser is imported here, since it would slow down every other command. */
-export async function loadFiles(options: LoadOptions & Selection): Promise<Loaded> {
-  const { loadCompose } = await import('../compose/load.ts');
-  try {
-    return loadCompose(options);
-  } catch (error) {
-    if (error instanceof ComposeError) throw new CommandError({ code: 'BAD_SPEC', message: error.message });
-    throw error;
-  }
 }
 
 /** Builds images only if the files ask for any. A dry run builds none. */
@@ -72,11 +60,12 @@ async function withBuilt(
 }
 
 /** A plain deploy gets none of these keys, so that an agent of the previous release takes it. */
-function partOf({ named, alsoInFile }: Loaded, { prune, renew }: DeployOptions): PartialDeploy {
+function partOf({ named, alsoInFile }: Loaded, { prune, renew, rerun }: DeployOptions): PartialDeploy {
   const part: PartialDeploy = {};
   if (named.length > 0) part.named = named;
   if (named.length > 0 || prune === 'orphans') part.alsoInFile = alsoInFile;
   if (renew) part.renew = true;
+  if (rerun && named.length > 0) part.rerun = true;
   return part;
 }
 

@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showLogs } from '../commands/logs.ts';
 import type { Context } from '../context.ts';
+import { EXIT } from '../failure.ts';
 import { createStyle } from '../output/output.ts';
+import { endNow } from '../process/ending.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import type { Project } from './project.ts';
 
@@ -36,6 +38,8 @@ export async function followUntilEnd(
   since: number,
   { timestamps, logPrefix, color }: AttachOptions,
 ): Promise<void> {
+  // The deploy has had its verdict, so the command ends with its reader, as in `up | grep -m1 ready`.
+  context.io.stdout.on?.('error', () => endNow(EXIT.done));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
   const shown = { since, timestamps, prefix: logPrefix, isMerged: true };
   if (await haveEnded(context, names)) return showLogs({ ...context, style }, names, shown);

@@ -25,7 +25,7 @@ function dockerFlags({ buildArg = [], cache, pull, quiet, ssh }: Options): strin
 }
 
 async function buildAll(context: Context, project: Project, only: string[], options: Options): Promise<void> {
-  const { services, builds } = await project.load(only, {
+  const { services, builds } = await project.load({
     only,
     withoutDependencies: !options.withDependencies,
     withoutFiles: true,

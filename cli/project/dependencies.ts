@@ -9,7 +9,7 @@ import { DEPENDS_ON_LABEL } from '../../protocol/base/formats/labels.ts';
 import { followAll } from '../commands/update.ts';
 import type { Loaded } from '../compose/load.ts';
 import type { Context } from '../context.ts';
-import { type DeployOptions, deployFiles, loadFiles } from '../deploy/steps.ts';
+import { type DeployOptions, deployFiles } from '../deploy/steps.ts';
 import { EXIT } from '../failure.ts';
 import type { Project } from './project.ts';
 
@@ -22,8 +22,7 @@ export interface Idle {
 
 /** Finds the direct and indirect dependencies of a service that have to be started. Returns null if there are none. */
 export async function findIdle(context: Context, project: Project, name: string): Promise<Idle | null> {
-  const options = project.loadOptions([name]);
-  const { stack, services, named } = await loadFiles({ ...options, only: [name] });
+  const { stack, services, named } = await project.load({ only: [name] });
   const needed = services.map(({ Name }) => Name).filter((one) => !named.includes(one));
   const { data } = await context.call('GET /services', {});
   const held = data.filter((one) => one.stack === stack && needed.includes(one.name));
@@ -31,7 +30,7 @@ export async function findIdle(context: Context, project: Project, name: string)
   const lacking = needed.filter((one) => held.every((other) => other.name !== one));
   if (lacking.length === 0) return stopped.length > 0 ? { missing: null, stopped } : null;
   const only = lacking.map((one) => one.slice(stack.length + 1));
-  return { missing: await loadFiles({ ...options, only, withoutDependencies: true }), stopped };
+  return { missing: await project.load({ only, withoutDependencies: true }), stopped };
 }
 
 /** Waits until they run, and returns the exit code. */

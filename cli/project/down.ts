@@ -19,7 +19,7 @@ interface Options {
   yes?: boolean;
 }
 
-/** Only `-v` loads the files, so a plain `down` needs no secret files. */
+/** Only `-v` and `--remove-orphans` load the files, so a plain `down` needs no variables. */
 async function requestOf(project: Project, named: string[], options: Options): Promise<DownRequest> {
   const { volumes: deleteVolumes, removeOrphans } = options;
   const inFull = (name: string): string => `${project.stack}_${name}`;
@@ -28,9 +28,11 @@ async function requestOf(project: Project, named: string[], options: Options): P
   if (project.isByName) return { services: named.length > 0 ? named.map(inFull) : null, deleteVolumes };
   const services = (named.length > 0 ? named : project.active()).map(inFull);
   const inFile = [...project.outline().services.keys()].map(inFull);
-  if (!deleteVolumes) return { services, inFile, removeOrphans };
-  const specs = services.length > 0 ? (await project.load(named)).services : [];
-  const volumes = specs.filter(({ Name }) => services.includes(Name)).flatMap(ownSourcesOf);
+  if (!deleteVolumes && !removeOrphans) return { services, inFile };
+  // Loading refuses a mistake, such as a misspelt key, that would turn services into orphans.
+  const only = named.length > 0 || services.length > 0 ? named : [...project.outline().services.keys()];
+  const loaded = await project.load({ only, withoutFiles: true });
+  const volumes = loaded.services.filter(({ Name }) => services.includes(Name)).flatMap(ownSourcesOf);
   return { services, inFile, removeOrphans, deleteVolumes, volumes };
 }
 

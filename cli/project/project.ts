@@ -5,9 +5,10 @@ import { hint } from '../../protocol/base/text/nearest.ts';
 import { shellWord } from '../../protocol/base/text/shell-word.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type LoadOptions, type Outline, readNames, readOutline } from '../compose/names.ts';
-import { ComposeError } from '../compose/report.ts';
+import { isActive } from '../compose/resolve/profiles.ts';
 import type { Selection } from '../compose/resolve/selection.ts';
 import type { Context, Io } from '../context.ts';
+import { loadFiles, reading } from '../deploy/load-files.ts';
 import { CommandError, UsageError } from '../failure.ts';
 
 interface ProjectFlags {
@@ -27,10 +28,8 @@ export interface Project {
   outline(): Outline;
   /** Returns the services of the files that have no profile, or an active one. */
   active(): string[];
-  /** Returns what `loadCompose` needs. Naming a service activates its profiles. */
-  loadOptions(named?: readonly string[]): LoadOptions;
   /** Loads all active services, unless `selection` narrows them. */
-  load(named?: readonly string[], selection?: Selection): Promise<Loaded>;
+  load(selection?: Selection): Promise<Loaded>;
   /** Returns those of the named services that the stack has. No names mean the active services, or all if `isByName`. */
   deployed(named?: readonly string[]): Promise<ServiceInfo[]>;
   /** Prints the first line, `project shop through h1: DETAIL`. Call it before anything else is printed or changed. */
@@ -41,15 +40,6 @@ export interface Project {
 
 /** `shop_web` -> `web` */
 export const shortNameOf = ({ name, stack }: ServiceInfo): string => name.replace(`${stack}_`, '');
-
-function reading<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof ComposeError) throw new CommandError({ code: 'BAD_SPEC', message: error.message });
-    throw error;
-  }
-}
 
 /** Reads a switch such as `COMPOSE_REMOVE_ORPHANS`. */
 export const isSwitchedOn = (value = ''): boolean => /^(1|t|true|y)$/i.test(value);
@@ -73,7 +63,9 @@ const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
 export const servicesInFiles = (io: Io, flags: ProjectFlags): string[] =>
   readNames(optionsOf(io, flags))?.services ?? [];
 
-function flagWords({ file, projectName, profile, envFile, projectDirectory }: ProjectFlags): string[] {
+/** Writes `shoal compose FLAGS WORDS` for a message. */
+export function composeCommand(given: ProjectFlags, words: string): string {
+  const { file, projectName, profile, envFile, projectDirectory } = given;
   const flags = {
     '-f': file,
     '-p': projectName,
@@ -81,9 +73,10 @@ function flagWords({ file, projectName, profile, envFile, projectDirectory }: Pr
     '--env-file': envFile,
     '--project-directory': projectDirectory,
   };
-  return Object.entries(flags).flatMap(([flag, values = []]) =>
+  const flagWords = Object.entries(flags).flatMap(([flag, values = []]) =>
     [values].flat().flatMap((value) => [flag, shellWord(value)]),
   );
+  return ['shoal compose', ...flagWords, words].join(' ');
 }
 
 /** As in Compose, `-p` without `-f` needs no file, and `COMPOSE_PROJECT_NAME` stands in for a file that cannot be read. */
@@ -108,11 +101,8 @@ function checkNames(stack: string, named: readonly string[], known: string[]): v
   throw new CommandError({ code: 'NOT_FOUND', message });
 }
 
-function activeIn({ services, profiles }: Outline): string[] {
-  const isActive = (own: string[]): boolean =>
-    own.length === 0 || profiles.includes('*') || own.some((one) => profiles.includes(one));
-  return [...services].flatMap(([name, own]) => (isActive(own) ? name : []));
-}
+const activeIn = ({ services, profiles }: Outline): string[] =>
+  [...services].flatMap(([name, own]) => (isActive(own, profiles) ? name : []));
 
 export function openProject(context: Context, flags: ProjectFlags): Project {
   const options = optionsOf(context.io, flags);
@@ -125,24 +115,14 @@ export function openProject(context: Context, flags: ProjectFlags): Project {
   const fault = stackFault(stack);
   if (fault !== undefined) throw new UsageError(fault);
 
-  const loadOptions = (named: readonly string[] = []): LoadOptions => {
-    const { services, profiles } = outline();
-    checkNames(stack, named, [...services.keys()]);
-    return {
-      ...options,
-      stack,
-      profiles: [...profiles, ...named.flatMap((name) => services.get(name) ?? [])],
-    };
-  };
   return {
     stack,
     isByName,
     outline,
     active: () => activeIn(outline()),
-    loadOptions,
-    async load(named, selection) {
-      const { loadCompose } = await import('../compose/load.ts');
-      return reading(() => loadCompose({ ...loadOptions(named), ...selection }));
+    async load(selection) {
+      checkNames(stack, selection?.only ?? [], [...outline().services.keys()]);
+      return loadFiles({ ...options, stack, ...selection });
     },
     async deployed(named = []) {
       const { data } = await context.call('GET /services', {});
@@ -152,7 +132,7 @@ export function openProject(context: Context, flags: ProjectFlags): Project {
       const meant = named.length > 0 ? named : isByName ? known : activeIn(outline());
       return own.filter((service) => meant.includes(shortNameOf(service)));
     },
-    command: (words) => ['shoal compose', ...flagWords(flags), words].join(' '),
+    command: (words) => composeCommand(flags, words),
     async announce(detail) {
       const { data } = await context.call('GET /ping', {});
       context.tell(`project ${stack} through ${data.host}${detail ? `: ${detail}` : ''}`);

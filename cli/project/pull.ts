@@ -35,7 +35,7 @@ async function checkTags(
   only: string[],
   options: Options,
 ): Promise<number> {
-  const { stack, services, builds } = await project.load(only, {
+  const { stack, services, builds } = await project.load({
     only,
     withoutDependencies: !options.includeDeps,
     withoutFiles: true,

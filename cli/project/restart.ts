@@ -46,7 +46,7 @@ async function editedFiles(
   try {
     const inFiles = services.map(shortNameOf).filter((name) => project.outline().services.has(name));
     if (inFiles.length === 0) return [];
-    const loaded = await project.load(inFiles, { only: inFiles, withoutDependencies: true });
+    const loaded = await project.load({ only: inFiles, withoutDependencies: true });
     const names = services.map(({ name }) => name);
     return await findEditedFiles(context, loaded, names);
   } catch (error) {
@@ -72,7 +72,7 @@ async function refuseEdited(context: Context, project: Project, services: Servic
   );
 }
 
-/** Only a running task can be restarted. That is an error for a service that was named, and a note for the others. */
+/** Only a running task can be restarted. Others are an error, except for a finished or scheduled job that was not named. */
 function checkIdle(
   context: Context,
   project: Project,
@@ -82,10 +82,16 @@ function checkIdle(
 ): void {
   for (const service of services.filter(({ stopped }) => !stopped)) {
     const own = tasks.filter(({ serviceId }) => serviceId === service.id);
-    if (own.length === 0 || own.some(isRestartable)) continue;
+    const isScheduled = service.schedule !== undefined;
+    const hasFailed = !isScheduled && own.some(({ exitCode }) => exitCode);
+    if (!hasFailed && (own.length === 0 || own.some(isRestartable))) continue;
     const name = shortNameOf(service);
-    const message = `${name} has no running task to restart: \`${project.command(`up -d --force-recreate ${name}`)}\` runs it again`;
-    if (named.includes(name)) throw new CommandError({ code: 'NOT_RUNNING', message });
+    const what = hasFailed
+      ? 'has a failed task, which a restart would leave as it is'
+      : 'has no running task to restart';
+    const message = `${name} ${what}: \`${project.command(`up -d --force-recreate ${name}`)}\` runs it again`;
+    const isAtRest = isScheduled || own.every(({ exitCode }) => exitCode === 0);
+    if (named.includes(name) || !isAtRest) throw new CommandError({ code: 'NOT_RUNNING', message });
     context.tell(`note: ${message}`);
   }
 }

@@ -1,7 +1,12 @@
 /** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
 import type { RunRequest, RunSettings, ServiceOfFile } from '../../protocol/base/contract/run.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, JOINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import {
+  DEPENDS_ON_LABEL,
+  DOMAINS_LABEL,
+  JOINS_LABEL,
+  OPTIONS_LABEL,
+} from '../../protocol/base/formats/labels.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { collect } from '../commands/command.ts';
 import { readSettings, type SettingOptions } from '../commands/run.ts';
@@ -9,7 +14,7 @@ import type { Loaded } from '../compose/load.ts';
 import type { Context } from '../context.ts';
 import { tellFileNotes } from '../deploy/file-notes.ts';
 import { refuseOldAgent } from '../deploy/old-agent.ts';
-import { loadFiles, prepareRequest } from '../deploy/steps.ts';
+import { prepareRequest } from '../deploy/steps.ts';
 import { EXIT } from '../failure.ts';
 import { createDetails } from '../output/details.ts';
 import { showRun } from '../output/run.ts';
@@ -25,15 +30,22 @@ interface Options extends AttachOptions, SettingOptions {
   deps: boolean;
 }
 
-function withoutDependsOn(spec: ServiceSpec): ServiceSpec {
-  const { [DEPENDS_ON_LABEL]: _, ...Labels } = spec.Labels ?? {};
-  return { ...spec, Labels };
+const withoutKeys = (labels: Record<string, string> = {}, keys: string[]): Record<string, string> =>
+  Object.fromEntries(Object.entries(labels).filter(([key]) => !keys.includes(key)));
+
+/** Drops `depends_on`, since the dependencies may not exist yet, and the ports and domains, which a command does not get. */
+function standingAlone({ EndpointSpec: _, ...spec }: ServiceSpec): ServiceSpec {
+  const dropped = [DEPENDS_ON_LABEL, DOMAINS_LABEL, OPTIONS_LABEL];
+  const container = spec.TaskTemplate.ContainerSpec;
+  const ContainerSpec = { ...container, Labels: withoutKeys(container.Labels, dropped) };
+  const TaskTemplate = { ...spec.TaskTemplate, ContainerSpec };
+  return { ...spec, Labels: withoutKeys(spec.Labels, dropped), TaskTemplate };
 }
 
-/** Checks and builds the service as a deploy would. The result has no `depends_on`, since the dependencies may not exist yet. */
+/** Checks and builds the service as a deploy would. */
 async function prepare(context: Context, loaded: Loaded, { build, pull }: Options): Promise<ServiceOfFile> {
   tellFileNotes(context, createDetails(context, false), loaded.notes);
-  const alone = { ...loaded, named: [], services: loaded.services.map(withoutDependsOn) };
+  const alone = { ...loaded, named: [], services: loaded.services.map(standingAlone) };
   const { stack, services, files } = await prepareRequest(context, alone, { build });
   return { stack, spec: services[0]!, files, pull };
 }
@@ -45,7 +57,7 @@ async function runOnce(
   settings: RunSettings,
   options: Options,
 ): Promise<number> {
-  const loaded = await loadFiles({ ...project.loadOptions([name]), only: [name], withoutDependencies: true });
+  const loaded = await project.load({ only: [name], withoutDependencies: true });
   await project.announce(name);
   await refuseOldAgent(context, '`shoal compose run`');
   const idle = options.deps ? await findIdle(context, project, name) : null;

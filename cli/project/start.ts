@@ -1,9 +1,8 @@
 /** `shoal compose start [SERVICE...]`: starts stopped services of the project, and waits until they run. */
 import { startAll } from '../commands/start.ts';
 import type { Context } from '../context.ts';
-import { parseTimeout } from '../wait/settle.ts';
 import { type Project, shortNameOf } from './project.ts';
-import { SERVICES, type Subcommand } from './subcommand.ts';
+import { SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
 import { notDeployed } from './tasks.ts';
 
 interface Options {
@@ -21,8 +20,7 @@ async function startNamed(
   const missing = named.filter((name) => !services.map(shortNameOf).includes(name));
   if (services.length === 0 || missing.length > 0) throw notDeployed(project, missing);
   const names = services.map(({ name }) => name);
-  // For Compose, 0 means no limit.
-  return startAll(context, names, { timeout: waitTimeout || undefined });
+  return startAll(context, names, { timeout: waitTimeout });
 }
 
 export const start: Subcommand = {
@@ -31,11 +29,7 @@ export const start: Subcommand = {
   define(command, act) {
     command
       .argument('[services...]', SERVICES)
-      .option(
-        '--wait-timeout <seconds>',
-        'longest time to wait (default: 60s after the last progress)',
-        parseTimeout,
-      )
+      .addOption(waitTimeoutOption())
       .action((named: string[], options: Options) =>
         act((context, project) => startNamed(context, project, named, options)),
       );

@@ -1,8 +1,9 @@
 /** The interface of a subcommand of `shoal compose`, and parts that several subcommands share. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { Refusals } from '../arguments/refusals.ts';
 import type { Act } from '../commands/command.ts';
 import { type Context, sayJson } from '../context.ts';
+import { parseTimeout } from '../wait/settle.ts';
 import type { Project } from './project.ts';
 
 /** Does the work of a subcommand and returns its exit code; nothing means 0. */
@@ -22,6 +23,12 @@ export interface Subcommand {
 export const NO_GRACE_PERIOD: Refusals = {
   '-t, --timeout': 'set `stop_grace_period` in the compose file',
 };
+
+export const waitTimeoutOption = (): Option =>
+  new Option(
+    '--wait-timeout <seconds>',
+    'longest time to wait, 0 for no limit (default: 60 after the last progress)',
+  ).argParser((text) => parseTimeout(text) || Number.POSITIVE_INFINITY);
 
 export const SERVICES = 'services of the compose file (default: all)';
 

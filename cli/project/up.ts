@@ -1,5 +1,5 @@
 /** `shoal compose up [SERVICE...]`: deploys the project or some of its services, and waits until they run. */
-import { InvalidArgumentError } from 'commander';
+import { Option } from 'commander';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { collect } from '../commands/command.ts';
@@ -11,7 +11,7 @@ import { EXIT, UsageError } from '../failure.ts';
 import { type AttachOptions, followUntilEnd } from './attach.ts';
 import { withoutIdleDependencies } from './dependencies.ts';
 import { isSwitchedOn, type Project } from './project.ts';
-import { SERVICES, type Subcommand } from './subcommand.ts';
+import { NO_GRACE_PERIOD, SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
 
 interface Options extends AttachOptions {
   detach?: boolean;
@@ -24,11 +24,6 @@ interface Options extends AttachOptions {
   forceRecreate?: boolean;
   removeOrphans?: boolean;
   scale?: string[];
-}
-
-function parseSeconds(text: string): number {
-  if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('Expected a number of seconds.');
-  return Number(text) * 1000;
 }
 
 /** As in Compose, `--scale` has no effect on a service of the file that is not deployed now. */
@@ -65,7 +60,7 @@ async function bringUp(
   const { scale = [] } = options;
   const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
   const withoutDependencies = options.deps === false;
-  const loaded = await project.load(only, { only, withoutDependencies });
+  const loaded = await project.load({ only, withoutDependencies });
   const wanted = scaled(loaded, scale);
   await project.announce(chosenText(loaded));
   const services = withoutDependencies ? await withoutIdleDependencies(context, wanted) : wanted;
@@ -77,9 +72,10 @@ async function bringUp(
       build: options.build,
       pull: options.pull,
       renew: options.forceRecreate,
+      rerun: true,
       prune: removesOrphans ? 'orphans' : undefined,
       pruneFlag: '--remove-orphans',
-      timeout: options.waitTimeout || undefined,
+      timeout: options.waitTimeout,
       isEdited: scale.length > 0,
       awaitsOld: true,
     },
@@ -101,7 +97,7 @@ export const up: Subcommand = {
     '--no-start': 'a host creates a container only when it starts it',
     '-V, --renew-anon-volumes':
       'tasks keep their anonymous volumes; run `shoal compose down` first to start empty',
-    '-t, --timeout': 'set stop_grace_period in the compose file',
+    ...NO_GRACE_PERIOD,
     '-w, --watch': 'run `shoal compose up -d --build` after a change',
   },
   ignored: ['--menu', '--quiet-build', '--quiet-pull', '-y, --yes'],
@@ -110,17 +106,15 @@ export const up: Subcommand = {
       .argument('[services...]', SERVICES)
       .option('-d, --detach', 'end once the services run, instead of following their logs')
       .option('--wait', 'the same as --detach')
-      .option(
-        '--wait-timeout <seconds>',
-        'longest time to wait (default: 60 after the last progress)',
-        parseSeconds,
-      )
+      .addOption(waitTimeoutOption())
       .option('--build', 'build images, even those that already exist on this machine')
       .option('--no-build', 'build no images')
       .addOption(pullOption())
       .option('--no-deps', 'leave the dependencies of the named services alone')
       .option('--force-recreate', 'replace the containers even if nothing has changed')
       .option('--remove-orphans', 'remove services that the compose files no longer have')
+      // Messages of the agent advise the flag of `shoal deploy`.
+      .addOption(new Option('--prune').implies({ removeOrphans: true }).hideHelp())
       .option(
         '--scale <service=number>',
         'run this many replicas, whatever the file says (repeatable)',

@@ -54,10 +54,11 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
-      /** these three are those of `PartialDeploy` */
+      /** these four are those of `PartialDeploy` */
       alsoInFile?: string[];
       named?: string[];
       renew?: boolean;
+      rerun?: boolean;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */

@@ -18,6 +18,10 @@ const FILES = {
     },
     secrets: { key: { file: 'missing' } },
   },
+  'shop/include.yaml': { include: ['absent.yaml'], services: { web: { image: 'web' } } },
+  'shop/one.yaml': { services: { web: { image: 'web' } } },
+  'shop/typo.yaml': { servces: { mailer: { image: 'mailer' } } },
+  'shop/empty.yaml': {},
   'shop/deep/blog.yaml': { name: 'blog', services: { db: { image: 'db:$TAG' }, app: { build: '.' } } },
 };
 const DEPLOYED = ['shop_web', 'shop_mailer', 'shop_orphan', 'blog_db'];
@@ -31,7 +35,7 @@ beforeAll(async () => {
   writeFileSync(join(cwd, 'live.env'), 'TAG=live');
   writeFileSync(join(cwd, 'broken.yaml'), 'services: [');
   agent = await startFakeAgent({
-    'GET /ping': () => ({ host: 'h1' }),
+    'GET /ping': () => ({ host: 'h1', version: '0.5.0' }),
     'GET /services': () => DEPLOYED.map((name) => service({ id: name, name, stack: name.split('_')[0] })),
     'GET /tasks': () =>
       DEPLOYED.map((name) => task({ name: `${name}.1`, serviceId: name, containerId: name })),
@@ -85,6 +89,9 @@ it.each([
   ['-f broken.yaml stop', 'broken.yaml:1'],
   ['--project-directory .. ps', 'there is no compose file'],
   ['config -q', 'missing'],
+  ['-f include.yaml stop', 'absent.yaml'],
+  ['-f empty.yaml down --remove-orphans', 'expected at least one service'],
+  ['-f one.yaml -f typo.yaml down --remove-orphans', 'did you mean services'],
 ])('%s fails', async (line, text) => {
   expect(await compose(line)).toMatchObject({ code: 1, out: '', err: expect.stringContaining(text) });
 });

@@ -149,6 +149,13 @@ describe('compose up', () => {
     expect(await run('compose up -d --remove-orphans web'), 'an agent of 0.4').toMatchObject({ code: 0 });
   });
 
+  it('asks to run named jobs again, unlike `deploy --only`', async () => {
+    await run('compose up -d --prune --wait-timeout 0 seed');
+    expect(sent()).toMatchObject({ rerun: true, prune: true });
+    await run('deploy --only seed');
+    expect(sent().rerun).toBeUndefined();
+  });
+
   it('spares inactive profiles with --remove-orphans, and advises that flag', async () => {
     addMailFiles();
     await run('compose up -d --remove-orphans --scale web=2');
@@ -194,4 +201,24 @@ it('`compose pull` checks the tags that are not built, and fails for one that no
   expect(out).toMatch(/web +sha256:1/);
   expect(err).toContain('db cannot be pulled: not found');
   expect(await run('compose pull -q --ignore-pull-failures')).toMatchObject({ code: 0, out: '' });
+});
+
+it('`compose run` checks local files without the ports and domains, which could be refused', async () => {
+  const labels = { 'shoal.host': 'shop.test' };
+  const web = { image: 'web', ports: ['80:80'], volumes: ['./key:/key'], labels, deploy: { labels } };
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services: { web } }));
+  await run('compose run --interactive=false web');
+  expect(names('/deploy/local-files')).toEqual(['shop_web']);
+  expect(JSON.stringify(sent('/deploy/local-files').services)).not.toMatch(/Ports|shop\.test/);
+});
+
+it.each([
+  [1, 1, 'db has a failed task'],
+  [0, 0, 'note: db has no running task'],
+])('`compose restart` beside a task that has exited with %i ends with %i', async (exitCode, code, text) => {
+  agent.answers['GET /services'] = () => [service({ id: 'db', name: 'shop_db', stack: 'shop' })];
+  agent.answers['GET /tasks'] = () => [
+    task({ serviceId: 'db', state: exitCode ? 'failed' : 'finished', exitCode }),
+  ];
+  expect(await run('compose restart')).toMatchObject({ code, err: expect.stringContaining(text) });
 });

@@ -22,6 +22,7 @@ export const deployBody = z.strictObject({
   alsoInFile: z.array(z.string()).optional(),
   named: z.array(z.string()).optional(),
   renew: z.boolean().optional(),
+  rerun: z.boolean().optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),

@@ -5,7 +5,12 @@ import type { FileInput } from '../../../protocol/base/contract/files.ts';
 import type { RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL, ENCRYPTED_LABEL, EXTERNAL_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  ADMIN_RUN_LABEL,
+  DEPENDS_ON_LABEL,
+  ENCRYPTED_LABEL,
+  EXTERNAL_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { keyOf } from '../../../protocol/control/commands/objects/new-files.ts';
 import { usesOf, withFileNames } from '../../../protocol/model/files/uses.ts';
@@ -53,10 +58,13 @@ export function deployFromFile(
   { stack, spec, files = [], pull }: ServiceOfFile,
   settings: RunSettings,
   mark: string,
+  isByAdmin: boolean,
 ): Routes['POST /deploy']['body'] {
   // No deploy has checked this service, so the guards need the labels that they go by.
   const oneOff = withLabels(oneOffSpec(spec, settings, mark), {
     [STACK_LABEL]: stack,
+    // The names of the copies do not tell whose secrets they are. Like any label that declares no reach, this one counts as root.
+    [ADMIN_RUN_LABEL]: isByAdmin ? 'true' : undefined,
     [EXTERNAL_LABEL]: spec.Labels?.[EXTERNAL_LABEL],
     [ENCRYPTED_LABEL]: spec.Labels?.[ENCRYPTED_LABEL],
     [DEPENDS_ON_LABEL]: withoutRestarts(spec.Labels?.[DEPENDS_ON_LABEL]),

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
 import type { RunNews, RunResult, RunSettings } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
+import { limited } from '../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -82,7 +83,7 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
       const settings = { ...wanted, host, attach };
       const mark = randomInt(36 ** 3, 36 ** 4).toString(36);
       const body = fromFile
-        ? deployFromFile(fromFile, settings, mark)
+        ? deployFromFile(fromFile, settings, mark, !limited(request.caller.user))
         : { services: [oneOffSpec(service.spec, settings, mark)] };
       if (wanted.dryRun) {
         await routes.call('POST /deploy/plan', { body });

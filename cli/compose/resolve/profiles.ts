@@ -1,11 +1,12 @@
 /** Leaves out services that belong to profiles, unless one of their profiles is chosen. */
 import type { ProjectDraft } from '../draft.ts';
 
-/** `*` chooses all profiles. */
+/** `own`: the profiles of a service. `*` chooses all profiles. */
+export const isActive = (own: readonly string[], chosen: readonly string[]): boolean =>
+  own.length === 0 || chosen.includes('*') || own.some((one) => chosen.includes(one));
+
 export const selectProfiles = (project: ProjectDraft, chosen: readonly string[]): void => {
-  const isChosen = ([, { profiles = [] }]: [string, { profiles?: string[] }]): boolean =>
-    profiles.length === 0 || chosen.includes('*') || profiles.some((one) => chosen.includes(one));
-  const others = [...project.services].filter((entry) => !isChosen(entry));
+  const others = [...project.services].filter(([, { profiles = [] }]) => !isActive(profiles, chosen));
   for (const [name] of others) project.services.delete(name);
   project.unchosenDrafts = new Map(others);
   project.unchosen = new Map(others.map(([name, { profiles = [] }]) => [name, profiles]));

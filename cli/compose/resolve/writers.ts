@@ -69,8 +69,13 @@ const isReader = ({ type, source, readOnly, isShared }: MountDraft): boolean =>
   type === 'bind' && readOnly && !isShared && !isSystemPath(source);
 
 /** Gives each service the written folders that it reads. The sources of bind mounts must be absolute. */
-export function followWriters(project: ProjectDraft, writers: readonly Writer[], report: Report): void {
-  noteWrittenFiles(project, writers, report);
+export function followWriters(
+  project: ProjectDraft,
+  writers: readonly Writer[],
+  home: string | undefined,
+  report: Report,
+): void {
+  noteWrittenFiles(project, writers, home, report);
   const withoutException = writers.map((writer) => ({ ...writer, isWholeProject: false }));
   for (const [name, draft] of project.services) {
     const mounts = (draft.volumes ?? []).filter(isReader);
@@ -90,13 +95,19 @@ const shownFrom = (folder: string, path: string): string =>
   isBelow(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
 
 /** Warns of configs and secrets whose file a service writes, since their users get a copy. */
-function noteWrittenFiles(project: ProjectDraft, writers: readonly Writer[], report: Report): void {
+function noteWrittenFiles(
+  project: ProjectDraft,
+  writers: readonly Writer[],
+  home: string | undefined,
+  report: Report,
+): void {
   const uses = [...project.services.values()].flatMap(({ files = [] }) => files);
   for (const section of ['configs', 'secrets'] as const) {
     for (const [name, { at, folder, file, taken }] of project[section] ?? []) {
       const isUsed = uses.some(({ kind, source }) => `${kind}s` === section && source === name);
       if (!isUsed || taken || file === undefined) continue;
-      const [writer] = writersOf(resolve(folder, file), writers);
+      const path = absolutePath(folder, file, home);
+      const [writer] = path === undefined ? [] : writersOf(path, writers);
       if (!writer) continue;
       const shown = shownFrom(folder, writer.path);
       const message = `${writer.service} writes ${shown}, but ${file} is copied only when you deploy: to see its changes, mount ${shown}:/PATH:ro under volumes instead`;

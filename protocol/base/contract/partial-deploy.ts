@@ -9,6 +9,8 @@ export interface PartialDeploy {
   named?: string[];
   /** replaces the containers of the named services, or of all without `named`, even if nothing has changed */
   renew?: boolean;
+  /** like `renew`, but only for services whose tasks have all ended, such as a finished job */
+  rerun?: boolean;
 }
 
 export interface TagRoutes {

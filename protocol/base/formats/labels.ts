@@ -87,6 +87,8 @@ export const LOCK_LABEL = 'shoal.locked'; // rule E17
 export const STOPPED_LABEL = 'shoal.stopped'; // rule C50
 /** marks the one-off service of `shoal run`, and names the original service */
 export const ONE_OFF_LABEL = 'shoal.run';
+/** marks a command that an admin has started with `shoal compose run`; no deployer may enter it */
+export const ADMIN_RUN_LABEL = 'shoal.run-by-admin'; // rule A8
 
 // ## In `ContainerSpec.Labels`
 

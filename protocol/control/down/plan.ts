@@ -133,7 +133,9 @@ function ownVolumes(
       'BAD_REQUEST',
       `${stack} has no services, so only its compose file can tell which volumes are its own: add -f FILE, or run \`shoal volume rm ${namesOf(unused).join(' ')}\``,
     );
-  const sources = declared ?? removed.flatMap(({ spec }) => ownSourcesOf(spec));
+  // `docker stack deploy` does not mark external volumes, so without the file only those with the stack's prefix count.
+  const mounted = removed.flatMap(({ spec }) => ownSourcesOf(spec));
+  const sources = declared ?? mounted.filter((source) => source.startsWith(`${stack}_`));
   const isAnonymous = (name: string): boolean =>
     removed.some(({ id }) => id === slotService(unnamedUseOf(state, name)?.slot ?? ''));
   const own = all.filter(({ name }) => isAnonymous(name) || sources.some((one) => isOfSource(one, name)));

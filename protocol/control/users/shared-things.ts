@@ -1,4 +1,5 @@
 /** Lists what a specification uses that is not its stack's own: ports, domains, and the volumes, networks and files of others (rule A8). */
+import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { lockOf, lockText, writtenLabel } from '../../base/formats/access.ts';
@@ -77,13 +78,19 @@ function ownsNetwork(place: Place, name: string): boolean {
 export const usersOfFile = (place: Place, { kind, name }: Pick<Version, 'kind' | 'name'>): Service[] =>
   servicesWith(place, (spec) => usesOf(spec).some((use) => use.kind === kind && use.name === name));
 
+/** Matches the copies of files that a one-off command gets, such as `shop_run-x1y2-1`. */
+const COPY_NAME = /_run-\w{4}-\d+$/;
+
 export function ownsFile(place: Place, file: Pick<Version, 'kind' | 'name'>): boolean {
   const held = versionsOf(place.state.table, file.kind, file.name);
+  const users = usersOfFile(place, file);
+  // A copy outlives its command for a while, and is for no other service.
+  if (held.length > 0 && COPY_NAME.test(file.name) && users.every(isOneOff)) return false;
   return (
     (file.kind === 'config' || file.kind === 'secret') &&
     (held.length > 0 || mayName(place, file.name)) &&
     held.every(({ stack, formerStack }) => (stack ?? formerStack) === place.stack) &&
-    usersOfFile(place, file).every((one) => isOwn(place, one)) &&
+    users.every((one) => isOwn(place, one)) &&
     !isBackupSecret(place.state, file)
   );
 }

@@ -3,7 +3,7 @@
 import { runningClaims } from '../../auction/placement/slots.ts';
 import type { PullChoice, ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf, imageFault, registryIn, repositoryOf } from '../../base/formats/image-name.ts';
-import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
+import { ONE_OFF_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { asksUpdates } from '../../model/autoupdate/sets.ts';
@@ -82,12 +82,19 @@ export function tagUsesIn(state: State, command: Command): TagUse[] {
       if ('why' in checked) return [];
       const { spec } = checked;
       const pull = command.pull ?? (keepsDigest(spec, command.named) ? 'missing' : undefined);
-      return useOf(serviceNamed(state, spec.Name), spec, imageIn(spec), pull);
+      const uses = useOf(serviceNamed(state, spec.Name), spec, imageIn(spec), pull);
+      return uses.filter((use) => !keepsItsTag({ ...use, held: digestSource(state, spec) }));
     });
   if (command.command !== 'update' || command.change.image === undefined) return [];
   const service = findService(state, command.service);
   return isFailure(service) ? [] : useOf(service, service.spec, command.change.image, command.change.pull);
 }
+
+/** Returns the service whose digest a specification keeps if its tag is not looked up. For a one-off command, that is its original. */
+export const digestSource = (state: State, { Name, Labels }: ServiceSpec): Service | undefined =>
+  serviceNamed(state, Name) ?? serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? '');
+
+const keepsItsTag = (use: TagUse): boolean => use.policy === 'missing' && isSameTag(use);
 
 /** True for a dependency that was not named, unless its file says when to pull (rule C56). */
 const keepsDigest = ({ Name, Labels }: ServiceSpec, named: readonly string[] | undefined): boolean =>
@@ -105,7 +112,7 @@ function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull
     policy: written === 'never' ? written : (pull ?? written),
     isFollowed: asksUpdates({ spec }),
   };
-  return use.policy === 'never' || (use.policy === 'missing' && isSameTag(use)) ? [] : [use];
+  return use.policy === 'never' || keepsItsTag(use) ? [] : [use];
 }
 
 export const isSameTag = ({ held, image }: TagUse): boolean =>

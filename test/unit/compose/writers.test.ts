@@ -109,16 +109,19 @@ describe('a read-only mount', () => {
   });
 });
 
-it.each(['configs', 'secrets'])('warns of %s whose file a service writes', (section) => {
+it.each([
+  ['configs', './media/img/logo'],
+  ['secrets', '~/shop/media/img/logo'],
+])('warns of %s whose file %s a service writes', (section, file) => {
   const warningsOf = (written: string): string =>
     loaded(
       './nginx.conf',
       writing(written),
       { [section]: ['logo'] },
-      { [section]: { logo: { file: './media/img/logo' } } },
+      { [section]: { logo: { file } } },
     ).warnings.join('\n');
   expect(warningsOf('./media')).toContain(
-    'app writes ./media, but ./media/img/logo is copied only when you deploy: to see its changes, mount ./media:/PATH:ro',
+    `app writes ./media, but ${file} is copied only when you deploy: to see its changes, mount ./media:/PATH:ro`,
   );
   for (const other of ['.', './media2']) expect(warningsOf(other)).not.toContain('only when you deploy');
 });

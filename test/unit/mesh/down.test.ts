@@ -84,3 +84,11 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: ['file.test'] });
   expect([state().meta.seq, state().services.size]).toEqual([seq, 1]);
 });
+
+it("without a file, deletes only volumes with the stack's prefix, since external ones may have no mark", () => {
+  const { tell, plan } = scene();
+  const db = spec('shop_db', { Mounts: [volume('shop_data'), volume('media')] });
+  expect(tell(deploying('shop', [db]))).toBe('');
+  expect(plan({ deleteVolumes: true })).toMatchObject({ deleted: [{ name: 'shop_data' }] });
+  expect(plan({ deleteVolumes: true, volumes: ['media'] })).toMatchObject({ deleted: [{ name: 'media' }] });
+});

@@ -90,6 +90,32 @@ describe('a partial deploy', () => {
     expect(renewedBy(deploying('shop', [db, web(), mailer()], { renew: true }))).toEqual(FILE);
   });
 
+  it('restarts a dependant with `restart: true` only if it is sent too', () => {
+    const follower = { ...web(), Labels: { [DEPENDS_ON_LABEL]: 'shop_db:service_started:restart' } };
+    const { done, containers } = shop([db, follower]);
+    const before = containers('shop_web');
+    expect(done(part([db], { renew: true }))).toBe('');
+    expect(containers('shop_web')).toEqual(before);
+    expect(done(part([db, follower], { renew: true }))).toBe('');
+    expect(containers('shop_web')).not.toEqual(before);
+  });
+
+  it('runs a named job again on request, but not while it runs', () => {
+    const job = spec('shop_job', { Image: 'job:ok-40' }, { Mode: { ReplicatedJob: {} } });
+    const { done, tell, held, mesh, containers } = shop([db, job]);
+    const isRenewedBy = (services: ServiceSpec[], more: object): boolean => {
+      const { generation } = held('shop_job')!;
+      expect(tell(part(services, more))).toBe('');
+      return held('shop_job')!.generation !== generation;
+    };
+    expect(isRenewedBy([job], { rerun: true })).toBe(false);
+    runFor(mesh, 30_000);
+    expect([isRenewedBy([job], {}), isRenewedBy([db, job], { rerun: true })]).toEqual([false, false]);
+    expect(containers('shop_job')).toEqual([]);
+    expect(done(part([job], { rerun: true }))).toBe('');
+    expect(containers('shop_job')).toHaveLength(1);
+  });
+
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {
     const { state } = shop();
     const tags = (services: ServiceSpec[], more = {}) =>

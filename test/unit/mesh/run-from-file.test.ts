@@ -5,6 +5,7 @@ import { deployFromFile } from '../../../agent/features/run/from-file.ts';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
+import { whyBarred } from '../../../protocol/control/users/host-access.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
 import { readContent } from '../../../protocol/model/objects/files/content.ts';
 import { versions } from '../../../protocol/model/objects/files/versions.ts';
@@ -12,6 +13,7 @@ import { read } from '../../../protocol/model/objects/store.ts';
 import { stackDeploys } from '../../../protocol/model/objects/types/stack-deploys.ts';
 import { stackVolumes } from '../../../protocol/model/objects/types/stack-volumes.ts';
 import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { tagsToRead } from '../../../protocol/views/queries/tags.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { runUntilTrue } from '../../../sim/mesh/mesh.ts';
 import { bind, CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from './users.ts';
@@ -21,8 +23,13 @@ const REMOVAL: Command = { command: 'removeServices', services: [RUN] };
 const DATA = { Mounts: [volume('shop_data')] };
 const key = (name: string): FileInput => ({ kind: 'secret', name, content: btoa('two') });
 
-function running(service: ServiceSpec, given: FileInput[] = [], stack = 'shop'): Command {
-  const { services, files = [] } = deployFromFile({ stack, spec: service, files: given }, {}, 'abcd');
+function running(service: ServiceSpec, given: FileInput[] = [], stack = 'shop', isByAdmin = false): Command {
+  const { services, files = [] } = deployFromFile(
+    { stack, spec: service, files: given },
+    {},
+    'abcd',
+    isByAdmin,
+  );
   return deploying(null, services, { files: files.map(contentOf) });
 }
 
@@ -106,4 +113,33 @@ it('the command waits for its dependency, and does not begin again when that is 
   const { generation } = held(RUN)!;
   expect(tell({ command: 'update', service: 'shop_db', change: { force: true } })).toBe('');
   expect([held(RUN)!.generation, held(RUN)!.next?.spec]).toEqual([generation, undefined]);
+});
+
+it("a deployer can neither enter an admin's command, nor use its copies during or after it", () => {
+  const { tell, tried, state, held } = usersMesh(1);
+  const web = spec('shop_web', secret('shop_key'));
+  const copy = secret('shop_run-abcd-1');
+  const attempts = [deploying('shop', [spec('shop_other', copy)]), running(spec('shop_seed', copy))];
+  const expectRefusals = () => {
+    for (const attempt of attempts) expect(tried(attempt)).toContain('the secret shop_run-abcd-1');
+  };
+  tell(deploying('shop', [spec('shop_db')]));
+  expect(tell(running(web, [key('shop_key')], 'shop', true))).toBe('');
+  expect(whyBarred(state(), CI, held(RUN)!)).toContain('only an admin');
+  expectRefusals();
+  expect(tell(REMOVAL)).toBe('');
+  expect(versions(state().table).map(({ name }) => name)).toEqual(['shop_run-abcd-1']);
+  expectRefusals();
+});
+
+it('the command has the digest that a deploy would give its service', () => {
+  const { tell, state, held } = usersMesh(1);
+  const digest = `sha256:${'a'.repeat(64)}`;
+  const web = spec('shop_web', {}, { Labels: { 'shoal.pull-policy': 'missing' } });
+  expect(tell(deploying('shop', [web], { tags: { 'web:1': { digest } } }))).toBe('');
+  const lookups = (one: ServiceSpec, more = {}) => tagsToRead(state(), { ...running(one), ...more }).length;
+  expect([lookups(web), lookups(spec('shop_web'), { pull: 'missing' })]).toEqual([0, 0]);
+  expect([lookups(spec('shop_web')), lookups(web, { pull: 'always' })]).toEqual([1, 1]);
+  expect(tell(running(web))).toBe('');
+  expect(held(RUN)!.spec.TaskTemplate.ContainerSpec.Image).toBe(`web:1@${digest}`);
 });

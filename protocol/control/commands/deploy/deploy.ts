@@ -13,6 +13,7 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { checkSpec, checkStored } from '../../../model/services/check.ts';
 import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { imageIn } from '../../../model/services/image.ts';
+import { joinsOf } from '../../../model/services/options/joins.ts';
 import { withMeshSocket } from '../../../model/services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../../../model/services/read.ts';
 import { replicaNotes } from '../../../model/volumes/replicas.ts';
@@ -38,7 +39,7 @@ import { keptBy, refusePartial } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
-import { pruneNotes, withRerun } from './renewal.ts';
+import { hasFinished, pruneNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
@@ -68,6 +69,8 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     removed,
     stack,
     kept,
+    // A service that shares a container's network, processes or volumes cannot go on without it.
+    spares: ({ id, spec }) => kept.some((one) => one.id === id) && joinsOf(spec).length === 0,
     files: prepared,
     expiresMs: command.expiresMs,
     replacesCompose: command.handovers !== undefined,
@@ -173,7 +176,8 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   });
   const notes = [...(settled.note === null ? [] : [settled.note]), ...(ports?.notes ?? [])];
   if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
-  const isRenewed = held && command.renew && (command.named?.includes(spec.Name) ?? true);
+  const isMeant = held && (command.named?.includes(spec.Name) ?? true);
+  const isRenewed = isMeant && (command.renew || (command.rerun && hasFinished(state, held)));
   const last = isRenewed ? renewed(state, held, spec) : withRerun(state, held, spec);
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
   return { held, spec: last, pin: settled.pin, writtenImage: imageIn(given), notes };

@@ -10,7 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { imageIn, isFixed, isOfTag, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
-import type { TagFindings } from '../../../views/queries/tags.ts';
+import { digestSource, type TagFindings } from '../../../views/queries/tags.ts';
 
 interface Settled {
   spec: ServiceSpec;
@@ -35,7 +35,8 @@ export function settleTag(
   const image = imageIn(spec);
   if (isFixed(image)) return { spec, pin: null, note: null };
   const finding = Object.hasOwn(findings, image) ? findings[image] : undefined;
-  const former = held && isOfTag(imageIn(held.spec), image) ? imageIn(held.spec) : null;
+  const source = held ?? digestSource(state, spec);
+  const former = source && isOfTag(imageIn(source.spec), image) ? imageIn(source.spec) : null;
   if (!finding || !('digest' in finding)) {
     const kept = former !== null && isFixed(former) ? former : image;
     return { spec: withImage(spec, kept), pin: null, note: finding ? noteOf(spec, kept, finding) : null };

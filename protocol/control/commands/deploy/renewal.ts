@@ -35,6 +35,13 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
   return hasFailed ? renewed(state, held, spec) : spec;
 }
 
+/** True if all tasks of a service without a schedule have ended for good. */
+export function hasFinished(state: State, service: Service): boolean {
+  const claims = lastingSlots(state, service).map((slot) => wantedClaims(state, service, slot));
+  const isOver = claims.every((ofSlot) => ofSlot.some(({ body }) => body.finished));
+  return !service.schedule && claims.length > 0 && isOver;
+}
+
 /** Adds its release to each result, and stores how long the command wants new tasks watched (rule C28). */
 export function completeResults(state: State, command: Command, answer: unknown): void {
   const monitorMs = 'monitorMs' in command ? command.monitorMs : undefined;
