@@ -1,8 +1,11 @@
 /** What `shoal deploy` does for the whole stack after its request: it stores the file, and names the way back after a failure. */
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
+import type { Standing } from '../../protocol/base/wait/standing.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
+import type { WayBack } from '../wait/settle.ts';
+import { isResumable, rollbackCommands } from '../words/end-words.ts';
 
 const UNWRITTEN =
   '`shoal stack config` cannot show this stack, since its files cannot be merged into one compose file with the same services';
@@ -18,12 +21,32 @@ export async function storeFile(context: Context, stack: string, text: string | 
   }
 }
 
-/** Returns the name that `shoal rollback` takes for the stack, and the line that lists what it would take back. Null: nothing. */
+/** A rollback must not undo an automatic rollback, or run the old version of a job such as a migration. */
+const mayGoBack = ({ wentBack, hasOutput, troubled }: Standing): boolean =>
+  !wentBack && !hasOutput && troubled.every(({ exitCode }) => typeof exitCode !== 'number');
+
+/** Advises on failing services that a rollback of the stack would miss, since it takes back only the last deploy. */
+function missedLines(stack: string, missed: readonly Standing[]): string[] {
+  const paused = missed.filter(isResumable).map(({ name }) => name);
+  const failing = missed.find(({ troubled }) => troubled.length > 0);
+  const misses = `\`shoal rollback ${stack}\` does not change`;
+  if (paused.length > 0)
+    return [
+      `${misses} ${paused.join(', ')}, whose update began earlier: use ${rollbackCommands(paused)}, and see \`shoal history ${stack}\` for other services of that deploy`,
+    ];
+  if (!failing) return [];
+  return [
+    `${misses} ${failing.name}: if an earlier update is the cause, choose a version from \`shoal history ${failing.name}\` for \`shoal rollback ${failing.name} --to NUMBER\``,
+  ];
+}
+
+/** Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss. Null: nothing. */
 export async function wayBack(
   context: Context,
   stack: string,
   results: readonly DeployResult[],
-): Promise<{ name: string; line: string } | null> {
+  causes: readonly Standing[],
+): Promise<WayBack | null> {
   if (results.every(({ result }) => result !== 'updated')) return null;
   try {
     const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params: { stack } });
@@ -39,9 +62,12 @@ export async function wayBack(
       took && `${took} got the new version`,
       waiting && `the update is still pending for ${waiting}`,
     ].filter(Boolean);
-    return parts.length > 0
-      ? { name, line: `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back` }
-      : null;
+    if (parts.length === 0) return null;
+    const created = results.filter(({ result }) => result === 'created');
+    const covered = [...plan.returns, ...created].map(({ service }) => service);
+    const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
+    const line = `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back`;
+    return { name: missed.some(isResumable) ? undefined : name, lines: [line, ...missedLines(name, missed)] };
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     return null;

@@ -128,8 +128,8 @@ async function carryOut(
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
   const code = options.detach
     ? EXIT.done
-    : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, () =>
-        wayBack(context, stack, envelope.data),
+    : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, (causes) =>
+        wayBack(context, stack, envelope.data, causes),
       );
   const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
   if (options.awaitsOld && code === EXIT.done) await untilOldEnded(context, changed);

@@ -11,7 +11,7 @@ import { EXIT } from '../failure.ts';
 import type { Details } from '../output/details.ts';
 import { oneLine, span } from '../output/output.ts';
 import { parseMillis } from '../text/duration.ts';
-import { doneText, shortfallOf } from '../words/end-words.ts';
+import { causesOf, doneText, shortfallOf } from '../words/end-words.ts';
 import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
 import { createWaitDisplay } from './wait-display.ts';
@@ -32,6 +32,13 @@ export interface ReleaseOptions {
 interface SettleOptions extends ReleaseOptions {
   /** holds back the progress lines of a wait that goes well */
   details?: Details;
+}
+
+/** How to take back a deploy that has failed. */
+export interface WayBack {
+  /** the name that `shoal rollback` takes for the stack; undefined if that would miss a failed update */
+  name: string | undefined;
+  lines: string[];
 }
 
 export const parseTimeout = (text: string): number => {
@@ -113,13 +120,13 @@ export const settle = async (
   wanted: Wanted[],
   waitOptions: SettleOptions,
   envelope: Envelope<unknown>,
-  wayBack?: () => Promise<{ name: string; line: string } | null>,
+  wayBack?: (causes: Standing[]) => Promise<WayBack | null>,
 ): Promise<number> => {
   const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions);
   const tasks = standings.flatMap(({ troubled }) => troubled);
-  const back = isDone ? null : await wayBack?.();
+  const back = isDone ? null : await wayBack?.(causesOf(standings));
   if (context.json) sayJson(context, { ...envelope, converged: isDone, tasks });
   else sayEnd(context, standings, isDone, waitedMs, back?.name);
-  if (back) context.tell(back.line);
+  if (back) context.tell(back.lines.join('\n'));
   return isDone ? EXIT.done : EXIT.failed;
 };

@@ -19,12 +19,25 @@ interface Shortfall {
   advice: string | undefined;
 }
 
-/** Explains a wait that has ended before all services were done. `stack`: the one whose deploy can be taken back. */
-export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
+/** Returns the services that have made a wait fail. */
+export function causesOf(standings: readonly Standing[]): Standing[] {
   const late = standings.filter((standing) => !standing.isDone);
   const lost = late.filter(({ isLost }) => isLost);
   // Services that were merely on their way say nothing about the cause.
-  const causes = lost.length > 0 ? lost : late;
+  return lost.length > 0 ? lost : late;
+}
+
+/** True if its update has paused, and can be resumed or rolled back. */
+export const isResumable = ({ update, progress }: Standing): boolean =>
+  update === 'paused' && progress !== null;
+
+/** `shoal rollback` takes one name at a time. */
+export const rollbackCommands = (names: readonly string[]): string =>
+  names.map((name) => `\`shoal rollback ${name}\``).join(' and ');
+
+/** Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the failed updates. */
+export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
+  const causes = causesOf(standings);
   const what = causes.every(({ running, desired }) => running >= desired)
     ? 'not done'
     : 'not all tasks are running';
@@ -67,8 +80,9 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
     ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
   );
   if (left) return leftRunningAdvice(left, paused);
-  if (paused.some(({ progress }) => progress !== null))
-    return `repeat this command to resume the update, or roll back with \`shoal rollback ${stack ?? paused[0]?.name}\``;
+  const resumable = causes.filter(isResumable).map(({ name }) => name);
+  if (resumable.length > 0)
+    return `repeat this command to resume the update, or roll back with ${rollbackCommands(stack ? [stack] : resumable)}`;
   if (paused.length > 0)
     return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack }) => wentBack))
