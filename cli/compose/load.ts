@@ -110,7 +110,7 @@ const readProject = (
 
 /** Throws ComposeError with all mistakes in the files. */
 export const loadCompose = (options: Options): Loaded => {
-  const report = createReport();
+  const report = { ...createReport(), refusesPipes: options.refusesPipes };
   const choice = chooseProject(options, report);
   const trees = choice.files.flatMap((file) => readTree(file, report) ?? []);
   return loadTrees(trees, choice, options, report);

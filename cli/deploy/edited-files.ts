@@ -1,12 +1,16 @@
 /** Finds the files that were edited since a deploy copied them to the hosts. A restart gives tasks the deployed content again. */
 import type { TaskInfo } from '../../protocol/base/contract/api.ts';
+import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Loaded } from '../compose/load.ts';
 import { ComposeError } from '../compose/report.ts';
 import type { Context } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
 
 export interface EditedFile {
+  stack: string;
   service: string;
+  /** the service runs an image that a deploy has built */
+  isBuilt: boolean;
   /** the path as the compose file has it */
   path: string;
 }
@@ -19,6 +23,7 @@ export async function findEditedFiles(
   context: Context,
   { stack, services, files, filePaths }: Loaded,
   names: readonly string[],
+  abandon?: AbortSignal,
 ): Promise<EditedFile[]> {
   const fromDisk = files.filter(({ kind, name }) => filePaths.has(`${kind} ${name}`));
   const users = services.filter(({ Name, TaskTemplate: { ContainerSpec } }) => {
@@ -26,18 +31,35 @@ export async function findEditedFiles(
   });
   if (fromDisk.length === 0 || users.length === 0) return [];
   const details = await Promise.all(
-    users.map(({ Name }) => context.call('GET /services/:service', { params: { service: Name } })),
+    users.map(({ Name }) => context.call('GET /services/:service', { params: { service: Name }, abandon })),
   );
-  const body = { stack, services: details.map(({ data }) => data.spec), files: fromDisk };
-  const { data: plans } = await context.call('POST /deploy/plan', { body });
+  const specs = details.map(({ data }) => data.spec);
+  const built = specs.filter(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
+  const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
+  const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
   return plans.flatMap(({ service, changes = [] }) =>
     changes.flatMap((change) => {
       // A change of content reads `config shop_a, shop_b`.
       const [kind, ...changed] = change.split(/,? /);
       const paths = changed.flatMap((name) => filePaths.get(`${kind} ${name}`) ?? []);
-      return paths.map((path) => ({ service, path }));
+      const isBuilt = built.some(({ Name }) => Name === service);
+      return paths.map((path) => ({ stack, service, isBuilt, path }));
     }),
   );
+}
+
+/** Without these flags, `up` would also update the dependencies, and move to a newer image of the same tag. */
+export const UP_ALONE = 'up -d --no-deps --pull missing';
+
+/** Says how to deploy edited files. `command` puts `shoal compose` and the project's flags before its words. */
+export function sendingAdvice(edited: readonly EditedFile[], command: (words: string) => string): string {
+  const namesOf = (files: readonly EditedFile[]): string[] => [
+    ...new Set(files.map(({ stack, service }) => service.slice(stack.length + 1))),
+  ];
+  const advice = `send your version with \`${command(`${UP_ALONE} ${namesOf(edited).join(' ')}`)}\``;
+  const built = namesOf(edited.filter(({ isBuilt }) => isBuilt));
+  if (built.length === 0) return advice;
+  return `${advice}, which also deploys this machine's build of ${built.join(', ')}`;
 }
 
 /** Reads the project of the current folder with all profiles, or without them if their files are missing. */
@@ -74,10 +96,12 @@ async function editedHere(context: Context, names: readonly string[]): Promise<E
 export async function tellEditedFiles(context: Context, tasks: readonly TaskInfo[]): Promise<void> {
   const names = tasks.map(({ service }) => service);
   try {
-    for (const { service, path } of await editedHere(context, names))
+    for (const file of await editedHere(context, names)) {
+      const advice = sendingAdvice([file], (words) => `shoal compose -p ${file.stack} ${words}`);
       context.tell(
-        `note: ${path} differs from the copy that ${service} has, and a restart keeps that copy: deploy the stack again to send your version`,
+        `note: ${file.path} differs from the copy that ${file.service} has, and a restart keeps that copy: ${advice}`,
       );
+    }
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     context.tell(

@@ -2,6 +2,7 @@
 import { collect } from '../commands/command.ts';
 import { execIn } from '../commands/exec.ts';
 import type { Context } from '../context.ts';
+import { findEditedFiles, sendingAdvice } from '../deploy/edited-files.ts';
 import { UsageError } from '../failure.ts';
 import { type AttachOptions, modeOf, withAttachOptions } from './input.ts';
 import type { Project } from './project.ts';
@@ -13,6 +14,22 @@ interface Options extends AttachOptions {
   workdir?: string;
   user?: string;
   index?: number;
+}
+
+/** The check asks other hosts, and one that hangs must not hold up the command. */
+const MAX_CHECK_MS = 2_000;
+
+/** Warns that a command such as `nginx -t` does not see an edit. `exec` needs no files, so a check that fails is skipped. */
+async function tellEdited(context: Context, project: Project, name: string): Promise<void> {
+  const edited = await project
+    .load({ only: [name], withoutDependencies: true, refusesPipes: true })
+    .then((loaded) => findEditedFiles(context, loaded, loaded.named, AbortSignal.timeout(MAX_CHECK_MS)))
+    .catch(() => []);
+  if (edited.length === 0) return;
+  const paths = edited.map(({ path }) => path).join(', ');
+  context.tell(
+    `note: the command sees the deployed copy of ${paths}, which differs from yours: ${sendingAdvice(edited, project.command)}`,
+  );
 }
 
 async function execute(
@@ -29,6 +46,7 @@ async function execute(
     );
   await project.announce();
   const target = replicaOf(await serviceOf(project, name), options.index);
+  await tellEdited(context, project, name);
   const { input: interactive, tty } = modeOf(context.io, options);
   return execIn(context, target, command, { ...options, interactive, tty });
 }

@@ -4,7 +4,7 @@ import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { restartInTurn } from '../commands/restart.ts';
 import { startAll } from '../commands/start.ts';
 import type { Context } from '../context.ts';
-import { type EditedFile, findEditedFiles } from '../deploy/edited-files.ts';
+import { type EditedFile, findEditedFiles, sendingAdvice, UP_ALONE } from '../deploy/edited-files.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';
 import { untilOldEnded } from '../wait/old-containers.ts';
 import { isRestartable } from '../words/restarting.ts';
@@ -65,10 +65,8 @@ async function refuseEdited(context: Context, project: Project, services: Servic
   const edited = await editedFiles(context, project, services);
   if (edited.length === 0) return;
   const paths = [...new Set(edited.map(({ path }) => path))].join(', ');
-  const users = services.filter(({ name }) => edited.some(({ service }) => service === name));
-  const up = project.command(`up -d ${users.map(shortNameOf).join(' ')}`);
   throw badRequest(
-    `nothing was restarted, since a restart would keep the deployed copy of ${paths}: send your version with \`${up}\``,
+    `nothing was restarted, since a restart would keep the deployed copy of ${paths}: ${sendingAdvice(edited, project.command)}`,
   );
 }
 
@@ -89,7 +87,7 @@ function checkIdle(
     const what = hasFailed
       ? 'has a failed task, which a restart would leave as it is'
       : 'has no running task to restart';
-    const message = `${name} ${what}: \`${project.command(`up -d --force-recreate ${name}`)}\` runs it again`;
+    const message = `${name} ${what}: \`${project.command(`${UP_ALONE} --force-recreate ${name}`)}\` runs it again`;
     const isAtRest = isScheduled || own.every(({ exitCode }) => exitCode === 0);
     if (named.includes(name) || !isAtRest) throw new CommandError({ code: 'NOT_RUNNING', message });
     context.tell(`note: ${message}`);

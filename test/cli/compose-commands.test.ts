@@ -76,10 +76,12 @@ it('restart follows depends_on, and refuses if a file was edited', async () => {
   const before = await linesOf('ps -q db');
   writeFileSync(join(cwd, 'motd'), 'new');
   const refused = await compose('-p shop restart');
+  const noted = await compose('exec db true');
   writeFileSync(join(cwd, 'motd'), 'old');
+  expect(noted).toMatchObject({ code: 0, err: expect.stringContaining('deployed copy of motd') });
   expect(refused).toMatchObject({
     code: 1,
-    err: expect.stringContaining('`shoal compose -p shop up -d db`'),
+    err: expect.stringContaining('`shoal compose -p shop up -d --no-deps --pull missing db`'),
   });
   expect(await linesOf('ps -q db')).toEqual(before);
   expect(await linesOf('-p preview ps -q')).toEqual(others);

@@ -36,6 +36,7 @@ it('names the edited files of the restarted services, and still restarts them', 
     expect([code, out]).toEqual([0, expect.stringContaining(`restarted ${service}.1`)]);
     expect(err).toContain(`note: ./web.conf differs from the copy that ${service} has`);
     expect(err).toContain(`note: motd differs from the copy that ${service} has`);
+    expect(err).toContain(`compose -p ${service.replace('_', ' up -d --no-deps --pull missing ')}`);
   }
   expect(await shoal(['restart', 'shop_web'], { socket, cwd: dir })).toMatchObject({ code: 0, err: '' });
 });

@@ -20,7 +20,7 @@ export interface Source {
   texts?: Map<Source['path'], string> | undefined;
 }
 
-const isPipe = (path: Source['path']): boolean =>
+export const isPipe = (path: Source['path']): boolean =>
   path === STDIN || path === '/dev/stdin' || tryOr(false, () => statSync(path).isFIFO());
 
 /** Reads a file. If that fails, the result is undefined, with a problem unless the file is optional. */

@@ -5,6 +5,7 @@ import { templateFault } from '../../../protocol/base/formats/templates.ts';
 import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { parseDotenv, parseRaw } from '../read/dotenv.ts';
+import { isPipe } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import { count, MAX_FILE_BYTES } from '../read/limits.ts';
 import { problem, type Report } from '../report.ts';
@@ -19,6 +20,7 @@ const readSource = (
   report: Report,
 ): string | undefined => {
   try {
+    if (report.refusesPipes && isPipe(from)) throw new TextFileError('a pipe, not a file');
     return readTextFile(from, MAX_FILE_BYTES);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;

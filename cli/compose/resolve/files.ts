@@ -4,7 +4,8 @@ import { relative } from 'node:path';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
 import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
-import { problem } from '../report.ts';
+import { isPipe } from '../read/files.ts';
+import { problem, type Report } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
 
 const declaredIn = (project: ProjectDraft, { kind, source }: FileUseDraft): FileDraft | undefined =>
@@ -70,7 +71,7 @@ const contentOf = (
   }
   if (file === undefined) return undefined;
   const path = absolutePath(folder, file, home);
-  const read = path === undefined ? 'write it as an absolute path' : readSmall(path, kind);
+  const read = path === undefined ? 'write it as an absolute path' : readSmall(path, kind, report);
   if (typeof read !== 'string') return { content: read.toString('base64') };
   problem(report, at, `${key}.file`, `${path === undefined ? file : relative(cwd, path)}: ${read}`);
   return undefined;
@@ -88,7 +89,8 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
  * Returns the file's content, or one clause that says why it cannot be read. Reads it only once, since a pipe such as
  * `/dev/fd/63` is empty after that.
  */
-const readSmall = (path: string, kind: FileUseDraft['kind']): Buffer | string => {
+const readSmall = (path: string, kind: FileUseDraft['kind'], report: Report): Buffer | string => {
+  if (report.refusesPipes && isPipe(path)) return 'a pipe, not a file';
   try {
     const found = statSync(path);
     if (found.isDirectory())

@@ -15,6 +15,8 @@ export interface Selection {
   withoutDependencies?: boolean | undefined;
   /** reads no `env_file`, config or secret, for a command that needs only the images */
   withoutFiles?: boolean | undefined;
+  /** fails instead of reading a pipe, which could block or be the input of the command */
+  refusesPipes?: boolean | undefined;
 }
 
 export const profilesOfNamed = ({ services }: ProjectDraft, { only = [] }: Selection): string[] =>

@@ -1,0 +1,125 @@
+/** What `shoal compose` advises after an edited file or a failed deploy, with a fake agent. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
+import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
+import { type FakeAgent, refuse, SILENCE, service, startFakeAgent, task } from './fake-agent.ts';
+import { shoal } from './run.ts';
+
+let agent: FakeAgent;
+let cwd: string;
+
+function write(more: object = {}): void {
+  const web = { image: 'web', configs: ['conf'], depends_on: ['app'], ...more };
+  const services = { web, app: { image: 'app' }, worker: { image: 'app' } };
+  const files = { configs: { conf: { file: 'web.conf' } }, secrets: { key: { file: 'key' } } };
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'shop', services, ...files }));
+}
+
+const compose = (line: string) => shoal(['compose', ...line.split(' ')], { socket: agent.socket, cwd });
+
+beforeEach(async () => {
+  agent = await startFakeAgent();
+  cwd = mkdtempSync(join(tmpdir(), 'shoal-advice-'));
+  writeFileSync(join(cwd, 'web.conf'), 'new');
+  write();
+});
+afterEach(async () => {
+  await agent.close();
+  rmSync(cwd, { recursive: true });
+});
+
+describe('an edited file', () => {
+  const ADVICE = 'send your version with `shoal compose up -d --no-deps --pull missing web`';
+  const deployed = (Labels: object) => () => ({
+    spec: { Name: 'shop_web', TaskTemplate: { ContainerSpec: { Image: 'web', Labels } } },
+  });
+
+  beforeEach(() => {
+    agent.answers = {
+      'GET /services': () => [service()],
+      'GET /services/:service': deployed({}),
+      'POST /deploy/plan': () => [{ service: 'shop_web', changes: ['config shop_conf'] }],
+      'POST /exec': () => refuse('NOT_RUNNING', 'the command was asked for'),
+    };
+  });
+
+  it.each(['restart web', 'exec web true'])('`%s` advises deploying that service alone', async (line) => {
+    expect((await compose(line)).err).toContain(`${ADVICE}\n`);
+    agent.answers['GET /services/:service'] = deployed({ [BUILT_ID_LABEL]: 'sha256:1' });
+    expect((await compose(line)).err).toContain(`${ADVICE}, which also deploys this machine's build of web`);
+  });
+
+  const withPipe = (more: object) => () => {
+    execFileSync('mkfifo', [join(cwd, 'key')]);
+    write(more);
+  };
+
+  it.each([
+    ['nothing differs', () => (agent.answers['POST /deploy/plan'] = () => [])],
+    ['the check is refused', () => (agent.answers['POST /deploy/plan'] = () => refuse('NOT_ALLOWED', 'no'))],
+    ['the check hangs', () => (agent.answers['POST /deploy/plan'] = () => SILENCE)],
+    ['a secret is missing', () => write({ secrets: ['key'] })],
+    ['a secret is a pipe', withPipe({ secrets: ['key'] })],
+    ['an env_file is a pipe', withPipe({ env_file: 'key' })],
+  ])('exec goes ahead without a note if %s', async (_, prepare) => {
+    prepare();
+    const { err } = await compose('exec web true');
+    expect(err).toBe('project shop through alpha\nshoal: the command was asked for\n');
+  });
+});
+
+describe('a failed deploy', () => {
+  const NAMES = ['shop_web', 'shop_app', 'shop_worker'];
+  const PAUSED = { update: 'paused', progress: 'a task has failed' } as const;
+
+  /** `changed`: the services that this deploy gives a new version. */
+  async function fail(
+    changed: string[],
+    failing: string[],
+    how: Partial<ServiceInfo>,
+    state: Partial<TaskInfo> = { state: 'starting' },
+  ): Promise<string> {
+    const resultOf = (name: string) => (changed.includes(name) ? 'updated' : 'unchanged');
+    agent.answers = {
+      'POST /deploy': () => NAMES.map((id) => ({ id, service: id, result: resultOf(id), changed: [] })),
+      'GET /services': () => NAMES.map((id) => service({ id, name: id, ...(failing.includes(id) && how) })),
+      'GET /tasks': () => failing.map((id) => task({ name: `${id}.1`, serviceId: id, ...state })),
+      'GET /stacks/:stack/rollback': () => ({ returns: changed.map((name) => ({ service: name, to: 1 })) }),
+      'GET /targets/:names': () => [{ kind: 'stack' }],
+    };
+    const { code, err } = await compose('up -d --wait-timeout 1');
+    expect(code, err).toBe(1);
+    return err;
+  }
+
+  it('advises a rollback of the stack if that takes back the failing service', async () => {
+    const err = await fail(['shop_web', 'shop_worker'], ['shop_worker'], PAUSED);
+    expect(err).toContain('or roll back with `shoal rollback shop`\n');
+    expect(err).not.toContain('does not change');
+  });
+
+  it('advises a rollback of the failing service if an earlier deploy has changed it', async () => {
+    const err = await fail(['shop_web'], ['shop_worker'], PAUSED);
+    expect(err).toContain('or roll back with `shoal rollback shop_worker`\n');
+    expect(err).toMatch(/`shoal rollback shop` does not change shop_worker.*`shoal history shop`/);
+  });
+
+  it('advises no rollback of a job that has failed', async () => {
+    const err = await fail(['shop_web'], ['shop_worker'], PAUSED, { state: 'failed', exitCode: 3 });
+    expect(err).not.toContain('shoal rollback shop_worker');
+  });
+
+  it('names every service whose update has paused', async () => {
+    const err = await fail([], ['shop_app', 'shop_worker'], PAUSED);
+    expect(err).toContain('roll back with `shoal rollback shop_app` and `shoal rollback shop_worker`\n');
+  });
+
+  it('points to the versions of a failing service whose update is complete', async () => {
+    const err = await fail(['shop_web'], ['shop_worker'], { running: 0 });
+    expect(err).toMatch(/does not change shop_worker: .*`shoal history shop_worker`/);
+  });
+});
