@@ -87,7 +87,7 @@ export const run: Subcommand = {
     '-p, --publish, -P, --service-ports':
       'the command may run on any host; `shoal compose up -d SERVICE` publishes the ports of a service',
     '-v, --volume':
-      'the command may run on any host; add the volume to the compose file, or pass data as input',
+      'the command may run on any host, and its files would stay there; pass data with `< FILE` or `> FILE`, or add a named volume to the compose file',
     '--cap-add, --cap-drop': 'set `cap_add` or `cap_drop` in the compose file',
     '--env-from-file': 'set `env_file` in the compose file, or use -e',
     '-l, --label, --name': 'shoal names and labels the container itself, and removes it afterwards',

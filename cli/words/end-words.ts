@@ -83,6 +83,9 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
   const resumable = causes.filter(isResumable).map(({ name }) => name);
   if (resumable.length > 0)
     return `repeat this command to resume the update, or roll back with ${rollbackCommands(stack ? [stack] : resumable)}`;
+  const down = paused.find(({ running }) => running === 0);
+  if (down)
+    return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
   if (paused.length > 0)
     return 'the update has stopped, and the old version is still running: deploy another one';
   if (causes.some(({ wentBack }) => wentBack))

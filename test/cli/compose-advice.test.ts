@@ -113,6 +113,13 @@ describe('a failed deploy', () => {
     expect(err).not.toContain('shoal rollback shop_worker');
   });
 
+  it.each([
+    [2, 'the old version is still running'],
+    [0, 'no task is running: `shoal why shop_web`'],
+  ])('says what is left after a stopped update with %i running tasks', async (running, text) => {
+    expect(await fail([], ['shop_web'], { update: 'paused', running })).toContain(text);
+  });
+
   it('names every service whose update has paused', async () => {
     const err = await fail([], ['shop_app', 'shop_worker'], PAUSED);
     expect(err).toContain('roll back with `shoal rollback shop_app` and `shoal rollback shop_worker`\n');
