@@ -19,7 +19,7 @@ import { withLabels } from '../../model/services/write.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
-import { owningStack } from '../commands/deploy/owning-stack.ts';
+import { owningStack } from '../change/owning-stack.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
 import { protectionOf } from './reach.ts';
 import { isGranted, ownsFile, usersOfFile } from './shared-things.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { containerName } from '../../../protocol/auction/placement/auction.ts';
+import { UNHEALTHY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
 import { watch } from '../../../sim/checks/index.ts';
 import { answered } from '../../../sim/checks/truth.ts';
@@ -156,7 +157,7 @@ describe('engines with faults', () => {
     expect(new Set([...before, ...names()]).size).toBe(18);
   });
 
-  it('a renamed container is kept, and a paused one with a health check is replaced', () => {
+  it('a renamed container is kept, and a paused one is replaced if its service says `unhealthy: restart`', () => {
     const mesh = readyMesh(1);
     const { engine } = hostOf(mesh, 1);
     const spec = serviceSpec('web', 1);
@@ -164,7 +165,7 @@ describe('engines with faults', () => {
       ...spec.TaskTemplate,
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...checked },
     };
-    deploy(mesh, hostOf(mesh, 1), { ...spec, TaskTemplate });
+    deploy(mesh, hostOf(mesh, 1), { ...spec, TaskTemplate, Labels: { [UNHEALTHY_LABEL]: 'restart' } });
     atRest(mesh, 10_000);
     const [first] = running(engine);
     rename(engine, first!.name, 'mine');

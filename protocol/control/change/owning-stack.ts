@@ -1,10 +1,10 @@
 /** Tells which stack the configs and secrets of a deploy belong to. */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
-import { STACK_LABEL } from '../../../base/formats/spec.ts';
-import type { Command } from '../../../base/input.ts';
-import type { State } from '../../../base/state.ts';
-import { specsAfter } from '../../../model/volumes/search.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { Command } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { specsAfter } from '../../model/volumes/search.ts';
 
 /** The deploy of a one-off command names no stack, since it is no step of a stack's history. Its files still end with it. */
 export function owningStack(state: State, command: Extract<Command, { command: 'deploy' }>): string | null {
