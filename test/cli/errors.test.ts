@@ -80,7 +80,7 @@ type Case = [args: string, code: 1 | 2, line: string];
 const CASES: Record<string, Case[]> = {
   'a wrong verb or flag': [
     ['depoly', 2, 'shoal: no such command: depoly; did you mean deploy?'],
-    ['up', 2, 'shoal: no such command: up; in shoal, use `shoal deploy`'],
+    ['up', 2, 'shoal: no such command: up; in shoal, use `shoal compose up -d`'],
     ['host drian one', 2, 'shoal: host has no command drian; did you mean drain?'],
     ['ps --al', 2, 'shoal: ps has no flag --al; did you mean --all?'],
     ['logs', 2, 'shoal: specify a service, a task, a stack or a host to read logs from'],

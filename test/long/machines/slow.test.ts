@@ -1,7 +1,7 @@
 // Hosts whose agents get a twentieth of a core, with all programs that they run. Each test goes on where the last has ended.
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, ok, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
+import { type Bed, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { throttle } from '../../hosts/cgroups.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
@@ -13,6 +13,10 @@ const SLOW_MS = 400_000;
 const SHOP = `services: {web: {image: ${WEB_IMAGE}, deploy: {replicas: 3}}}`;
 const FALSE_CAUSES =
   /firewall of this host|not an agent of this mesh|allow UDP|no WireGuard|is not installed/;
+
+/** Test hosts share /etc with this machine, so a host of an earlier test that lost its power may have left a file. */
+const keyFiles = (): string[] => globSync('/etc/wireguard/.shoal-*');
+const EARLIER_KEYS = keyFiles();
 
 describe.skipIf(!available().ok)('three slow hosts', { timeout: 2 * SLOW_MS }, () => {
   let bed: Bed;
@@ -54,6 +58,6 @@ describe.skipIf(!available().ok)('three slow hosts', { timeout: 2 * SLOW_MS }, (
   it('have never logged a false cause, and leave no key in /etc', async () => {
     const lines = bed.hosts().flatMap(({ logFile }) => readFileSync(logFile, 'utf8').split('\n'));
     expect(lines.filter((line) => FALSE_CAUSES.test(line))).toEqual([]);
-    await poll(async () => ok(await bed.exec(1, ['ls', '-A', '/etc/wireguard']))).not.toContain('shoal');
+    await poll(async () => keyFiles().filter((file) => !EARLIER_KEYS.includes(file))).toEqual([]);
   });
 });
