@@ -96,9 +96,10 @@ export async function twoHosts(): Promise<[Host, Host]> {
   for (const host of [first, second]) await startAgent(host);
   for (const ran of [await on(first, 'init'), await on(second, 'join', await inviteOf(first))])
     if (ran.code !== 0) throw new Error(ran.err);
-  await until('the first host hears the second', async () =>
-    (await on(first, 'host', 'inspect', 'second')).out.includes('state: alive'),
-  );
+  await until('the first host reaches the second, whose engine is up', async () => {
+    const { out } = await on(first, 'host', 'inspect', 'second');
+    return out.includes('state: alive') && out.includes('engine: process');
+  });
   return [first, second];
 }
 
