@@ -31,6 +31,14 @@ beforeAll(async () => {
 });
 afterAll(endAll);
 
+it('too many domains for one service are refused with a way out', async () => {
+  const names = Array.from({ length: 300 }, (_, at) => `http://customer-${at}.test`);
+  const file = { services: { web: { image: 'web', labels: { 'shoal.host': names.join() } } } };
+  const added = await on(host, 'domain', 'add', 'web', ...names);
+  const deployed = await on(host, 'deploy', '-c', saved(JSON.stringify(file), 'many.yaml'), 'many');
+  for (const { err } of [added, deployed]) expect(err).toContain('use a wildcard such as');
+});
+
 describe('a certificate of your own', () => {
   it.each<[string, (text: string) => string | Buffer]>([
     ['line ends of Windows and a byte order mark', (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`],

@@ -58,6 +58,10 @@ function readRoute(written: string): Route | { why: string } {
   return { name, path, port: port ? Number(port) : null, isPlain: scheme.toLowerCase() === 'http', redirect };
 }
 
+/** The routes of a service are stored in a label, and no host reads a longer one. */
+export const MAX_ROUTES_LENGTH = 4_096;
+export const TOO_MANY_ROUTES = `the domains of a service may have ${MAX_ROUTES_LENGTH} characters together: use a wildcard such as *.example.com, or spread them over several services`;
+
 /** Reads routes that commas, spaces or new lines separate. */
 export function readRoutes(text: string): Route[] | { why: string } {
   const words = text

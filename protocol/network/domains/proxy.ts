@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { type Rule, signsIn } from '../../model/objects/types/access.ts';
-import { idOfName } from '../../model/services/read.ts';
+import { idOfName, isAtStop } from '../../model/services/read.ts';
 import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
@@ -20,7 +20,7 @@ export type Tasks = { prefix: string } | { slots: string[] } | { endpoints: stri
 
 export interface SiteRoute {
   path: string;
-  to: Tasks | { redirect: string } | { isConsole: true };
+  to: Tasks | { redirect: string } | { isConsole: true } | { isStopped: true };
   lock?: Lock;
   options?: ProxyOption[];
 }
@@ -100,7 +100,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
     const options = optionsOf(service.spec, route);
     return {
       path,
-      to: tasksOf(service.id, port, options.includes('sticky')),
+      to: isAtStop(service) ? { isStopped: true } : tasksOf(service.id, port, options.includes('sticky')),
       lock: lockOf(service.spec),
       options,
     };

@@ -2,7 +2,8 @@
 
 import { type Lock, SEGMENT } from '../../../../protocol/base/formats/access.ts';
 import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
-import { answer, type Context, proxyTo, SECOND } from './upstream.ts';
+import { answer } from './answers.ts';
+import { type Context, proxyTo, SECOND } from './upstream.ts';
 
 const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule for this domain.\n')] };
 

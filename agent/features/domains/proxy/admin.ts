@@ -11,9 +11,10 @@ export const CONSOLE_SOCKET = 'page.sock';
 const ANSWER_MS = 30_000;
 
 const ACCESS = 'http.log.access';
+const ERRORS = 'http.log.error';
 export const REQUESTS_FILE = 'requests.log';
 
-/** One short line for each request: no client, no header, and of the path only its first two parts (rule E11). */
+/** One short line for each request: no client, no header, and of the path only its first three parts (rule E11). */
 const REQUEST_LOG = {
   include: [ACCESS],
   writer: {
@@ -33,20 +34,27 @@ const REQUEST_LOG = {
           { filter: 'delete' },
         ]),
       ),
-      path: { filter: 'regexp', regexp: '(?s)^(/?[^/]{0,40}(/[^/]{0,40})?).*', value: '$1' },
+      path: { filter: 'regexp', regexp: '(?s)^(/?[^/]{0,40}(/[^/]{0,40}){0,2}).*', value: '$1' },
     },
   },
 };
 
 /** `id` names the configuration, so that a later agent recognises it. */
-const configOf = (id: string, apps: object): string =>
+export const configOf = (id: string, apps: object): string =>
   JSON.stringify({
     admin: {
       listen: `unix/${FOLDER_INSIDE}/${SOCKET}`,
       origins: ['proxy'],
       config: { '@id': id, persist: false },
     },
-    logging: { logs: { default: { level: 'WARN', exclude: ['admin', ACCESS] }, requests: REQUEST_LOG } },
+    logging: {
+      logs: {
+        default: { level: 'WARN', exclude: ['admin', ACCESS, ERRORS] },
+        // Caddy gives this level to an error for which it has a page.
+        errors: { level: 'DEBUG', include: [ERRORS] },
+        requests: REQUEST_LOG,
+      },
+    },
     apps,
   });
 

@@ -3,7 +3,8 @@
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
 import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
 import { lockRoutes } from './access.ts';
-import { answer, type Context, type Setting, upstreamRoutes } from './upstream.ts';
+import { answer, ERROR_PAGES, UNAVAILABLE } from './answers.ts';
+import { type Context, type Setting, upstreamRoutes } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
 export const MESH_PATH = '/.well-known/shoal-mesh';
@@ -122,10 +123,11 @@ const serverOf = (
   ...(isRecent && { logs: {} }),
   ...(dialect === '2.11.5' && relaxedLimits(keptHeaders)),
   routes: [...routes, NOT_FOUND],
+  errors: { routes: ERROR_PAGES },
 });
 
 const siteRoute = ({ name }: Site, routes: object[]): object => ({
-  match: [{ host: [name] }],
+  match: [{ host: [name, `${name}.`] }],
   handle: [{ handler: 'subroute', routes: [...routes, NOT_FOUND] }],
 });
 
@@ -167,6 +169,7 @@ const toHttps = ({ certificate }: Site): object => ({
 const logged = (domain: string): object[] =>
   Object.entries({
     domain,
+    method: '{http.request.method}',
     path: '{http.request.uri.path}',
     waited: '{http.reverse_proxy.upstream.latency_ms}',
   }).map(([key, value]) => ({ handler: 'log_append', key, value }));
@@ -183,12 +186,15 @@ const stripping = (path: string): object => ({
   ],
 });
 
+/** An operator wants this answer, so it is not counted and raises no alert. */
+const STOPPED = { handle: [{ handler: 'vars', log_skip: true }, UNAVAILABLE] };
+
 function pathRoute({ path, to, lock, options = [] }: SiteRoute, setting: Context): object {
   if ('redirect' in to) return { handle: [redirect(to.redirect)] };
   const routes = [
     ...(lock ? lockRoutes(lock, setting) : []),
     ...(path !== '' && options.includes('strip-path') ? [stripping(path)] : []),
-    ...upstreamRoutes(to, setting, path, options),
+    ...('isStopped' in to ? [STOPPED] : upstreamRoutes(to, setting, path, options)),
   ];
   return {
     ...(path !== '' && { match: [{ path: [path, `${path}/*`] }] }),

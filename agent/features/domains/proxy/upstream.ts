@@ -1,10 +1,11 @@
-/** The handlers of Caddy that pass a request on to tasks, or answer it. */
+/** The handlers of Caddy that pass a request on to tasks. */
 
 import type { ProxyOption } from '../../../../protocol/base/formats/access.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { ProxyPlan, Tasks } from '../../../../protocol/network/domains/proxy.ts';
 import { BACKEND_PORTS } from '../../../../protocol/network/overlay/backends.ts';
 import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
+import { survivingLostHost } from './answers.ts';
 import type { Dialect } from './dialect.ts';
 
 export interface Setting {
@@ -16,13 +17,6 @@ export interface Context extends Setting, Pick<ProxyPlan, 'trusted' | 'rules' | 
   /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
   isRecent: boolean;
 }
-
-export const answer = (status_code: number, body: string, headers: object = {}): object => ({
-  handler: 'static_response',
-  status_code,
-  headers: { 'Content-Type': ['text/plain; charset=utf-8'], 'Cache-Control': ['no-store'], ...headers },
-  body,
-});
 
 /** gRPC needs HTTP/2 all the way to the task. gRPC-Web has another content type, and does not. */
 const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+*'] } };
@@ -57,6 +51,9 @@ const forwarded = ({ trusted, isRecent }: Context): object =>
         ...(isRecent && { 'X-Forwarded-For': ['{http.vars.client_ip}'] }),
       };
 
+const visitorAddress = ({ isRecent }: Context): string =>
+  isRecent ? '{http.vars.client_ip}' : '{http.request.remote.host}';
+
 interface More {
   digit?: string;
   headers?: object;
@@ -77,6 +74,8 @@ export const proxyTo = (
     selection_policy: cookie ? { policy: 'cookie', name: cookie } : { policy: 'round_robin' },
     try_duration: '15s',
     try_interval: '250ms',
+    // This matches nothing. By default, Caddy would also repeat a GET that a task has received, and may have died of.
+    retry_match: [{ not: [{}] }],
   },
   transport: {
     protocol: 'http',
@@ -85,7 +84,9 @@ export const proxyTo = (
     keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: 256 },
     ...transport,
   },
-  headers: { request: { set: { ...forwarded(setting), ...headers } } },
+  headers: {
+    request: { set: { 'X-Real-IP': [visitorAddress(setting)], ...forwarded(setting), ...headers } },
+  },
   ...(setting.isRecent
     ? { stream_close_delay: '24h' }
     : setting.trusted.length > 0 && { trusted_proxies: setting.trusted }),
@@ -108,6 +109,6 @@ export function upstreamRoutes(
   const grpc = { ...more, digit: '0', transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
   return [
     { match: [GRPC], handle: [proxyTo(to, setting, grpc)] },
-    { handle: [SECOND, proxyTo(to, setting, more)] },
+    { handle: [SECOND, survivingLostHost(proxyTo(to, setting, more))] },
   ];
 }

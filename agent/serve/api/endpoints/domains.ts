@@ -3,7 +3,14 @@
 import { z } from 'zod';
 import { PROXY_OPTIONS } from '../../../../protocol/base/formats/access.ts';
 import { imageFault } from '../../../../protocol/base/formats/image-name.ts';
-import { cleanName, nameFault, type Route, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import {
+  cleanName,
+  MAX_ROUTES_LENGTH,
+  nameFault,
+  type Route,
+  readRoutes,
+  TOO_MANY_ROUTES,
+} from '../../../../protocol/base/formats/route.ts';
 import { refuseUntilUpgraded } from '../../../../protocol/membership/verdict/level.ts';
 import { MAX_KEPT_HEADERS, MAX_TRUSTED } from '../../../../protocol/model/objects/types/domain-settings.ts';
 import { changingSettings, settingsOf, storing } from '../../../../protocol/network/domains/documents.ts';
@@ -23,7 +30,7 @@ import { command, type Handlers, memberOf, type Request, read } from '../../requ
 const pem = z
   .string()
   .max(50_000, 'the file has over 50,000 characters: omit the certificates that are not needed');
-const routesBody = z.strictObject({ routes: z.string().max(4_096) });
+const routesBody = z.strictObject({ routes: z.string() });
 const exposeBody = routesBody.extend({
   access: z.string().max(4_096).optional(),
   options: z.array(z.enum(PROXY_OPTIONS)).max(PROXY_OPTIONS.length).optional(),
@@ -52,6 +59,7 @@ const settingsBody = z.strictObject({
 });
 
 function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): Route[] {
+  if (text.length > MAX_ROUTES_LENGTH) throw new ApiError('BAD_REQUEST', TOO_MANY_ROUTES);
   const routes = readRoutes(text);
   if ('why' in routes) throw new ApiError('BAD_REQUEST', routes.why);
   if (routes.length === 0 && access === undefined)

@@ -1,0 +1,58 @@
+/** Caddy's own answers, and what it does with a request that no task has answered (rule E21). */
+
+export const answer = (status_code: number | string, body: string, headers: object = {}): object => ({
+  handler: 'static_response',
+  status_code,
+  headers: { 'Content-Type': ['text/plain; charset=utf-8'], 'Cache-Control': ['no-store'], ...headers },
+  body,
+});
+
+export const UNAVAILABLE = answer(
+  503,
+  'This service is unavailable at the moment. Please try again later.\n',
+);
+
+const STATUS = '{http.error.status_code}';
+const MESSAGE = '{http.error.message}';
+
+const matching = (placeholder: string, pattern: string): object => ({
+  vars_regexp: { [placeholder]: { pattern } },
+});
+
+const REACHED_NO_TASK = matching(MESSAGE, '^dial |no upstreams available');
+
+/** The error routes of a server. Without them, visitors get an empty page. */
+export const ERROR_PAGES = [
+  { match: [REACHED_NO_TASK, matching(STATUS, '503')], handle: [UNAVAILABLE] },
+  {
+    match: [matching(STATUS, '50[24]')],
+    handle: [answer(STATUS, 'The service did not answer this request.\n')],
+  },
+  { handle: [{ handler: 'static_response', status_code: STATUS }] },
+];
+
+/**
+ * The connection to a lost host is silent for over a second, and is then reset (rule L11) or times out. A task that dies of a request
+ * closes its connection in the ordinary way, or resets it at once.
+ */
+const LOST_WITH_HOST = {
+  ...matching(MESSAGE, 'connection reset|connection timed out|no route to host'),
+  method: ['GET'],
+  not: [REACHED_NO_TASK, matching('{http.reverse_proxy.duration_ms}', '^\\d{1,3}(\\.|$)')],
+};
+
+const failing = (status_code: number | string): object => ({ handler: 'error', status_code, error: MESSAGE });
+
+/** Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. */
+export const survivingLostHost = (proxy: object): object => ({
+  handler: 'subroute',
+  routes: [{ handle: [proxy] }],
+  errors: {
+    routes: [
+      { match: [LOST_WITH_HOST], handle: [proxy] },
+      // Caddy 2.6 passes on only the status, and not the message.
+      { match: [REACHED_NO_TASK], handle: [failing(503)] },
+      { handle: [failing(STATUS)] },
+    ],
+  },
+});

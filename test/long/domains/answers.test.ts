@@ -1,0 +1,108 @@
+// What a real Caddy repeats, and what it answers when no task does (rule E21).
+import type { Socket } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { CADDY, OLD_CADDY } from '../../hosts/public/images.ts';
+import { ready } from '../../hosts/public/world.ts';
+import { absentTask, startProxy, startTask } from './loopback.ts';
+
+const UNAVAILABLE = { status: 503, text: expect.stringContaining('unavailable') };
+const DROPPED = { status: 502, text: expect.stringContaining('did not answer') };
+const RULE = { allow: [], users: [], headers: [], ask: null };
+const lock = { rule: 'staff', except: [] };
+
+const ENDINGS: Record<string, (socket: Socket) => void> = {
+  '/close': (socket) => socket.destroy(),
+  '/reset': (socket) => socket.resetAndDestroy(),
+  '/close-late': (socket) => setTimeout(() => socket.destroy(), 1_100),
+  '/lost-host': (socket) => setTimeout(() => socket.resetAndDestroy(), 1_100),
+};
+
+async function startApp() {
+  const seen: string[] = [];
+  const { to } = await startTask(({ url = '', socket, headers }, response) => {
+    seen.push(url);
+    const ending = ENDINGS[url];
+    if (ending) ending(socket);
+    else response.end(headers['x-real-ip']);
+  });
+  return { to, seen };
+}
+
+for (const [dialect, program] of [
+  ['2.8', CADDY],
+  ['2.6', OLD_CADDY],
+] as const)
+  describe.skipIf(!ready.ok)(`a Caddy of dialect ${dialect}`, () => {
+    const start = startProxy.bind(null, program, dialect);
+
+    it('does not repeat a request that a task has dropped, except on a connection that was idle', async () => {
+      const { to, seen } = await startApp();
+      const { ask, output } = await start([{ path: '', to }]);
+      const paths = ['/close', '/reset', '/close-late'];
+      for (const path of paths) expect(await ask(path)).toMatchObject(DROPPED);
+      expect(seen.splice(0)).toEqual(paths);
+      await ask('/');
+      expect(await ask('/close')).toMatchObject(DROPPED);
+      expect(seen.filter((path) => path === '/close').length).toBeLessThanOrEqual(2);
+      await expect.poll(output).toContain('/close-late');
+    });
+
+    it('gives a GET one more try if its host is lost, and a POST none', async () => {
+      const { to, seen } = await startApp();
+      const { ask } = await start([{ path: '', to }]);
+      expect(await ask('/lost-host', { method: 'POST' })).toMatchObject(DROPPED);
+      expect(seen.splice(0)).toHaveLength(1);
+      expect(await ask('/lost-host')).toMatchObject(DROPPED);
+      expect(seen).toHaveLength(2);
+    });
+
+    it('lets nobody in if the host of the sign-in service is lost', async () => {
+      const { to, seen } = await startApp();
+      const rule = { ...RULE, ask: { service: 'auth', port: 80, path: '/lost-host' }, asked: to };
+      const { ask } = await start([{ path: '', to, lock }], {
+        rules: new Map([['staff', rule]]),
+      });
+      expect(await ask('/private')).toMatchObject(DROPPED);
+      expect(seen).not.toContain('/private');
+    });
+
+    it('waits for a task, and answers 503 with a page if none comes', async () => {
+      const [late, never] = [await absentTask(), await absentTask()];
+      const { ask } = await start([
+        { path: '/late', to: late.to },
+        { path: '/never', to: never.to },
+        { path: '/none', to: { endpoints: [] } },
+      ]);
+      const answers = Promise.all(['/late', '/never', '/none'].map((path) => ask(path)));
+      await pause(1_000);
+      await startTask((_, response) => response.end(), late.port);
+      expect(await answers).toMatchObject([{ status: 200 }, UNAVAILABLE, UNAVAILABLE]);
+    });
+
+    it('answers 503 for a stopped service, behind its access rule', async () => {
+      const to = { isStopped: true } as const;
+      const rule = { ...RULE, users: [{ name: 'admin', hash: `$2a$04$${'a'.repeat(53)}` }] };
+      const routes = [
+        { path: '/staff', to, lock },
+        { path: '', to },
+      ];
+      const { ask } = await start(routes, { rules: new Map([['staff', rule]]) });
+      expect(await ask('/')).toMatchObject(UNAVAILABLE);
+      expect(await ask('/staff')).toMatchObject({
+        status: 401,
+        headers: { 'www-authenticate': expect.any(String) },
+      });
+    });
+
+    it("accepts a trailing dot, and replaces a visitor's own X-Real-IP", async () => {
+      const routes = [{ path: '', to: (await startApp()).to }];
+      const headers = { host: 'app.test.:80', 'x-real-ip': '192.0.2.1', 'x-forwarded-for': '192.0.2.2' };
+      const direct = await start(routes);
+      expect((await direct.ask('/', { headers })).text).toBe('127.0.0.1');
+      const behindCdn = await start(routes, { trusted: ['127.0.0.1/32'] });
+      expect((await behindCdn.ask('/', { headers })).text).toBe(
+        dialect === '2.6' ? '127.0.0.1' : '192.0.2.2',
+      );
+    });
+  });
