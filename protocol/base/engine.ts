@@ -218,6 +218,8 @@ export interface ObservedContainer {
   check?: string;
   /** it has no health check, and refuses connections at the ports of its service (rule C32) */
   isNotListening?: true;
+  /** the TCP ports that it listens on, except on loopback; absent: this host cannot tell (rule C57) */
+  listening?: number[];
   /** as given when the container was created */
   stopGraceMs?: Millis;
   exitCode?: number;

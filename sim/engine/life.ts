@@ -107,6 +107,17 @@ export function launch(engine: EngineModel, container: Container): void {
   if (exitMs !== null)
     later(engine, container, exitMs, () => end(engine, container, exitCode, isOutOfMemory));
   probe(engine, container);
+  openPorts(engine, container);
+}
+
+function openPorts(engine: EngineModel, container: Container): void {
+  const opened = imageOf(engine, container.plan.image).listens;
+  if (!opened) return;
+  container.seen.listening = [];
+  later(engine, container, opened.afterMs, () => {
+    container.seen.listening = opened.ports;
+    observe(engine, container.seen.name);
+  });
 }
 
 /** The only address at which Docker would open this port, if the plan names one. */

@@ -20,6 +20,8 @@ export interface ImageModel {
   startMs: Millis;
   /** time until the health check succeeds; null: never */
   healthyMs: Millis | null;
+  /** the TCP ports that it opens, and how long after its start; null: the agent cannot tell */
+  listens: { ports: number[]; afterMs: Millis } | null;
   /** output of the failing health check */
   probe: string;
   /** time until the container ends by itself with `exitCode`; null: it runs for ever */
@@ -149,6 +151,7 @@ const IMAGE: ImageModel = {
   pullMs: 400,
   startMs: 150,
   healthyMs: 500,
+  listens: null,
   probe: 'exit code 1',
   exitMs: null,
   exitCode: 0,

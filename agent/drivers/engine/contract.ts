@@ -166,6 +166,8 @@ export interface Engine {
    * dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use `freezeVolume`.
    */
   freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
+  /** Returns a function that reads the TCP ports on which this container listens, except on loopback. Null: its sockets cannot be read. */
+  listening?(id: string): Promise<(() => Promise<number[]>) | null>;
   /** True while this agent keeps the container with this id paused. */
   isFrozen?(id: string): boolean;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */

@@ -21,6 +21,7 @@ import { makePresent } from './docker/image.ts';
 import { imageData } from './docker/image-data.ts';
 import { readTraits } from './docker/info.ts';
 import { expectStaying } from './docker/leaving.ts';
+import { dockerListening } from './docker/listening.ts';
 import { logLimiter } from './docker/log-limit.ts';
 import { dockerLogs } from './docker/logs.ts';
 import { meshSocket } from './docker/mesh-socket/mount.ts';
@@ -140,6 +141,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     ...imageData(connection, timing),
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
+    listening: dockerListening(connection),
     counters: dockerCounters(connection, log),
     volumes: (names, isMeasured, keys) => listVolumes(starter, names, isMeasured, keys),
     unnamedPaths: (image, options) =>

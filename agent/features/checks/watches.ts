@@ -23,7 +23,7 @@ export interface Subject {
 /** The times of a check whose service has no `healthcheck`. */
 const USUAL = { intervalMs: 5_000, timeoutMs: 5_000, startMs: 30_000, retries: 3 };
 const STARTING_EVERY_MS = 500;
-const CONNECT_MS = 1_000;
+export const CONNECT_MS = 1_000;
 
 /** Begins the watch that the container needs, if any. Returns what holds until the watch tells more. */
 export function watchOf(subject: Subject): Finding {

@@ -1,22 +1,26 @@
-/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32). */
+/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32, C57). */
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 import { checkedOf } from '../../../protocol/views/queries/checks.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
+import { type Ports, watchPorts } from './ports.ts';
 import { type Finding, type Subject, watchOf } from './watches.ts';
 
 interface Watched {
   /** the engine's own last report */
   seen: ObservedContainer;
   found: Finding;
+  listening?: Ports;
   stop: AbortController;
 }
 
 /** A container with two checks is as well as the worse one says. */
 const RANKS = ['none', 'healthy', 'starting', 'unhealthy'];
 
-const shown = ({ seen, found }: Watched): ObservedContainer =>
-  found.health && RANKS.indexOf(found.health) < RANKS.indexOf(seen.health) ? seen : { ...seen, ...found };
+function shown({ seen, found, listening }: Watched): ObservedContainer {
+  const isOutranked = found.health && RANKS.indexOf(found.health) < RANKS.indexOf(seen.health);
+  return { ...seen, ...(!isOutranked && found), ...(listening && { listening }) };
+}
 
 /** `core.read` is null until the loop runs. */
 export function withChecks(engine: Engine, core: { read: Loop['read'] | null }): Engine {
@@ -42,6 +46,13 @@ export function withChecks(engine: Engine, core: { read: Loop['read'] | null }):
       },
     };
     one.found = watchOf(subject);
+    if (engine.listening) {
+      one.listening = subject.checked()?.listened ?? [];
+      void watchPorts(subject, engine.listening, one.listening, (ports) => {
+        one.listening = ports;
+        report({ event: 'changed', container: shown(one) });
+      });
+    }
     watched.set(seen.name, one);
     return one;
   }

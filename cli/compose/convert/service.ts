@@ -43,7 +43,7 @@ import type {
 } from '../draft.ts';
 import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
 import { exactName } from '../resolve/builds.ts';
-import { exposedPort } from '../resolve/exposed-port.ts';
+import { exposedPort, listensLabel } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
 import { byText } from './by-text.ts';
 import {
@@ -286,6 +286,7 @@ export const convertService = (
     ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
+    ...listensLabel(draft),
     ...selinuxLabel(draft),
     ...readsLabel(draft),
     ...sharedLabel(draft, volumes),

@@ -138,7 +138,7 @@ const mergeService = (base: ServiceDraft, over: ServiceDraft): ServiceDraft => (
   links: [...(base.links ?? []), ...(over.links ?? [])],
   networks: mergeMaps(base.networks, over.networks, mergeAttachment),
   ports: mergePorts(base.ports, over.ports),
-  expose: [...(base.expose ?? []), ...(over.expose ?? [])],
+  expose: over.expose ? [...(base.expose ?? []), ...over.expose] : base.expose,
   healthcheck: mergeHealthcheck(base.healthcheck, over.healthcheck),
   deploy: mergeDeploy(base.deploy, over.deploy),
   options: mergeOptions(base.options, over.options),

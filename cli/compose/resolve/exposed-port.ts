@@ -1,6 +1,6 @@
 /** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none for HTTP. */
 
-import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DOMAINS_LABEL, LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { ServiceDraft } from '../draft.ts';
@@ -14,6 +14,14 @@ export function exposedPort({ expose = [], ports = [] }: ServiceDraft): number |
     return published.length > 0 ? HTTP_PORT : undefined;
   const firsts = expose.map(({ first }) => first);
   return firsts.find(mayServeHttp) ?? (published.length > 0 ? undefined : firsts[0]);
+}
+
+/** The label with all ports of `expose`, which updates wait for (rule C57). */
+export function listensLabel(draft: ServiceDraft): [string, string][] {
+  if (!draft.expose) return [];
+  const ranges = draft.expose.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
+  const text = [...new Set(ranges)].join(',') || 'none';
+  return text === String(exposedPort(draft)) ? [] : [[LISTENS_LABEL, text]];
 }
 
 /** Says which port a domain of the file gets, if `expose` has several. */

@@ -13,3 +13,7 @@ export function failedCheckIn({ run, container, reason }: ClaimBody): FailedChec
 
 /** True if the container was healthy, and no longer is. */
 export const hasTurnedUnhealthy = (body: ClaimBody): boolean => failedCheckIn(body)?.kind === 'unhealthy';
+
+/** True if the container listens, but not on all the ports that its update waits for (rule C57). */
+export const listensInPart = ({ listenedBefore, listening, isChecked }: ClaimBody): boolean =>
+  listenedBefore !== undefined && listening !== undefined && !isChecked;

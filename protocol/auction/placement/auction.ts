@@ -24,6 +24,7 @@ import type { Work } from '../claims/work.ts';
 import { type Claim, updateClaim, writeClaim } from '../claims/write.ts';
 import { keepFinished } from './finished.ts';
 import { fetchImage } from './images.ts';
+import { listenedBefore } from './listened.ts';
 import { constraintsOf } from './misplaced.ts';
 import { type Nomination, nominate } from './nominate.ts';
 import { hasBegun } from './one-off.ts';
@@ -256,6 +257,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     since: state.wall,
     attempts: attemptsIn(state, service, view.slot),
     crashLoop: held?.crashLoop,
+    listenedBefore: listenedBefore(state, service, view.slot),
     lastExit: held?.lastExit,
     placed: constraintsOf(service).length > 0 ? 'fits' : undefined,
     lastFailure: lastFailure(state, service, view.slot),

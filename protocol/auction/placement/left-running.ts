@@ -6,6 +6,8 @@ import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { unnamedFor } from '../../model/volumes/unnamed.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { failedCheckIn } from '../claims/unhealthy.ts';
 import { serviceInSlot } from './rollout-rows.ts';
@@ -14,11 +16,17 @@ import type { SlotView } from './slots.ts';
 /** Returns null if the task of this slot may be stopped for its check. */
 export function whyNeverStopped(state: State, service: Service, slot: Slot): 'setting' | 'data' | null {
   const setting = service.spec.Labels?.[UNHEALTHY_LABEL];
-  if (setting === 'restart') return null;
+  if (setting === 'restart' && !isAwaitedToListen(state, slot)) return null;
   if (setting === 'keep') return 'setting';
   const hasData = writesData(serviceInSlot(state, service, slot)) || unnamedFor(state, slot).length > 0;
   return hasData ? 'data' : null;
 }
+
+/** `unhealthy: restart` is about health checks, so it does not apply to such a task (rule C57). */
+const isAwaitedToListen = ({ table }: State, slot: Slot): boolean =>
+  entriesOf(table, 'claim', slot).some(
+    ({ body }) => body.run === RUN.started && body.listenedBefore && !body.isChecked,
+  );
 
 /** True if the container of this claim fails its check, and will not be stopped for that. */
 export const isLeftRunning = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>

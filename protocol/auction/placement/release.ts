@@ -83,7 +83,7 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   return { kind: 'replaced', by: next.row.origin };
 }
 
-/** The wait ends within a deploy's timeout, since a port may be unused, or a program may listen only once its predecessor has ended. */
+/** This wait is for ports that rule C57 does not demand. It is short, since such a port may be unused. */
 export const LISTEN_MS = 45_000;
 
 /** True for a while if this container takes connections, and its successor does not yet (rule C32). */

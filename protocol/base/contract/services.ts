@@ -107,6 +107,8 @@ export interface TaskInfo {
   /** true if it does not run the latest release; absent from older agents and while no host has it, like the next */
   isFormer?: boolean;
   hasHealthCheck?: boolean;
+  /** only while it starts: how long its container may take to become healthy, or to listen */
+  startLimitMs?: number;
   /** absent in answers of 0.1 and 0.2, like the next two */
   reserved?: Reserved;
   /** restarts since the task got its version, as its restart policy counts them */

@@ -35,6 +35,8 @@ export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
 
 /** `expose`: the port of domains that name none, unless the first published port may serve HTTP */
 export const DEFAULT_PORT_LABEL = 'shoal.default-port';
+/** `expose`: its TCP ports, such as `80,8000-8010`, unless `shoal.default-port` has the only one. `none` for `expose: []`: new tasks need not listen. */
+export const LISTENS_LABEL = 'shoal.listens'; // rule C57
 /** `x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes */
 export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
 /** `:z` and `:Z`: the sources of bind mounts that get an SELinux label, as in `{"/srv/db":"Z"}` */

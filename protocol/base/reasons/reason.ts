@@ -4,7 +4,7 @@
  */
 import { CONDITIONS } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
-import { flag, integer, type OneKind, object, oneKind, oneOf, optional, text } from '../wire/shape.ts';
+import { flag, integer, list, type OneKind, object, oneKind, oneOf, optional, text } from '../wire/shape.ts';
 
 /** Longest text in a reason. Longer ones are cut in the middle, see claims/write.ts. */
 export const MAX_TEXT = 500;
@@ -13,6 +13,12 @@ const line = text(MAX_TEXT);
 const host = text(40);
 /** The last line of output of the container or of its health check. */
 const wrote = { output: optional(line) };
+
+/** Limit of the listening ports that a claim names. */
+export const MAX_LISTENING = 64;
+export const portList = list(integer(1, 65535), MAX_LISTENING);
+/** Set if a task without a health check has yet to listen on these ports; empty: on any port (rule C57). */
+const unopened = { ports: optional(portList) };
 
 const FAILURES = {
   /** `text`: the engine's own words, here and below */
@@ -25,7 +31,7 @@ const FAILURES = {
   'out-of-memory': { limitBytes: optional(integer()), ...wrote },
   unhealthy: wrote,
   /** `afterMs`: how long the container had run. Hosts of 0.4 write none. */
-  'never-healthy': { afterMs: optional(integer()), ...wrote },
+  'never-healthy': { afterMs: optional(integer()), ...unopened, ...wrote },
   'container-removed': {},
   /** the container was gone when the agent looked again */
   'container-lost': {},
@@ -93,7 +99,7 @@ const WAITS = {
   'address-lost': {},
   /** the container ended while the disk was full */
   'ended-unsaid': {},
-  'not-healthy-yet': {},
+  'not-healthy-yet': unopened,
   /** the service asks for the old task to end first */
   'awaits-end': {},
   adopted: {},

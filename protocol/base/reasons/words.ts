@@ -3,6 +3,7 @@
 import type { Condition } from '../contract/services.ts';
 import { SCHEDULE_LABEL } from '../formats/labels.ts';
 import type { HostId } from '../identity.ts';
+import { fewOf } from '../text/few-of.ts';
 import type { Reason, ReasonOf } from './reason.ts';
 
 export interface Names {
@@ -32,6 +33,17 @@ const last = ({ output }: { output?: string | undefined }): string => (output ? 
 const within = ({ afterMs = 0 }: ReasonOf<'never-healthy'>): string =>
   afterMs < 1_000 ? 'in time' : `within ${Math.round(afterMs / 1_000)} s`;
 
+const portsText = (ports: readonly number[]): string =>
+  ports.length === 0 ? 'any port' : `port${ports.length > 1 ? 's' : ''} ${fewOf(ports.map(String), 3)}`;
+
+function neverListened(ports: readonly number[], time: string): string {
+  const declare =
+    ports.length === 0
+      ? 'if it no longer listens, write `expose: []`'
+      : 'if it no longer listens there, remove the port from the file, and write `expose: []` if none is left';
+  return `did not listen on ${portsText(ports)} ${time}, though the previous version did (it must listen on 0.0.0.0; for a slower start set \`healthcheck: {start_period: 5m}\`; ${declare})`;
+}
+
 const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => string } = {
   'image-failed': ({ text }, { tries }) => `image cannot be pulled${tries}: ${text}`,
   'start-failed': ({ text }, { tries }) => `start failed${tries}: ${text}`,
@@ -41,7 +53,9 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
     `out of memory${it.limitBytes ? `: limit ${Math.round(it.limitBytes / MIB)} MiB` : ''}${last(it)}`,
   unhealthy: (it) => `became unhealthy${last(it)}`,
   'never-healthy': (it) =>
-    `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`,
+    it.ports
+      ? neverListened(it.ports, within(it))
+      : `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`,
   'container-removed': () => 'its container was removed',
   'container-lost': () => 'its container was gone when the agent checked',
   told: ({ text }) => text,
@@ -79,7 +93,8 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'address-lost': () => 'stopped before its replacement with a new address was ready',
   'ended-unsaid': () => 'exited while the disk was full',
   'awaits-end': () => 'waiting for the old task to stop',
-  'not-healthy-yet': () => 'started, not healthy yet',
+  'not-healthy-yet': ({ ports }) =>
+    ports ? `started, not listening on ${portsText(ports)} yet` : 'started, not healthy yet',
   adopted: () => 'adopted: its container was already running, but the agent had no record of it',
   offered: ({ to }, { host }) => `moving to ${host(to)} to balance the hosts`,
 };

@@ -107,17 +107,23 @@ function createProgressCheck(): (now: number, standings: readonly Standing[]) =>
   };
 }
 
-/** Returns a function that tells whether a task is within its start period. A restart does not renew that, or the wait could last for ever. */
+/**
+ * Returns a function that tells whether a task is within its start period, or its first container within the time that its
+ * host allows. A restart renews neither, or the wait could last for ever.
+ */
 function createStartCheck(
   wanted: readonly Wanted[],
 ): (now: number, standings: readonly Standing[]) => boolean {
-  const endsAt = new Map<string, number>();
-  const isWithin = (now: number, { name, serviceId }: TaskInfo): boolean => {
+  const firsts = new Map<string, { at: number; containerId: string | null }>();
+  const isWithin = (now: number, task: TaskInfo): boolean => {
+    const { name, serviceId, isFormer, containerId, startLimitMs = 0 } = task;
     const spec = wanted.find(({ result }) => result.id === serviceId)?.spec;
-    const end =
-      endsAt.get(name) ?? now + fromNanos(spec?.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
-    endsAt.set(name, end);
-    return now < end;
+    const periodMs = fromNanos(spec?.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+    const key = `${name} ${isFormer}`;
+    const first = firsts.get(key) ?? { at: now, containerId };
+    firsts.set(key, first);
+    const limitMs = first.containerId === containerId && !isFormer ? startLimitMs : 0;
+    return now < first.at + Math.max(periodMs, limitMs);
   };
   return (now, standings) =>
     standings

@@ -11,6 +11,7 @@ import { changesOf } from '../../model/services/changes.ts';
 import { NEXT_GROUP } from '../../model/services/next-release.ts';
 import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
+import { namesOtherPorts } from '../../reconcile/containers/listening.ts';
 import { writingAsOf } from '../../rows/records/write.ts';
 import { updateInfo } from '../../views/queries/update.ts';
 import type { Change, Step } from '../guards/change.ts';
@@ -45,10 +46,15 @@ function writeAll(state: State, change: Change, held: Service, { spec, pin, awai
   // A file that asks for the present containers takes back the release that waits.
   if (change.origin === 'file' && !makesVersion(changed) && dropRelease(state, held))
     return { changed: [...changed, NEXT_GROUP], changes: [...changes, DROPPED] };
-  if (changed.length > 0) return { changed, changes };
-  if (isWhole(change) && isPaused(state, held))
-    return { changed: [resumeUpdate(state, held)], changes: ['the update resumes'] };
-  return { changed, changes: [] };
+  const listed = changed.length > 0 ? changes : [];
+  // Other ports may be the fix for a task that did not listen, and they make no new version (rule C57).
+  const mayResume = changed.length === 0 || (!makesVersion(changed) && namesOtherPorts(held.spec, spec));
+  if (mayResume && isWhole(change) && isPaused(state, held))
+    return {
+      changed: [...changed, resumeUpdate(state, { ...held, spec })],
+      changes: [...listed, 'the update resumes'],
+    };
+  return { changed, changes: listed };
 }
 
 function writePart(state: State, held: Service, spec: ServiceSpec, part: NonNullable<Step['part']>): Written {

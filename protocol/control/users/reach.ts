@@ -32,6 +32,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.ATTACH_LABEL,
       label.CHECK_LABEL,
       label.DEFAULT_PORT_LABEL,
+      label.LISTENS_LABEL,
       label.ENCRYPTED_LABEL,
       label.OPTIONS_LABEL,
       label.PULL_POLICY_LABEL,

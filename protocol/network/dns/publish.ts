@@ -2,7 +2,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { isLastResort } from '../../auction/claims/status.ts';
-import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
+import { hasTurnedUnhealthy, listensInPart } from '../../auction/claims/unhealthy.ts';
 import { isOutOfService } from '../../auction/placement/rollout-rows.ts';
 import { isDesired, publishedClaim, startingClaim } from '../../auction/placement/slots.ts';
 import { addressIn, type Block, blockWith, isInRange } from '../../base/addresses/range.ts';
@@ -176,7 +176,7 @@ function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): re
 
 function healthOf({ body }: ClaimEntry): SlotTask['health'] {
   if (body.run === RUN.healthy) return 'healthy';
-  return hasTurnedUnhealthy(body) ? 'unhealthy' : 'starting';
+  return hasTurnedUnhealthy(body) || listensInPart(body) ? 'unhealthy' : 'starting';
 }
 
 /**

@@ -32,7 +32,8 @@ export function gather(state: State, container: ObservedContainer): boolean {
 /** True if a container of the batch has only begun to listen. Its claim will say so. */
 export function staysGathered({ local }: State, container: ObservedContainer): boolean {
   const work = local.work.get(container.claim);
-  const wasNotListening = local.containers.get(container.name)?.isNotListening === true;
+  const before = local.containers.get(container.name);
+  const wasNotListening = before?.isNotListening === true || before?.listening?.length === 0;
   return work !== undefined && isGathered(work) && wasNotListening && container.state === 'running';
 }
 

@@ -12,6 +12,7 @@ import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import { isFrozen, whyFrozen } from '../../auction/standby/fence.ts';
 import type { ObservedContainer, ObservedPort } from '../../base/engine.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
+import { MAX_LISTENING } from '../../base/reasons/reason.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
@@ -24,9 +25,10 @@ import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
 import { noteHostname } from './hostname.ts';
 import { joinedBy } from './joined.ts';
+import { missingPorts } from './listening.ts';
 import { serviceOfWork } from './put-back.ts';
 import { noteStarted } from './record-unnamed.ts';
-import { failedCheckOf, isStoppedFor } from './unhealthy.ts';
+import { failedCheckOf, isStoppedFor, startLimitMs } from './unhealthy.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {
   noteFetched(state, image, reason);
@@ -71,14 +73,19 @@ export function onContainer(state: State, container: ObservedContainer): void {
   else if (container.state === 'exited') onEnded(state, found.service, work, found.entry, container);
 }
 
-/** Looks again at containers that fail their check, since time passes and other replicas change without an event of the engine. */
+/** Looks again at containers that fail their check or have yet to listen, since time passes and other replicas change without an event of the engine. */
 export function reviewChecks(state: State): void {
   if (!state.local.hasInventory) return;
   for (const work of [...state.local.work.values()]) {
     const seen = state.local.containers.get(work.container);
     const found = work.phase === 'up' && seen?.state === 'running' ? context(state, work) : undefined;
     if (!seen || !found || found.entry.body.run === RUN.released) continue;
-    if (failedCheckIn(found.entry.body) || failedCheckOf(state, found.service, work, found.entry, seen))
+    const { body } = found.entry;
+    if (
+      body.listenedBefore ||
+      failedCheckIn(body) ||
+      failedCheckOf(state, found.service, work, found.entry, seen)
+    )
       onContainer(state, seen);
   }
 }
@@ -120,7 +127,8 @@ function onRunning(
     return updateClaim(state, entry, { run: RUN.started, ran: true, container: seen.name, reason });
   }
   noteVolumes(state, service, work, seen);
-  const healthy = seen.health === 'healthy' || seen.health === 'none';
+  const missing = missingPorts(state, service, entry.body, seen);
+  const healthy = !missing && (seen.health === 'healthy' || seen.health === 'none');
   // After a thaw it has the whole time again to become healthy.
   const hasBegun = work.phase !== 'up' || entry.body.reason?.kind === 'other-writer';
   const isFormerServing = work.replaces !== undefined && !healthy;
@@ -144,12 +152,14 @@ function onRunning(
     containerId: seen.id,
     isChecked: seen.health !== 'none' || undefined,
     isNotListening: seen.isNotListening,
+    listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTENING) : undefined,
+    startLimitMs: healthy || failure ? undefined : startLimitMs(state, service, entry.body, seen),
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),
     ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(service)],
-    reason: healthy ? offerIn(entry) : (failure ?? { kind: 'not-healthy-yet' }),
-    ...(healthy && { lastFailure: undefined }),
+    reason: healthy ? offerIn(entry) : (failure ?? { kind: 'not-healthy-yet', ports: missing }),
+    ...(healthy && { lastFailure: undefined, listenedBefore: undefined }),
     // An update reads from this field that its new task has failed.
     ...(failure && { lastFailure: { host: state.self, times: 1, reason: failure } }),
     why: work.reasons ?? entry.body.why,

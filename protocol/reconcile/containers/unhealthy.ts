@@ -9,11 +9,12 @@ import { desiredSlots, publishedClaim } from '../../auction/placement/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import type { Millis } from '../../base/time.ts';
+import { fromNanos, type Millis } from '../../base/time.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
+import { missingPorts } from './listening.ts';
 import { checkRoundMs, startAllowanceMs } from './plan.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
@@ -26,18 +27,37 @@ export function failedCheckOf(
   service: Service,
   work: Work,
   { body }: ClaimEntry,
-  { name, health, probe: output }: ObservedContainer,
+  seen: ObservedContainer,
 ): FailedCheck | undefined {
-  if (health === 'healthy' || health === 'none') return undefined;
+  const { name, health, probe: output } = seen;
+  const ports = missingPorts(state, service, body, seen);
+  if (!ports && (health === 'healthy' || health === 'none')) return undefined;
   const isClaimed = body.container === name;
   // After a restart of the agent its own check begins with `starting` again.
   const known = isClaimed ? failedCheckIn(body) : undefined;
   if (known) return { ...known, output: output ?? known.output };
   if (health === 'unhealthy' && isClaimed && body.run === RUN.healthy) return { kind: 'unhealthy', output };
-  const usualMs = health === 'unhealthy' ? 0 : startAllowanceMs(state, service, name);
   const afterMs = Math.round(state.now - work.startedAt);
-  if (afterMs < Math.max(usualMs, doubledStartMs(body))) return undefined;
-  return { kind: 'never-healthy', afterMs, output };
+  if (afterMs < startLimitMs(state, service, body, seen)) return undefined;
+  return { kind: 'never-healthy', afterMs, ports, output };
+}
+
+/** Returns how long a container may take to become healthy, or to listen if it has no check. */
+export function startLimitMs(
+  state: State,
+  service: Service,
+  body: ClaimBody,
+  seen: ObservedContainer,
+): Millis {
+  const usualMs = Math.min(Number.MAX_SAFE_INTEGER, Math.ceil(usualStartMs(state, service, seen)));
+  return Math.max(usualMs, doubledStartMs(body));
+}
+
+function usualStartMs(state: State, service: Service, { name, health }: ObservedContainer): Millis {
+  if (health === 'unhealthy') return 0;
+  if (health !== 'none') return startAllowanceMs(state, service, name);
+  const { Healthcheck } = service.spec.TaskTemplate.ContainerSpec;
+  return state.config.tunables.startDeadlineMs + fromNanos(Healthcheck?.StartPeriod);
 }
 
 /** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0 (rule C55). */
@@ -54,7 +74,8 @@ export function isStoppedFor(
   entry: ClaimEntry,
   failure: FailedCheck,
 ): boolean {
-  if (service.spec.Labels?.[UNHEALTHY_LABEL] === 'restart') return true;
+  const isOfPorts = failure.kind === 'never-healthy' && failure.ports !== undefined;
+  if (service.spec.Labels?.[UNHEALTHY_LABEL] === 'restart' && !isOfPorts) return true;
   // The task's previous container still runs, and takes over again.
   if (work.replaces !== undefined) return true;
   if (whyKept(state, service, entry, failure) !== null) return false;

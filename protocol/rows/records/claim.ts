@@ -5,7 +5,7 @@
 
 import type { PortPlan } from '../../base/engine.ts';
 import { type Lines, type Reasons, reasonsOf } from '../../base/reasons/older.ts';
-import { failedCheck, reasonCheck } from '../../base/reasons/reason.ts';
+import { failedCheck, portList, reasonCheck } from '../../base/reasons/reason.ts';
 import { slotService } from '../../base/slot.ts';
 import { LAST_DATE_MS } from '../../base/time.ts';
 import {
@@ -122,6 +122,12 @@ const shape = object({
   isChecked: optional(flag),
   /** true while a container without a health check refuses connections at the ports of its service (rule C32) */
   isNotListening: optional(flag),
+  /** the TCP ports that the container listens on, except on loopback; absent: none are known */
+  listening: optional(portList),
+  /** the same of the task that this one replaces, until this one is healthy (rule C57) */
+  listenedBefore: optional(portList),
+  /** while the container starts: how long its host lets it take */
+  startLimitMs: optional(integer()),
   /** `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may bid (rule C47) */
   placed: optional(oneOf('fits', 'leaves')),
   /** the end of the last container that was started again; `lateCrashes`: the last ends of those that had run for a while */
@@ -149,7 +155,15 @@ const shape = object({
   why: optional(why),
 });
 type Shape = ReturnType<typeof shape>;
-type Facts = 'isChecked' | 'isNotListening' | 'placed' | 'lastExit' | 'oomAt';
+type Facts =
+  | 'isChecked'
+  | 'isNotListening'
+  | 'listening'
+  | 'listenedBefore'
+  | 'startLimitMs'
+  | 'placed'
+  | 'lastExit'
+  | 'oomAt';
 export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
   Partial<Reasons & Pick<Shape, Facts>> &
   Lines;

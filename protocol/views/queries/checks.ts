@@ -1,4 +1,4 @@
-/** Tells the agent where to ask a container whether it is well, or listens (rules C31, C32). */
+/** Tells the agent where to ask a container whether it is well, or listens (rules C31, C32, C57). */
 
 import { ownClaim } from '../../auction/claims/write.ts';
 import { LISTEN_MS } from '../../auction/placement/release.ts';
@@ -13,6 +13,7 @@ import { fewOf } from '../../base/text/few-of.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { routedPorts } from '../../network/domains/routes.ts';
+import { namedPorts } from '../../reconcile/containers/listening.ts';
 import { RUN } from '../../rows/records/claim.ts';
 
 export interface Checked {
@@ -23,6 +24,11 @@ export interface Checked {
   /** the claim says so of this container, as after a restart of the agent */
   wasHealthy: boolean;
   wasNotListening: boolean;
+  listened: number[] | undefined;
+  /** the TCP ports that its service names; of a range only the first */
+  namedPorts: number[];
+  /** an update waits until it listens */
+  mustListen: boolean;
 }
 
 /** Returns null if this host does not know the container's service. */
@@ -36,6 +42,9 @@ export function checkedOf(state: State, container: ObservedContainer): Checked |
     ports: awaitedPorts(spec),
     wasHealthy: body?.run === RUN.healthy,
     wasNotListening: body === undefined || body.isNotListening === true,
+    listened: body?.listening,
+    namedPorts: [...new Set(namedPorts(spec).map(({ first }) => first))],
+    mustListen: held?.listenedBefore !== undefined,
   };
 }
 

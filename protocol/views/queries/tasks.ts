@@ -129,6 +129,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     exitCode: body.finished ? (body.exitCode ?? -1) : null,
     isFormer: service.next?.spec !== undefined || !isWantedIn(state, service, row.id, row.group),
     hasHealthCheck: body.isChecked === true,
+    ...(body.run === RUN.started && body.startLimitMs !== undefined && { startLimitMs: body.startLimitMs }),
     reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
     restarts: body.attempts ?? 0,
     ...(body.lastExit && {

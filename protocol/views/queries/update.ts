@@ -99,7 +99,7 @@ function whyPaused(state: State, service: Service, why: string | null): string {
 
 function leftRunningText(state: State, { row, body }: ClaimEntry): string {
   const task = `${taskName(state, row.id)} on ${hostName(state, row.origin)}`;
-  return `the update continues once ${task} is healthy: ${claimText(state, body)}`;
+  return `the update continues once ${task} is ${body.isChecked ? 'healthy' : 'listening'}: ${claimText(state, body)}`;
 }
 
 const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
@@ -119,6 +119,13 @@ const hasFormerTasks = (state: State, service: Service): boolean =>
     ({ row }) => row.kind === 'claim' && row.group < service.generation,
   );
 
+/** True if the update waits until the slot's new task listens (rules C32, C57). */
+function isAwaitedToListen({ holder, older }: SlotView): boolean {
+  const { run, reason, isNotListening } = holder?.body ?? {};
+  if (reason?.kind === 'not-healthy-yet') return reason.ports !== undefined;
+  return run === RUN.healthy && isNotListening === true && older.some(({ body }) => !body.isNotListening);
+}
+
 function stepOf(
   state: State,
   service: Service,
@@ -130,9 +137,7 @@ function stepOf(
   const serves = ({ holder }: SlotView): boolean =>
     holder?.row.group === service.generation && holder.body.run === RUN.healthy;
   const serving = views.filter(serves);
-  const awaited = serving.find(
-    ({ holder, older }) => holder?.body.isNotListening && older.some(({ body }) => !body.isNotListening),
-  );
+  const awaited = views.find(isAwaitedToListen);
   if (awaited)
     return { text: `waiting until the new ${taskName(state, awaited.slot)} is listening`, isWatched: false };
   const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));

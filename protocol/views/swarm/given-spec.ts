@@ -7,6 +7,7 @@ import {
   ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
   INTERNAL_OPTION,
+  LISTENS_LABEL,
   NETWORK_LABEL,
   SELINUX_LABEL,
 } from '../../base/formats/labels.ts';
@@ -138,7 +139,7 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
 }
 
 /** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
-const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, SELINUX_LABEL, ENCRYPTED_LABEL];
+const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, LISTENS_LABEL, SELINUX_LABEL, ENCRYPTED_LABEL];
 
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const isOfFile = given.Labels?.[IMAGE_LABEL] !== undefined && given.TaskTemplate['Runtime'] === undefined;

@@ -22,13 +22,15 @@ export const unhealthy: Check<ServiceReport> = (state, report) => {
   const { service, info } = report;
   const [task, ...others] = missingTasks(report).filter(({ state: is }) => is === 'unhealthy');
   if (!task) return null;
+  const fault = (whose: string): string =>
+    task.hasHealthCheck ? `failing ${whose} health check` : 'not listening';
   return {
     kind: 'unhealthy',
     severity: severityOf(info),
     text:
       others.length === 0
-        ? `${task.name} is failing its health check`
-        : `${others.length + 1} tasks of ${info.name} are failing their health check`,
+        ? `${task.name} is ${fault('its')}`
+        : `${others.length + 1} tasks of ${info.name} are ${fault('their')}`,
     cause: taskText(task),
     done: withWayBack(state, service, whatFollows(state, service, task)),
     command: shoal('logs', info.name),

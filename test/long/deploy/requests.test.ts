@@ -175,23 +175,27 @@ function checks(): void {
     expect(service?.shutPorts).toEqual([expect.stringContaining('h2')]);
   });
 
-  it('let an old task serve until the new one listens, and call one that never does a trouble', async () => {
-    const release = async (version: string, address: string): Promise<void> => {
+  it('let an old task serve until the new one listens, which loopback is not enough for', async () => {
+    const release = (version: string, address: string, ...flags: string[]) => {
       const script = `echo ${version} >/tmp/index.html; sleep 4; httpd -f -p ${address} -h /tmp`;
       const web = busybox(script, { ports: ['8083:80'] });
-      const { code, err } = await deploy('late', { web }, ...SHORT_WATCH);
-      expect(code, err).toBe(0);
+      const inner = busybox(script, { healthcheck: { start_period: '1m' } });
+      return deploy('late', { web, inner }, ...SHORT_WATCH, ...flags);
     };
     const page = () =>
       visit(bed.host(2).address, 'http://web.test:8083/').then(({ text }) => text.trim(), String);
-    await release('one', '80');
+    expect(await release('one', '80')).toMatchObject({ code: 0 });
     await expect.poll(page, WAIT).toBe('one');
     const pages: Promise<string>[] = [];
     const timer = setInterval(() => pages.push(page()), 200);
-    await release('two', '80').finally(() => clearInterval(timer));
+    expect(await release('two', '80').finally(() => clearInterval(timer))).toMatchObject({ code: 0 });
     expect([...new Set([...(await Promise.all(pages)), await page()])]).toEqual(['one', 'two']);
-    await release('three', '127.0.0.1:80');
-    expect(await troublesAt(bed.host(2), 'late')).toMatchObject([{ kind: 'not-listening' }]);
-    expect(await cli(bed.host(2), 'status', 'late')).toMatchObject({ code: 1 });
+    expect(await release('three', '127.0.0.1:80', '--timeout', '15s')).toMatchObject({ code: 1 });
+    const limits = async () => {
+      const starting = (await tasksAt(bed.host(1))).filter(({ state }) => state === 'starting');
+      return Object.fromEntries(starting.map(({ service, startLimitMs }) => [service, startLimitMs]));
+    };
+    await expect.poll(limits, WAIT).toMatchObject({ late_web: 120_000, late_inner: 180_000 });
+    expect(await page()).toBe('two');
   });
 }

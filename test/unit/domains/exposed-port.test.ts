@@ -1,7 +1,9 @@
 /** The compose key `expose` gives domains their port. */
 import { describe, expect, it } from 'vitest';
+import { LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
 import { routedPorts } from '../../../protocol/network/domains/routes.ts';
+import { namedPorts } from '../../../protocol/reconcile/containers/listening.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { commandOk, deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, withKeys } from '../compose/load-text.ts';
@@ -48,7 +50,7 @@ describe('a domain without a port', () => {
     const mesh = readyMesh(1);
     deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22]'));
     expect(deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22, 3000]')).result).toMatchObject({
-      data: [{ result: 'unchanged', notes: [expect.stringContaining('git.test is routed to port 22')] }],
+      data: [{ result: 'updated', notes: [expect.stringContaining('git.test is routed to port 22')] }],
     });
   });
 
@@ -73,4 +75,13 @@ describe('a domain without a port', () => {
     expect(ports()).toEqual([3000, 3000, 81]);
     expect(idsOf(mesh)).toEqual(before);
   });
+});
+
+it('an update learns of all TCP ports of `expose`, and of an empty list', () => {
+  const labelOf = (...files: string[]) =>
+    load(files.map((line) => withKeys(line))).services[0]?.Labels?.[LISTENS_LABEL];
+  expect(labelOf('expose: [80, 53/udp]', 'expose: [80, 8000-8010]')).toBe('80,8000-8010');
+  expect(labelOf('expose: []', 'init: true')).toBe('none');
+  expect(labelOf('init: true', 'init: false')).toBeUndefined();
+  expect(namedPorts(specOf('expose: [3000]'))).toEqual([{ first: 3000, last: 3000 }]);
 });

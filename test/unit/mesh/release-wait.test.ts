@@ -1,39 +1,11 @@
 /** A command ends well only if its release runs: the rules of its wait, against a simulated mesh. */
 import { expect, it } from 'vitest';
-import { endNotes } from '../../../cli/words/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { createWait, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
-import { listServices } from '../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
-import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { commandOk, runFor } from '../../../sim/mesh/mesh.ts';
+import { deployAndWait } from './deploy-and-wait.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
 import { hostOf } from './scenario.ts';
-
-/** Deploys and waits as the command line does. `meanwhile` runs after the first look. */
-function deployAndWait(mesh: Mesh, specs: ServiceSpec[], limits: WaitLimits = {}, meanwhile = () => {}) {
-  const host = hostOf(mesh, 1);
-  const from = mesh.world.now;
-  const wanted = wantedOf(specs, release(mesh, host, specs, limits.monitorMs));
-  const judgeNow = createWait(wanted, limits);
-  for (let looks = 0; ; looks++) {
-    const state = stateOf(host);
-    const tasks = [...state.services.values()].flatMap((one) => tasksOf(state, one));
-    const ageOf = (time: string): number => state.wall - Date.parse(time);
-    const { standings, isOver } = judgeNow(mesh.world.now, { services: listServices(state), tasks, ageOf });
-    const seconds = (mesh.world.now - from) / 1000;
-    if (isOver)
-      return {
-        isGood: standings.every(({ isDone }) => isDone),
-        seconds,
-        text: JSON.stringify(standings),
-        notes: endNotes(wanted, standings),
-      };
-    if (looks === 0) meanwhile();
-    runFor(mesh, 250);
-  }
-}
 
 it('a first deploy watches tasks without a health check, also when it is repeated', () => {
   const mesh = releaseMesh(2);

@@ -10,8 +10,16 @@ import type { Host } from '../../../sim/machine/host.ts';
 import { alive, commandOk, type Mesh, type MeshOptions, stateOf } from '../../../sim/mesh/mesh.ts';
 import { readyMesh } from './scenario.ts';
 
-/** `NAME:ok-5` ends with 0 after 5 s, `NAME:fail-8` with 1 after 8 s, `NAME:slow-9` is healthy after 9 s. */
+/**
+ * `NAME:ok-5` ends with 0 after 5 s, `NAME:fail-8` with 1 after 8 s, `NAME:slow-9` is healthy after 9 s.
+ * `NAME:listen-7-80-81` opens ports 80 and 81 after 7 s, and `NAME:listen-0` none.
+ */
 function image(name: string): Partial<ImageModel> {
+  const opened = /:listen((?:-\d+)+)/.exec(name)?.[1];
+  if (opened) {
+    const [after = 0, ...ports] = opened.slice(1).split('-').map(Number);
+    return { listens: { ports, afterMs: after * 1000 } };
+  }
   const [, how, seconds] = /:(ok|fail|slow)-([\d.]+)/.exec(name) ?? [];
   const ms = Number(seconds) * 1000;
   if (how === 'slow') return { healthyMs: ms };

@@ -1,0 +1,55 @@
+/** Decides whether a new task without a health check listens as its predecessor did. Until then it counts as starting (rule C57). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { DEFAULT_PORT_LABEL, LISTENS_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
+import { routedPorts } from '../../network/domains/routes.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+
+const MAX_PORT = 65_535;
+
+/** The TCP ports that a service names by `ports`, a domain or `expose`. */
+export function namedPorts(spec: ServiceSpec): { first: number; last: number }[] {
+  const published = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
+  const single = [...published.map(({ TargetPort }) => TargetPort), ...routedPorts(spec)];
+  const label = spec.Labels?.[LISTENS_LABEL] ?? spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
+  const exposed = label.split(',').flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return Number.isInteger(first) && first > 0 && first <= last && last <= MAX_PORT ? { first, last } : [];
+  });
+  return [...single.map((port) => ({ first: port, last: port })), ...exposed];
+}
+
+export const namesOtherPorts = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  before.Labels?.[LISTENS_LABEL] !== after.Labels?.[LISTENS_LABEL] ||
+  !sameValue(namedPorts(before), namedPorts(after));
+
+/** Returns the ports that the container has yet to listen on. Empty: any port will do. Undefined: nothing is missing. */
+export function missingPorts(
+  state: State,
+  service: Service,
+  { listenedBefore }: ClaimBody,
+  { health, listening }: ObservedContainer,
+): number[] | undefined {
+  if (!listenedBefore || !listening || health !== 'none') return undefined;
+  if (hasNoNetwork(service.spec) || lendsNetwork(state, service)) return undefined;
+  const named = namedPorts(service.spec);
+  const awaited = listenedBefore.filter((port) =>
+    named.some(({ first, last }) => first <= port && port <= last),
+  );
+  const missing = awaited.filter((port) => !listening.includes(port));
+  if (missing.length > 0) return missing;
+  return listening.length > 0 || service.spec.Labels?.[LISTENS_LABEL] === 'none' ? undefined : [];
+}
+
+/** The ports of such a container may be those of the services that join it, and they start after it (rule C40). */
+const lendsNetwork = ({ groups, services }: State, { name }: Service): boolean =>
+  groups.size > 0 &&
+  [...services.values()].some(({ spec }) =>
+    joinsOf(spec).some(({ part, service }) => part === 'network' && service === name),
+  );

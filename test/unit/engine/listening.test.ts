@@ -1,0 +1,56 @@
+/** The agent finds out which ports a container listens on (rule C57). */
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { listeningIn } from '../../../agent/drivers/engine/docker/listening.ts';
+import { type Ports, watchPorts } from '../../../agent/features/checks/ports.ts';
+import type { ObservedContainer } from '../../../protocol/base/engine.ts';
+import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import type { Checked } from '../../../protocol/views/queries/checks.ts';
+
+const REACHABLE = ['00000000', '7F00000A', '0'.repeat(32), '0000000000000000FFFF00000200000A'];
+const LOOPBACK = ['0100007F', '0B00007F', `${'0'.repeat(24)}01000000`, '0000000000000000FFFF00000100007F'];
+const WAIT = { timeout: 20_000 };
+
+it('takes from any table of sockets just those that listen beyond loopback', () => {
+  const random = createRandom(1);
+  for (let round = 0; round < 200; round++) {
+    const expected = new Set<number>();
+    const lines = Array.from({ length: nextBelow(random, 20) }, (_, at) => {
+      const address = [...REACHABLE, ...LOOPBACK][nextBelow(random, 8)]!;
+      const port = 1 + nextBelow(random, 65_535);
+      const state = ['0A', '01', '06'][nextBelow(random, 3)];
+      if (state === '0A' && REACHABLE.includes(address)) expected.add(port);
+      const hex = port.toString(16).toUpperCase().padStart(4, '0');
+      return `${String(at).padStart(4)}: ${address}:${hex} 00000000:0000 ${state} 00000000:00000000`;
+    });
+    expect(new Set(listeningIn(['  sl  local_address rem_address   st', ...lines].join('\n')))).toEqual(
+      expected,
+    );
+  }
+});
+
+function watching(open: Parameters<typeof watchPorts>[1], namedPorts: number[] = []): Ports[] {
+  const told: Ports[] = [];
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const checked = () => ({ address: '127.0.0.1', namedPorts, mustListen: true }) as Checked;
+  const container = { id: 'c1' } as ObservedContainer;
+  void watchPorts({ container, checked, signal: stop.signal }, open, [], (ports) => told.push(ports));
+  return told;
+}
+
+it('tells only of changes, and a failed reading is none', async () => {
+  const readings = [[], [80], null, [80], [80, 81]];
+  const told = watching(async () => async () => readings.shift() ?? Promise.reject(new Error('gone')));
+  await expect.poll(() => told, WAIT).toEqual([[80], [80, 81]]);
+});
+
+it('connects to the named ports if the sockets cannot be read, and knows nothing without any', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const told = [watching(async () => null, [port]), watching(async () => null)];
+  await expect.poll(() => told, WAIT).toEqual([[[port]], [undefined]]);
+});

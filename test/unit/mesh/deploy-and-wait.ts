@@ -1,0 +1,39 @@
+/** The wait of a deploy, against a simulated mesh. */
+import { endNotes } from '../../../cli/words/end-notes.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { createWait, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { listServices } from '../../../protocol/views/queries/services.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { release } from './releases.ts';
+import { hostOf } from './scenario.ts';
+
+/** Deploys and waits as the command line does. `meanwhile` runs after the first look. */
+export function deployAndWait(
+  mesh: Mesh,
+  specs: ServiceSpec[],
+  limits: WaitLimits = {},
+  meanwhile = () => {},
+) {
+  const host = hostOf(mesh, 1);
+  const from = mesh.world.now;
+  const wanted = wantedOf(specs, release(mesh, host, specs, limits.monitorMs));
+  const judgeNow = createWait(wanted, limits);
+  for (let looks = 0; ; looks++) {
+    const state = stateOf(host);
+    const tasks = [...state.services.values()].flatMap((one) => tasksOf(state, one));
+    const ageOf = (time: string): number => state.wall - Date.parse(time);
+    const { standings, isOver } = judgeNow(mesh.world.now, { services: listServices(state), tasks, ageOf });
+    const seconds = (mesh.world.now - from) / 1000;
+    if (isOver)
+      return {
+        isGood: standings.every(({ isDone }) => isDone),
+        seconds,
+        text: JSON.stringify(standings),
+        notes: endNotes(wanted, standings),
+      };
+    if (looks === 0) meanwhile();
+    runFor(mesh, 250);
+  }
+}
