@@ -32,6 +32,8 @@ export interface Settings {
   rebalances: boolean;
   /** how long new tasks are watched if neither service nor command says so; null: as the protocol's defaults say */
   monitorMs: number | null;
+  /** how long a release stays on trial after its deploy; null: as the protocol's defaults say */
+  trialMs: number | null;
   /** how long a DNS challenge stands on the name servers before the CA is asked to check it */
   challengeDelayMs: number;
   logLevel: string;

@@ -1,7 +1,8 @@
 /** Collects what the core starts with: its configuration, the facts about this host, and the stored rows. */
+
 import { randomInt } from 'node:crypto';
 import type { Restored } from '../../protocol/agent.ts';
-import { type Config, defaultConfig } from '../../protocol/base/config.ts';
+import { type Config, DEFAULTS, defaultConfig } from '../../protocol/base/config.ts';
 import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
 import { encodeChain, verifyChain } from '../../protocol/rows/trust/certificate.ts';
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
@@ -49,5 +50,12 @@ export function configOf(settings: Settings, dns: Dns): Config {
   const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
   const { domain, seeds, rebalances, monitorMs } = settings;
   const watches = monitorMs === null ? {} : { firstTaskMs: monitorMs, laterTaskMs: monitorMs };
-  return { ...defaultConfig(watches), domain, containerDns, hasSeeds: seeds.length > 0, rebalances };
+  const trialMs = settings.trialMs ?? DEFAULTS.trialMs;
+  return {
+    ...defaultConfig({ ...watches, trialMs }),
+    domain,
+    containerDns,
+    hasSeeds: seeds.length > 0,
+    rebalances,
+  };
 }

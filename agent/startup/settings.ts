@@ -79,6 +79,11 @@ export const FLAGS = {
     help: 'how long new tasks are monitored by default, instead of 10 s for the first task and 5 s for the others',
     value: 'SECONDS',
   },
+  trial: {
+    type: 'string',
+    help: 'how long a new version stays on trial after its deploy, instead of 10 minutes; use the same value on all hosts',
+    value: 'SECONDS',
+  },
   'challenge-delay': {
     type: 'string',
     help: 'extra wait between the name servers serving a DNS challenge and the CA checking it',
@@ -223,6 +228,7 @@ function check(raw: Raw): Settings {
     mtu: one('mtu') === '' ? null : checkMtu(one('mtu')),
     rebalances: oneOf('--rebalance', one('rebalance'), ['on', 'off']) === 'on',
     monitorMs: one('monitor') === '' ? null : seconds('--monitor', one('monitor')),
+    trialMs: one('trial') === '' ? null : seconds('--trial', one('trial')),
     challengeDelayMs: seconds('--challenge-delay', one('challenge-delay')),
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };

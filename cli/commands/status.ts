@@ -6,6 +6,7 @@ import { fewOf } from '../../protocol/base/text/few-of.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { count, oneLine, type Style } from '../output/output.ts';
+import { statusAfterTrial } from '../wait/trial.ts';
 import { describe } from './alerts.ts';
 import type { CommandModule } from './command.ts';
 
@@ -14,6 +15,7 @@ const MAX_TROUBLES = 4;
 
 interface Options {
   all?: boolean;
+  wait?: boolean;
   dismiss?: string;
   restore?: string;
 }
@@ -55,7 +57,7 @@ function draw(status: StatusInfo, isAll: boolean, style: Style): string {
 async function status(
   context: Context,
   stack: string | undefined,
-  { all = false, dismiss, restore }: Options,
+  { all = false, wait, dismiss, restore }: Options,
 ): Promise<number> {
   const name = dismiss ?? restore;
   if (name !== undefined) {
@@ -68,7 +70,9 @@ async function status(
     );
     return EXIT.done;
   }
-  const answer = await context.call('GET /status', { query: { stack } });
+  const answer = wait
+    ? await statusAfterTrial(context, stack)
+    : await context.call('GET /status', { query: { stack } });
   show(context, answer, (data) => draw(data, all, context.style));
   return answer.data.isWell ? EXIT.done : EXIT.failed;
 }
@@ -76,6 +80,7 @@ async function status(
 export const examples: CommandModule['examples'] = [
   ['shoal status', 'exit with code 1 if something is wrong; risks do not count'],
   ['shoal status shop', 'show only what concerns one stack'],
+  ['shoal status shop --wait', 'in a CI job, fail if the new version goes wrong within ten minutes'],
   ['shoal status --dismiss no-backup:shop_cache', 'accept one risk'],
 ];
 
@@ -83,6 +88,11 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('[stack]', 'name of a stack')
     .option('-a, --all', 'show all problems, and the dismissed risks')
+    .addOption(
+      new Option('--wait', 'wait until the trial of new versions has ended, or something is wrong').conflicts(
+        ['dismiss', 'restore'],
+      ),
+    )
     .option('--dismiss <risk>', 'hide the current risks of a KIND, a SUBJECT, or KIND:SUBJECT')
     .addOption(new Option('--restore <risk>', 'show dismissed risks again').conflicts('dismiss'))
     .action((stack: string | undefined, options: Options) =>

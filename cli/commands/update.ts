@@ -148,7 +148,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
     .argument(
       '<names...>',
-      'name of the service; if --force is the only change, also several services, a STACK or a HOST',
+      'name of the service; with --force alone, it takes the same names as `shoal restart`',
     )
     .option('--image <image>', 'run this image')
     .addOption(pullOption())

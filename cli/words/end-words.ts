@@ -74,6 +74,8 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
   );
   const paused = causes.filter(({ update }) => update === 'paused');
   if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
+  if (causes.some(({ hasFault }) => hasFault))
+    return '`shoal status` shows the problem and what you can do about it';
   if (over)
     return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
   const left = troubled.find(

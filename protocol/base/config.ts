@@ -80,6 +80,8 @@ export const DEFAULTS = {
    */
   quarantineFailures: 5,
   quarantineWindowMs: 300_000,
+  /** failures are held against a release for this long after its deploy: time for a quiet site to get requests (rule C59) */
+  trialMs: 600_000,
   /** a disk this full counts against its host in bids, and more the fuller it is */
   diskTightMille: 800,
   /** a host takes nothing new if its disk is this full and has less than `diskSpareBytes` left */

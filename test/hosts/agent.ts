@@ -24,6 +24,7 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
   const env = {
     SHOAL_REBALANCE: 'off',
     SHOAL_MONITOR: process.env['SHOAL_MONITOR'] ?? '',
+    SHOAL_TRIAL: process.env['SHOAL_TRIAL'] ?? '',
     SHOAL_CHALLENGE_DELAY: '0',
     ...launch.env,
   };

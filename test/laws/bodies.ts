@@ -174,6 +174,9 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       proxyImage: fc.constantFrom(undefined, 'no image'),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       failingDomains: fc.constantFrom(undefined, ['a.test']),
+      pathReports: fc.constantFrom(undefined, [
+        { domain: 'a.test', path: 'GET /', release: '1', good: 0, failed: 5, workedBefore: true },
+      ]),
       shut: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       boot: word,
       engineStart: word,

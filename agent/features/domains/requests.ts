@@ -2,6 +2,7 @@
 
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
+import { MAX_PATHS, pathStarts } from '../../../protocol/network/domains/paths.ts';
 import { NO_REQUESTS, type RequestCount } from '../../../protocol/network/domains/requests.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
@@ -23,7 +24,6 @@ export interface Requests {
   close(): void;
 }
 
-const MAX_PATHS = 2_000;
 const MAX_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
 /** A server answers so to a method or version that it does not know, which is no failure. */
@@ -38,6 +38,14 @@ export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Tota
   sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
 }
 
+function countPath(count: RequestCount, starts: readonly string[], hasFailed: boolean): void {
+  count.paths ??= {};
+  for (const start of starts) {
+    count.paths[start] ??= { good: 0, failed: 0 };
+    count.paths[start][hasFailed ? 'failed' : 'good'] += 1;
+  }
+}
+
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
 export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): Requests {
   const totals = new Map<string, Totals>();
@@ -48,7 +56,14 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
   let isBusy = false;
 
   const tail = logTail(path, (line, isOld) => {
-    const { domain, path: asked, status, waited, duration } = Object(tryOr(null, () => JSON.parse(line)));
+    const {
+      domain,
+      method = 'GET',
+      path: asked,
+      status,
+      waited,
+      duration,
+    } = Object(tryOr(null, () => JSON.parse(line)));
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const place = domain + String(asked).replace(/[^/]*\d[^/]*/g, '#');
     const isOfTask = typeof waited === 'number';
@@ -68,6 +83,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (isError) count.taskErrors += 1;
     if (isRegression) count.regressions += 1;
     if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
+    const hasFailed = hasHung || (status >= 500 && !UNSUPPORTED.includes(status));
+    if (isSuccess || hasFailed) countPath(count, pathStarts(String(method), String(asked)), hasFailed);
   });
 
   async function tell(): Promise<void> {

@@ -44,6 +44,12 @@ export interface ServiceInfo {
   updated?: number | null;
   /** only if other programs have its published ports: one line for each host and port */
   shutPorts?: string[];
+  /** only while its version is on trial: ISO time at which that ends, unless an update is still under way */
+  trialEndsAt?: string;
+  /** only while crashes or a failing path are held against its version: one line that says so */
+  releaseFault?: string;
+  /** only while it keeps crashing: how its last container ended */
+  keepsCrashing?: string;
   /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
   notListening?: string;
   /** only after `shoal stop`: `stopping` until the live hosts have ended its tasks; `desired` is 0 */

@@ -13,6 +13,13 @@ export interface Risk {
   isDismissed: boolean;
 }
 
+/** A service whose new version is on trial. */
+export interface TrialStatus {
+  service: string;
+  /** ISO time; null while its update is under way */
+  endsAt: string | null;
+}
+
 export interface StatusInfo {
   /** true if there is no trouble; risks do not count */
   isWell: boolean;
@@ -25,6 +32,8 @@ export interface StatusInfo {
   services: number;
   /** only if there are any: names of the services that are stopped */
   stopped?: string[];
+  /** absent in answers of agents before 0.5 */
+  trials?: TrialStatus[];
 }
 
 export interface StatusRoutes {

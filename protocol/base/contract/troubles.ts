@@ -18,6 +18,7 @@ export type TroubleKind =
   | 'unhealthy'
   | 'not-listening'
   | 'slow-crashes'
+  | 'path-fails'
   | 'out-of-memory'
   | 'waits-for-data'
   | 'standby-late'

@@ -37,6 +37,8 @@ export interface Standing {
   shutPorts?: string[] | undefined;
   notListening?: string | undefined;
   isStopped?: boolean;
+  /** its tasks run, but they keep crashing or fail requests */
+  hasFault?: boolean;
 }
 
 /** Changes of these field groups make a new version of a service. */

@@ -1,7 +1,9 @@
 /** Decides when a command has waited enough for its services. The command line and the agent wait by these rules. */
+
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Wanted } from '../contract/results.ts';
 import { fromNanos } from '../time.ts';
+import { withReleaseFaults } from './release-faults.ts';
 import { judge, makesVersion, type Standing } from './standing.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
@@ -61,7 +63,11 @@ export function createWait(
   let spentMs = 0;
   return (now, look) => {
     standings = look
-      ? wanted.map((one) => standingOf(now, look, one))
+      ? withReleaseFaults(
+          wanted.map((one) => standingOf(now, look, one)),
+          wanted,
+          look.services,
+        )
       : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
     const isMoving = [isProgress, isStarting].map((check) => check(now, standings)).includes(true);
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;

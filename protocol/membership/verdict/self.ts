@@ -82,6 +82,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
       state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
     locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
     failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
+    pathReports: state.local.requests.pathReports.length > 0 ? state.local.requests.pathReports : undefined,
     missingVolumes: missingOf(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };

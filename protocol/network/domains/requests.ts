@@ -1,5 +1,7 @@
 /** Counts of the requests for a domain at one proxy, and the tests that tell whether they fail (rules C29, E11). */
 
+import type { PathCount } from './paths.ts';
+
 /**
  * The requests of about one second. `all` and `failed` are what visitors saw, and tell whether a domain is failing.
  * The other four count only what tasks answered, and judge an update. Each of those is a subset of the one before it.
@@ -16,6 +18,8 @@ export interface RequestCount {
   regressions: number;
   /** regressions with status 502, 503 or 504, which a gateway in the task sends while its server is starting */
   gatewayRegressions: number;
+  /** the same requests under the names of `pathStarts` */
+  paths?: Record<string, PathCount>;
 }
 
 export const NO_REQUESTS: RequestCount = {
@@ -27,7 +31,7 @@ export const NO_REQUESTS: RequestCount = {
   gatewayRegressions: 0,
 };
 
-const COUNTERS = Object.keys(NO_REQUESTS) as (keyof RequestCount)[];
+const COUNTERS = Object.keys(NO_REQUESTS) as Exclude<keyof RequestCount, 'paths'>[];
 
 /** Adds up counts from the newest backwards, and stops as soon as the sum is large enough. */
 function sumNewest(counts: readonly RequestCount[], isEnough: (sum: RequestCount) => boolean): RequestCount {

@@ -4,7 +4,7 @@
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { failureText, reasonText } from '../../auction/claims/texts.ts';
+import { failureText } from '../../auction/claims/texts.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { containerName, release } from '../../auction/placement/auction.ts';
@@ -16,23 +16,16 @@ import { ofTask } from '../../auction/placement/task-name.ts';
 import type { Failed, Failure, Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import type { Service } from '../../model/services/read.ts';
 import { declineHomes } from '../../model/volumes/home.ts';
-import {
-  type ClaimBody,
-  LATE_CRASHES,
-  MAX_ATTEMPTS,
-  MAX_LINE,
-  NO_CONTAINER,
-  RUN,
-} from '../../rows/records/claim.ts';
+import { type ClaimBody, MAX_ATTEMPTS, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { backOffMs, type FailureKind, noteFailure } from './failures.ts';
 import { keepFormer } from './former.ts';
+import { exitOf } from './last-exit.ts';
 import { keepNew, putBack } from './put-back.ts';
 import { attemptsThatCount, mayRestart, pauseMs, restartPolicyOf } from './restart-policy.ts';
 import { endRun } from './runs.ts';
@@ -83,7 +76,9 @@ export function failWork(
     crashLoop: loop === undefined ? undefined : lastFailure,
     attempts: hasStarted ? Math.min(MAX_ATTEMPTS, before + 1) : entry.body.attempts,
     lastFailure,
-    ...(hasStarted && { lastExit: exitOf(state, entry, reason, kind === 'crash' && ranMs >= LATE_MS) }),
+    ...(hasStarted && {
+      lastExit: exitOf(state, service, entry, { reason, kind, ranMs, retryAt: failures.retryAt }),
+    }),
   };
   const cause = failureText(state, lastFailure);
   happened(state, { kind: 'task.failed', ...ofTask(state, work.slot), cause });
@@ -96,15 +91,6 @@ export function failWork(
     const pause: Reason = { kind: 'starts-again', pauseMs: Math.round(failures.retryAt - state.now), isJob };
     startLater(state, work, entry, failures.retryAt, { ...news, reason: pause });
   }
-}
-
-/** A container that crashes after this time is too slow for a crash loop. */
-const LATE_MS = 30_000;
-
-function exitOf(state: State, { body }: ClaimEntry, reason: Failure, isLate: boolean): ClaimBody['lastExit'] {
-  const at = Math.floor(state.wall);
-  const lateCrashes = [...(body.lastExit?.lateCrashes ?? []), ...(isLate ? [at] : [])].slice(-LATE_CRASHES);
-  return { at, text: shorten(reasonText(state, reason), MAX_LINE), lateCrashes };
 }
 
 function leaveToOthers(state: State, work: Work, entry: ClaimEntry, cause: string): void {

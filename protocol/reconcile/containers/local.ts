@@ -8,7 +8,9 @@ import type { DataDisk, DiskSpace } from '../../base/load.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { Millis } from '../../base/time.ts';
+import type { PathCount } from '../../network/domains/paths.ts';
 import type { RequestCount, Trial } from '../../network/domains/requests.ts';
+import type { PathReport } from '../../rows/records/host.ts';
 
 export interface Failures {
   slot: Slot;
@@ -54,6 +56,21 @@ export interface RequestWatch {
   domains: Map<string, { before: RequestCount[]; trial: Trial }>;
 }
 
+/** The requests for the start of a path at this host's proxy (rule C59). */
+export interface PathWatch {
+  domain: string;
+  path: string;
+  /** the release of the stack that `recent` and `workedBefore` are about */
+  release: string;
+  /** the requests since the last review */
+  fresh?: PathCount | undefined;
+  recent: (PathCount & { at: Millis })[];
+  /** whether the next release is expected to serve this path; absent: not known yet */
+  works?: boolean;
+  workedBefore: boolean;
+  failingSince?: Millis | undefined;
+}
+
 export interface LocalState {
   engine: EngineInfo | null;
   engineDown: string;
@@ -72,6 +89,11 @@ export interface LocalState {
     domains: Map<string, { at: Millis; counts: RequestCount[] }>;
     failing: string[];
     watches: Map<string, RequestWatch>;
+    paths: Map<string, PathWatch>;
+    pathReports: PathReport[];
+    /** by the id of a service with a domain: when its requests last had another reason to fail than a release */
+    disturbedAt: Map<string, Millis>;
+    reviewAt: Millis;
   };
   /** an inventory has arrived since the engine came up: no other containers run */
   hasInventory: boolean;
@@ -110,7 +132,15 @@ export const createLocal = (): LocalState => ({
   engineDown: '',
   proxyFault: null,
   missingVolumes: [],
-  requests: { domains: new Map(), failing: [], watches: new Map() },
+  requests: {
+    domains: new Map(),
+    failing: [],
+    watches: new Map(),
+    paths: new Map(),
+    pathReports: [],
+    disturbedAt: new Map(),
+    reviewAt: 0,
+  },
   hasInventory: false,
   containers: new Map(),
   fetching: new Set(),

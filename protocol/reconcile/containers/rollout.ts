@@ -136,7 +136,7 @@ function noteComplete(state: State, service: Service, { views, watch }: Watched)
   const isWatched = ({ slot }: SlotView): boolean =>
     isRecent(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
   if (views.some(isWatched)) return;
-  writeUpdate(state, service, { slots: [], floor: service.generation });
+  writeUpdate(state, service, { slots: [], floor: service.generation, completedAt: Math.floor(state.wall) });
 }
 
 /** Records which new tasks have failed. */

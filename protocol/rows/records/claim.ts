@@ -87,8 +87,8 @@ export const MAX_DIGESTS = 20;
 /** Longest slot and generation together, since probe rows are named by both. */
 const MAX_NAME = 200;
 
-/** So many crashes within an hour are a trouble. */
-export const LATE_CRASHES = 3;
+export const MAX_CRASHES = 20;
+export const MAX_LATE_CRASHES = 3;
 
 const time = integer(0, LAST_DATE_MS);
 
@@ -130,8 +130,19 @@ const shape = object({
   startLimitMs: optional(integer()),
   /** `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may bid (rule C47) */
   placed: optional(oneOf('fits', 'leaves')),
-  /** the end of the last container that was started again; `lateCrashes`: the last ends of those that had run for a while */
-  lastExit: optional(object({ at: time, text: text(MAX_LINE), lateCrashes: list(time, LATE_CRASHES) })),
+  /** the end of the last container that was started again */
+  lastExit: optional(
+    object({
+      at: time,
+      text: text(MAX_LINE),
+      /** the pause before the next start */
+      pauseMs: optional(integer()),
+      /** the last crashes that nothing outside the service explains (rule C60) */
+      crashes: optional(list(time, MAX_CRASHES)),
+      /** those of them whose container had run for a while */
+      lateCrashes: list(time, MAX_LATE_CRASHES),
+    }),
+  ),
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),
   container: nullable(text(300)),

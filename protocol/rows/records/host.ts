@@ -40,6 +40,19 @@ const dataDisk = object({
   isOfVolumes: flag,
 });
 
+export const MAX_PATH_REPORTS = 20;
+
+/** The latest requests for the start of a path, since the given release of its stack. */
+export const PATH_FIELDS = {
+  domain: text(253),
+  path: text(200),
+  release: text(80),
+  good: integer(),
+  failed: integer(),
+};
+const pathReport = object({ ...PATH_FIELDS, workedBefore: flag });
+export type PathReport = ReturnType<typeof pathReport>;
+
 const parse = object({
   name: text(253),
   address: text(253),
@@ -97,6 +110,8 @@ const parse = object({
   locks: optional(list(integer(), 5_000)),
   /** the domains whose latest requests at this host have mostly failed */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
+  /** this proxy's counts of the paths that mostly fail at any proxy while a release is on trial (rule C59) */
+  pathReports: optional(list(pathReport, MAX_PATH_REPORTS)),
   /** volumes of stopped services that this host should have, and lacks */
   missingVolumes: optional(list(text(300), 20)),
   /** true if this host has an IPv6 address that clients can reach */

@@ -3,6 +3,7 @@
 import { LAST_DATE_MS } from '../../base/time.ts';
 import { integer, list, object, optional, text } from '../../base/wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
+import { PATH_FIELDS } from './host.ts';
 import type { RecordKind } from './kind.ts';
 import { isWorker } from './member.ts';
 import { type RunRecord, runRecord } from './run.ts';
@@ -24,6 +25,10 @@ const parse = object({
   failed: optional(object({ config: text(80), slots: list(text(80), 10_000), why: text(600) })),
   /** the proxy of this host has seen the release fail requests (rule C29) */
   requests: optional(object({ config: text(80), why: text(600) })),
+  /** Unix ms at which the update to `generation` was complete, and its trial began (rule C59) */
+  completedAt: optional(integer(0, LAST_DATE_MS)),
+  /** a path that worked before this release has mostly failed since; `at`: Unix ms of a recent failure */
+  failingPath: optional(object({ ...PATH_FIELDS, at: integer(0, LAST_DATE_MS) })),
   /**
    * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
    * automatic rollbacks since it was created; `at`: Unix ms, shown to people
@@ -43,6 +48,7 @@ const parse = object({
 type Parsed = ReturnType<typeof parse>;
 export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;
 export type Return = NonNullable<Parsed['back']>;
+export type FailingPath = NonNullable<Parsed['failingPath']>;
 
 export const rollout: RecordKind<RolloutBody> = {
   writer: 'owner',

@@ -62,7 +62,7 @@ function obstacleOf(source: string, users: readonly Service[]): string | undefin
   if (users.some(({ spec }) => madeOf(spec).some(([name, made]) => name === source && made)))
     return 'it has a driver or options, so its files are elsewhere';
   if (users.some(({ spec }) => sharedFoldersOf(spec).includes(source)))
-    return 'all hosts share it, so no host can take a consistent copy';
+    return 'it is a shared folder that other hosts may write to during the copy';
   const global = users.find(({ spec }) => isGlobal(spec));
   return global && `the global service ${global.name} has different data on each host`;
 }

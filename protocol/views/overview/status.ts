@@ -1,5 +1,5 @@
 /** Answers "is all well?" for the mesh or for one stack. */
-import type { StatusInfo } from '../../base/contract/status.ts';
+import type { StatusInfo, TrialStatus } from '../../base/contract/status.ts';
 import type { Trouble } from '../../base/contract/troubles.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
@@ -27,8 +27,14 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     hosts: { alive: hosts.filter((host) => hostState(state, host) === 'alive').length, all: hosts.length },
     tasks: { running: sum('running'), desired: sum('desired') },
     services: reports.length,
+    trials: reports.flatMap(trialOf),
     ...(stopped.length > 0 && { stopped }),
   };
+}
+
+function trialOf({ info: { name, update, trialEndsAt } }: ServiceReport): TrialStatus[] {
+  if (update !== null) return [{ service: name, endsAt: null }];
+  return trialEndsAt ? [{ service: name, endsAt: trialEndsAt }] : [];
 }
 
 function concerns(

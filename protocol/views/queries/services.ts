@@ -22,6 +22,7 @@ import { isAtStop, portsOf, releaseOf, type Service, sharedPortsOf } from '../..
 import { watchTimesOf } from '../../model/services/update-policy.ts';
 import { lostPort } from '../../network/overlay/entries.ts';
 import { RUN } from '../../rows/records/claim.ts';
+import { trialInfo } from '../trial/info.ts';
 import { notListeningOf } from './checks.ts';
 import { jobInfo } from './jobs.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
@@ -66,6 +67,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
       mayRunOn: silentAtWork(state, service),
     }),
     ...shutPortsOf(state, service),
+    ...trialInfo(state, service),
     ...notListeningOf(state, service, views),
   };
 }

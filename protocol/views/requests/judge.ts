@@ -1,16 +1,14 @@
 /** Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them fail (rules C29, E11). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { stackMates } from '../../auction/placement/dependency-down.ts';
 import { configStamp, keepsData, updateFailures } from '../../auction/placement/rollout-rows.ts';
 import { publishedClaim } from '../../auction/placement/slots.ts';
 import { viewsOf } from '../../auction/placement/watch.ts';
-import { WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { isRollback } from '../../model/services/history.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import {
   baselineOf,
@@ -25,6 +23,10 @@ import type { RequestWatch } from '../../reconcile/containers/local.ts';
 import { hasOldRows, writeUpdate } from '../../reconcile/containers/rollout.ts';
 import { MAX_FAILING_DOMAINS } from '../../rows/records/host.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
+import { watchesRequests } from '../trial/failing-path.ts';
+import { isDisturbed, isServer } from './disturbed.ts';
+import { countPaths } from './path-counts.ts';
+import { reviewPaths } from './path-trial.ts';
 
 /** The counts of so many seconds with requests are kept for each domain. */
 const KEPT = 300;
@@ -33,18 +35,18 @@ const FORGET_MS = 3_600_000;
 const SETTLE_MS = 4_000;
 /** A task without a health check may need this long until it listens. */
 const START_MS = 60_000;
-/** A host that has been lost for longer is part of the baseline. */
-const LOSS_MS = 60_000;
 
 export function onRequests(state: State, counts: Record<string, RequestCount>): void {
   const { domains } = state.local.requests;
   if (state.commands.readOnly === null) watchUpdates(state, counts);
-  for (const [name, count] of Object.entries(counts))
+  countPaths(state, counts);
+  for (const [name, { paths: _, ...count }] of Object.entries(counts))
     domains.set(name, { at: state.now, counts: [...(domains.get(name)?.counts ?? []), count].slice(-KEPT) });
 }
 
 /** Called once a second. */
 export function reviewRequests(state: State): void {
+  reviewPaths(state);
   const { requests } = state.local;
   for (const [name, { at }] of requests.domains)
     if (state.now - at > FORGET_MS) requests.domains.delete(name);
@@ -76,11 +78,9 @@ function watchUpdates(state: State, counts: Record<string, RequestCount>): void 
   }
 }
 
-const isServer = (service: Service): boolean => !isJob(service.spec) && !isOneOff(service);
-
 const isJudged = (state: State, service: Service): boolean =>
   isServer(service) &&
-  service.spec.Labels?.[WATCH_REQUESTS_LABEL] !== 'false' &&
+  watchesRequests(service) &&
   hasOldRows(state, service) &&
   updatePolicyOf(service).onFailure !== 'continue' &&
   !isRollback(state.table, service) &&
@@ -93,9 +93,7 @@ function watchUpdate(
   watch: RequestWatch,
   counts: Record<string, RequestCount>,
 ): void {
-  const stack = [...state.services.values()].filter(
-    (one) => one === service || (one.stack !== null && one.stack === service.stack),
-  );
+  const stack = stackMates(state, service);
   if (isDisturbed(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
   const serving = viewsOf(state, service).flatMap(({ slot }) => publishedClaim(state, slot) ?? []);
   const fresh = serving.filter(({ row }) => row.group === service.generation);
@@ -136,24 +134,4 @@ function addToTrial(
   trial.errors += errors;
   trial.answersOfNewTasks += (answers * tasks.fresh) / tasks.serving;
   if (errors > 0) trial.secondsWithErrors += 1;
-}
-
-/** True while requests may fail for another reason: a host is lost, or a task of the stack is down or goes back. */
-function isDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
-  const isLost = (host: string): boolean =>
-    hostState(state, host) !== 'alive' &&
-    state.now - (state.membership.peers.get(host)?.stateSince ?? 0) < LOSS_MS;
-  const isDown = (one: Service): boolean => {
-    const views = viewsOf(state, one);
-    const goesBack =
-      one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
-    return (
-      goesBack || views.some(({ slot, holder }) => !holder?.body.finished && !publishedClaim(state, slot))
-    );
-  };
-  // A job that is still to run has no task that could be down.
-  const servers = stack.filter(
-    (one) => isServer(one) && (one.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any',
-  );
-  return presentHosts(state).some(isLost) || servers.some(isDown);
 }

@@ -1,48 +1,28 @@
-/** A service is in a crash loop on some host (rule C17). The trouble lasts while the task runs between two crashes, but failed starts end with a good one. */
+/** A service keeps crashing. The trouble lasts while its tasks run between two crashes (rules C59, C60). */
 
-import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { lastFailureText } from '../../auction/claims/texts.ts';
-import { quarantineIn } from '../../auction/placement/quarantine.ts';
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import type { Failed } from '../../base/reasons/reason.ts';
-import type { Slot } from '../../base/slot.ts';
-import { liveHosts } from '../../membership/verdict/view.ts';
-import { RUN } from '../../rows/records/claim.ts';
-import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
+import { crashesOf } from '../trial/crashes.ts';
+import { versionText } from '../trial/info.ts';
 import { type Check, endsBy, severityOf, shoal } from './finding.ts';
 import { withWayBack } from './way-back.ts';
 
-const isOfStart = ({ reason }: Failed): boolean =>
-  ['image-failed', 'start-failed', 'port-held'].includes(reason.kind);
-
-export const crashing: Check<ServiceReport> = (state, { service, info, slots }) => {
-  const isLive = ({ row }: ClaimEntry): boolean => liveHosts(state).includes(row.origin);
-  const runs = (slot: Slot): boolean =>
-    wantedClaims(state, service, slot).some((claim) => isLive(claim) && claim.body.run === RUN.healthy);
-  const [latest] = [...slots]
-    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter((claim) => {
-      const loop = claim.body.crashLoop && quarantineIn(state, claim);
-      return loop && isLive(claim) && !(isOfStart(loop) && runs(claim.row.id));
-    })
-    .sort((a, b) => b.body.since - a.body.since);
-  const loop = latest?.body.crashLoop;
-  if (!loop) return null;
-  const hasNotStarted = isOfStart(loop);
-  const { lastExit } = latest.body;
-  const end =
-    lastExit && !hasNotStarted ? `; ${endsBy(lastExit.at + state.config.tunables.quarantineWindowMs)}` : '';
-  return {
-    kind: 'crashing',
-    severity: severityOf(info),
-    text: `${info.name} ${hasNotStarted ? 'keeps failing to start' : 'keeps crashing'}`,
-    cause: lastFailureText(state, loop),
-    done: withWayBack(
-      state,
-      service,
-      `shoal retries with increasing delays, on another host if one can run the task${end}`,
-    ),
-    command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
+/** One rule finds both kinds. They differ only in how long the last container had run. */
+const ofKind =
+  (kind: 'crashing' | 'slow-crashes'): Check<ServiceReport> =>
+  (state, { service, info }) => {
+    const crashes = crashesOf(state, service);
+    if (!crashes || crashes.isSlow !== (kind === 'slow-crashes')) return null;
+    const subject = crashes.isOfRelease ? `${versionText(state, service)} of ${info.name}` : info.name;
+    const retries = `shoal starts its tasks again each time; ${endsBy(crashes.until)}`;
+    return {
+      kind,
+      severity: crashes.isSlow ? 'warning' : severityOf(info),
+      text: `${subject} keeps crashing`,
+      cause: crashes.last.text,
+      done: withWayBack(state, service, retries),
+      command: shoal('logs', '--previous', info.name),
+    };
   };
-};
+
+export const crashing = ofKind('crashing');
+export const slowCrashes = ofKind('slow-crashes');

@@ -19,11 +19,12 @@ import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccess, serviceAccess } from './access.ts';
 import { backupTrouble } from './backups.ts';
 import { certificate } from './certificate.ts';
-import { crashing } from './crashing.ts';
+import { crashing, slowCrashes } from './crashing.ts';
 import { dataDiskFull, diskFull } from './disk-full.ts';
 import { domainFault } from './domain-fault.ts';
 import { drillFailed } from './drill-failed.ts';
 import { engineDown } from './engine-down.ts';
+import { failingStarts } from './failing-starts.ts';
 import type { Check } from './finding.ts';
 import { frozen } from './frozen.ts';
 import { hostFailed } from './host-failed.ts';
@@ -35,7 +36,9 @@ import { jobFailed } from './job-failed.ts';
 import { longPause } from './long-pause.ts';
 import { noRoom } from './no-room.ts';
 import { notListening } from './not-listening.ts';
+import { outOfMemory } from './out-of-memory.ts';
 import { overlayFault } from './overlay-fault.ts';
+import { pathFails } from './path-fails.ts';
 import { proxyFault } from './proxy-fault.ts';
 import { publicDnsFault } from './public-dns.ts';
 import { requestsFail } from './requests-fail.ts';
@@ -43,7 +46,6 @@ import { dispute } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
-import { outOfMemory, slowCrashes } from './slow-deaths.ts';
 import { stackExpires } from './stack-expires.ts';
 import { standbyLate } from './standby-late.ts';
 import { stoppedData } from './stopped-data.ts';
@@ -75,9 +77,20 @@ const OF_HOSTS = {
 };
 const OF_SERVICES = {
   access: [serviceAccess],
-  tasks: [frozen, waitsForData, runStuck, runFailed, jobFailed, unhealthy, crashing, tasksMissing],
+  tasks: [
+    frozen,
+    waitsForData,
+    runStuck,
+    runFailed,
+    jobFailed,
+    unhealthy,
+    crashing,
+    failingStarts,
+    tasksMissing,
+  ],
   listening: [notListening],
   crashes: [slowCrashes],
+  paths: [pathFails],
   memory: [outOfMemory],
   update: [rolledBack, updateStopped],
   service: [serviceFault],

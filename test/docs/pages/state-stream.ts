@@ -6,8 +6,9 @@ import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
 const TROUBLES: Record<TroubleKind, string> = {
   'host-failed': 'A host has failed.',
   'stack-expires': 'A stack that was deployed with `--expires` has less than a day left.',
-  'slow-crashes':
-    'Containers of one release have crashed three times within an hour, each after 30 s or more.',
+  'slow-crashes': 'A service keeps crashing, and the last container that crashed had run for 30 s or more.',
+  'path-fails':
+    'A path that worked before a new version has mostly hung or returned a status of 500 or more during its trial.',
   'not-listening':
     'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
   'out-of-memory':
@@ -35,7 +36,8 @@ const TROUBLES: Record<TroubleKind, string> = {
     'Encryption is on and a pair of hosts has not changed over within 20 s, or it is off and the network of a service asks for it.',
   'tasks-missing':
     'A service runs too few tasks. A task that starts without a failure has 60 s for each step before it counts.',
-  crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
+  crashing:
+    'A service keeps crashing soon after its starts or keeps failing to start, or its restart policy has given up.',
   unhealthy: 'A task fails its health check, and its container is still running.',
   'waits-for-data': 'The host with the volume of a task is away or drained, or the volume is lost.',
   'standby-late': 'A volume has too few standby copies that are younger than three intervals.',

@@ -30,9 +30,9 @@ function running(...specs: ServiceSpec[]): Mesh {
 
 it('a service that crashes every 75 s is a trouble, which can be muted and ends with the release', () => {
   const mesh = running(service('app:fail-75'));
-  runFor(mesh, 180_000);
+  runFor(mesh, 110_000);
   expect(status(mesh).isWell).toBe(true);
-  runUntilTrue(mesh, 120_000, () => tasks(mesh)[0]?.restarts === 3 && tasks(mesh)[0]?.state === 'running');
+  runUntilTrue(mesh, 190_000, () => tasks(mesh)[0]?.restarts === 3 && tasks(mesh)[0]?.state === 'running');
   expect(status(mesh).troubles).toMatchObject([
     { kind: 'slow-crashes', cause: expect.stringContaining('says why') },
   ]);

@@ -255,5 +255,5 @@ it('a crash loop names the time by which its trouble ends', () => {
   const [, time] = /clears by (\d\d:\d\d) UTC/.exec(awaited(mesh, 'crashing', 60_000).done ?? '') ?? [];
   const inMinutes = (minutes: number) =>
     new Date(stateOf(hostOf(mesh, 1)).wall + minutes * 60_000).toISOString().slice(11, 16);
-  expect([inMinutes(5), inMinutes(6)]).toContain(time);
+  expect([inMinutes(1), inMinutes(2)]).toContain(time);
 });

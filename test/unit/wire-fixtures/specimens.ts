@@ -166,6 +166,7 @@ function host(): Bodies['host'] {
     locks: undefined,
     missingVolumes: undefined,
     failingDomains: undefined,
+    pathReports: undefined,
     ipv6: undefined,
   };
 }

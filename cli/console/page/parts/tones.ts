@@ -77,6 +77,8 @@ export function serviceTone(
   if (running === 0) return ['bad', `${counts} running`];
   if (service.notListening) return ['warn', `${counts}, not listening`];
   if (update === 'updating') return ['busy', `${counts}, updating`];
+  if (service.keepsCrashing) return ['warn', `${counts}, keeps crashing`];
+  if (service.releaseFault) return ['warn', `${counts}, requests failing`];
   if (wentBack) return ['warn', `${counts}, rolled back`];
   const unsure = tasks.filter(({ state, host }) => state === 'running' && silent.has(host)).length;
   if (unsure > 0) return ['warn', `${counts}, ${unsure} unconfirmed`];

@@ -1,9 +1,11 @@
 /** Groups troubles into incidents: a cause, and the troubles that it has brought about (rule U5). */
+
 import type { Trouble, TroubleKind } from '../../../base/contract/troubles.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { claimsOfHost } from '../../../membership/verdict/endpoints.ts';
 import { domainsOf } from '../../../network/domains/routes.ts';
+import { failingPathOf } from '../../../views/trial/failing-path.ts';
 
 type About = Pick<Trouble, 'key' | 'kind' | 'subject'>;
 
@@ -30,10 +32,20 @@ export const subjectId = ({ key }: About): string => key.slice(key.indexOf(':') 
 export const isOfStoppedUpdate = (trouble: About, cause: About): boolean =>
   cause.kind === 'update-stopped' && trouble.key === `tasks:${subjectId(cause)}`;
 
+function isOfFailingPath(state: State, { kind, subject }: About, cause: About): boolean {
+  const service = state.services.get(subjectId(cause));
+  return (
+    kind === 'requests-fail' &&
+    service !== undefined &&
+    failingPathOf(state, service)?.domain === subject.name
+  );
+}
+
 /** True if the trouble is about a service or domain that suffers from the cause. */
 export function follows(state: State, trouble: About, cause: About): boolean {
   if (isOfStoppedUpdate(trouble, cause)) return true;
   if (!isEffect(trouble)) return false;
+  if (cause.kind === 'path-fails') return isOfFailingPath(state, trouble, cause);
   const services = LOSSES.includes(cause.kind)
     ? claimsOfHost(state, subjectId(cause)).map(({ row }) => slotService(row.id))
     : cause.key.startsWith('tasks:')

@@ -1,5 +1,7 @@
 /** What is wrong with some services now, and the updates that are under way. */
+
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import { trialText } from '../../../../words/trial.ts';
 import { mesh } from '../../connection/index.ts';
 import { Bar, Section, State, TroubleNotice } from '../../parts/index.ts';
 
@@ -9,11 +11,17 @@ export function TroublesOf({ services }: { services: readonly ServiceInfo[] }) {
   const troubles = mesh.value?.troubles.filter(
     ({ kind, subject }) => kind !== 'update-stopped' && subject.type === 'service' && names.has(subject.name),
   );
+  const trials = services.flatMap(({ name, update, trialEndsAt }) =>
+    trialEndsAt && !update ? { service: name, endsAt: trialEndsAt } : [],
+  );
   return (
     <>
       {troubles?.map((trouble) => (
         <TroubleNotice key={trouble.key} trouble={trouble} />
       ))}
+      {trials.length > 0 && (
+        <p class="muted">For now, {trialText(trials)}: crashes and failing paths are reported sooner.</p>
+      )}
     </>
   );
 }

@@ -1,4 +1,4 @@
-/** A service runs, but its containers crash too rarely for a crash loop, or lose processes for memory. Both last for an hour, or until the next release. */
+/** A service runs, but its containers lose processes for memory. The trouble lasts for an hour, or until the next release. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
@@ -6,10 +6,8 @@ import { taskName } from '../../auction/placement/task-name.ts';
 import type { State } from '../../base/state.ts';
 import { bytes } from '../../base/text/bytes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { LATE_CRASHES } from '../../rows/records/claim.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, endsBy, shoal } from './finding.ts';
-import { withWayBack } from './way-back.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -17,25 +15,6 @@ const claimsOf = (state: State, { service, slots }: ServiceReport): ClaimEntry[]
   [...slots].flatMap((slot) => wantedClaims(state, service, slot));
 
 const isRecent = ({ wall }: State, at = 0): boolean => Math.abs(wall - at) < HOUR_MS;
-
-export const slowCrashes: Check<ServiceReport> = (state, report) => {
-  const exits = claimsOf(state, report).flatMap(({ body }) => body.lastExit ?? []);
-  const crashes = exits.flatMap(({ lateCrashes }) => lateCrashes).filter((at) => isRecent(state, at));
-  if (crashes.length < LATE_CRASHES) return null;
-  const last = exits.reduce((latest, one) => (one.at > latest.at ? one : latest));
-  return {
-    kind: 'slow-crashes',
-    severity: 'warning',
-    text: `${report.info.name} has crashed ${LATE_CRASHES} times or more within an hour`,
-    cause: last.text,
-    done: withWayBack(
-      state,
-      report.service,
-      `shoal starts its tasks again each time; ${endsBy(last.at + HOUR_MS)}`,
-    ),
-    command: shoal('logs', '--previous', report.info.name),
-  };
-};
 
 export const outOfMemory: Check<ServiceReport> = (state, report) => {
   const [claim] = claimsOf(state, report)

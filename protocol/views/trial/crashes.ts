@@ -1,0 +1,72 @@
+/** Decides whether a service keeps crashing, from the crashes of its present version on all hosts (rules C59, C60). */
+
+import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots } from '../../auction/placement/slots.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import type { Service } from '../../model/services/read.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+import { trialPeriodOf } from './period.ts';
+
+type Exit = NonNullable<ClaimBody['lastExit']>;
+
+export interface Crashes {
+  last: Exit;
+  /** true if the last container that crashed had run for a while */
+  isSlow: boolean;
+  /** when the problem ends, unless there is another crash */
+  until: Millis;
+  /** true if the crashes began during the trial, so that the release is to blame */
+  isOfRelease: boolean;
+}
+
+/** Long enough for a service that crashes each night. */
+const MAX_CALM_MS = 25 * 3_600_000;
+/** A service has recovered once it has run for this many of the intervals between its crashes. */
+const CALM_INTERVALS = 3;
+
+/** Hosts of 0.4 record only the crashes of containers that had run for a while. */
+const timesOf = (exit: Exit): Millis[] => exit.crashes ?? exit.lateCrashes;
+
+/** Returns undefined if the service does not keep crashing, or has recovered. */
+export function crashesOf(state: State, service: Service): Crashes | undefined {
+  if (service.schedule) return undefined;
+  const exits = desiredSlots(state, service)
+    .map((slot) => wantedClaims(state, service, slot))
+    .filter((claims) => !claims.some(({ body }) => body.finished))
+    .flatMap((claims) => claims.flatMap(({ body }) => body.lastExit ?? []));
+  const times = exits.flatMap(timesOf).sort((a, b) => a - b);
+  const latest = times.at(-1) ?? 0;
+  const last = exits.find((exit) => timesOf(exit).includes(latest));
+  if (!last) return undefined;
+  const calmMs = calmNeeded(times);
+  const recoversAt = calmMs === undefined ? 0 : latest + (last.pauseMs ?? 0) + calmMs;
+  const blamedUntil = endOfBlame(state, service, times);
+  const until = Math.max(recoversAt, blamedUntil);
+  if (state.wall >= until) return undefined;
+  return { last, isSlow: last.lateCrashes.includes(latest), until, isOfRelease: state.wall < blamedUntil };
+}
+
+/**
+ * Returns how long the service must run to count as recovered, or undefined before its third crash. The second longest
+ * interval counts, because a single long one only separates two unrelated events.
+ */
+function calmNeeded(times: readonly Millis[]): Millis | undefined {
+  const latest = times.at(-1) ?? 0;
+  const recent = times.filter((at) => latest - at <= 2 * MAX_CALM_MS);
+  const intervals = recent.slice(1).map((at, index) => at - recent[index]!);
+  const [, interval] = intervals.sort((a, b) => b - a);
+  return interval === undefined ? undefined : Math.min(MAX_CALM_MS, CALM_INTERVALS * interval);
+}
+
+/** A second crash during the trial is held against the release until a whole trial's time has passed without another. */
+function endOfBlame(state: State, service: Service, times: readonly Millis[]): Millis {
+  const period = trialPeriodOf(state, service);
+  if (!period) return 0;
+  let until = 0;
+  for (const at of times.slice(1)) {
+    const isInTrial = at >= period.from && at < period.until;
+    if (isInTrial || at < until) until = at + state.config.tunables.trialMs;
+  }
+  return until;
+}

@@ -1,0 +1,33 @@
+/** Reads which path the proxies hold against a release (rule C59). */
+
+import { stackMates } from '../../auction/placement/dependency-down.ts';
+import { WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { releaseOf, type Service } from '../../model/services/read.ts';
+import type { FailingPath } from '../../rows/records/rollout.ts';
+import { notesOnRelease } from './period.ts';
+
+export const watchesRequests = ({ spec }: Service): boolean =>
+  spec.Labels?.[WATCH_REQUESTS_LABEL] !== 'false';
+
+/** Names the latest release of any of these services. Later ones sort after it. */
+export const latestRelease = (stack: readonly Service[]): string => stack.map(releaseOf).sort().at(-1) ?? '';
+
+/** Returns the paths that were held against this version within the last ten minutes, the latest first. */
+export const recentlyFailed = (state: State, service: Service): FailingPath[] =>
+  notesOnRelease(state, service)
+    .flatMap(({ failingPath }) => failingPath ?? [])
+    .filter(({ at }) => Math.abs(state.wall - at) < state.config.tunables.trialMs)
+    .sort((a, b) => b.at - a.at);
+
+/** Any release in the stack may be the fix, so it ends the problem until the path fails again. */
+export function failingPathOf(state: State, service: Service): FailingPath | undefined {
+  const [latest] = recentlyFailed(state, service);
+  if (!latest) return undefined;
+  const isOpen = watchesRequests(service) && latest.release >= latestRelease(stackMates(state, service));
+  return isOpen ? latest : undefined;
+}
+
+/** `POST shop.example.com/orders/*` */
+export const pathText = ({ domain, path }: FailingPath): string =>
+  path.replace(' ', ` ${domain}`).replaceAll('#', '*');

@@ -1,0 +1,34 @@
+/** What the API says about the trial of a service's release (rule C59). */
+
+import type { ServiceInfo } from '../../base/contract/services.ts';
+import type { State } from '../../base/state.ts';
+import { isoText } from '../../base/time.ts';
+import { versionsOf } from '../../model/services/history.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import { type Crashes, crashesOf } from './crashes.ts';
+import { failingPathOf, pathText } from './failing-path.ts';
+import { trialEndOf } from './period.ts';
+
+type TrialInfo = Pick<ServiceInfo, 'trialEndsAt' | 'releaseFault' | 'keepsCrashing'>;
+
+/** `version 7`, as `shoal history` numbers it */
+export const versionText = (state: State, { id }: Service): string =>
+  `version ${versionsOf(state, id).at(-1)?.number ?? 1}`;
+
+export function trialInfo(state: State, service: Service): TrialInfo {
+  if (isAtStop(service)) return {};
+  const endsAt = trialEndOf(state, service);
+  const crashes = crashesOf(state, service);
+  const releaseFault = faultOf(state, service, crashes);
+  const info: TrialInfo = {};
+  if (endsAt !== undefined) info.trialEndsAt = isoText(Math.round(endsAt));
+  if (releaseFault) info.releaseFault = releaseFault;
+  if (crashes) info.keepsCrashing = crashes.last.text;
+  return info;
+}
+
+function faultOf(state: State, service: Service, crashes: Crashes | undefined): string | undefined {
+  if (crashes?.isOfRelease) return `${versionText(state, service)} keeps crashing: ${crashes.last.text}`;
+  const path = failingPathOf(state, service);
+  return path && `${pathText(path)} has been failing since ${versionText(state, service)} was deployed`;
+}

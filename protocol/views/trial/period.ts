@@ -1,0 +1,39 @@
+/** The ten minutes after a deploy, in which failures are held against the release (rule C59). */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { State } from '../../base/state.ts';
+import { type Millis, stampedAt } from '../../base/time.ts';
+import { changedAt } from '../../model/services/auto-release.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import type { RolloutBody } from '../../rows/records/rollout.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+
+interface TrialPeriod {
+  from: Millis;
+  until: Millis;
+}
+
+/** No host records the end of a first deploy, so it counts as ended after this share of the trial. */
+const FIRST_DEPLOY_SHARE = 0.1;
+
+/** Returns what the hosts have written about the present version's update. */
+export const notesOnRelease = (state: State, { id, generation }: Service): RolloutBody[] =>
+  entriesOf(state.table, 'rollout', id)
+    .map(({ body }) => body)
+    .filter((body) => body.generation === generation);
+
+export function trialPeriodOf(state: State, service: Service): TrialPeriod | undefined {
+  if (service.back || service.schedule || isOneOff(service) || isAtStop(service)) return undefined;
+  const { trialMs } = state.config.tunables;
+  const deployedAt = changedAt(state.table, service.id, stampedAt(service.generation));
+  const ends = notesOnRelease(state, service).flatMap(({ completedAt }) => completedAt ?? []);
+  const from = ends.length > 0 ? Math.min(...ends) : deployedAt + FIRST_DEPLOY_SHARE * trialMs;
+  // A clock that was set back must not make the trial last for hours.
+  return from > state.wall + trialMs ? undefined : { from, until: from + trialMs };
+}
+
+/** Returns the end of the trial, or undefined if the service is not on trial. */
+export function trialEndOf(state: State, service: Service): Millis | undefined {
+  const period = trialPeriodOf(state, service);
+  return period && state.wall < period.until ? period.until : undefined;
+}

@@ -1,0 +1,22 @@
+/** A path that worked before a release has mostly failed since (rule C59). */
+
+import type { ServiceReport } from '../queries/services.ts';
+import { failingPathOf, pathText } from '../trial/failing-path.ts';
+import { versionText } from '../trial/info.ts';
+import { type Check, endsBy, shoal } from './finding.ts';
+import { rollbackOffer } from './way-back.ts';
+
+export const pathFails: Check<ServiceReport> = (state, { service }) => {
+  const path = failingPathOf(state, service);
+  if (!path) return null;
+  const end = endsBy(path.at + state.config.tunables.trialMs);
+  const offer = rollbackOffer(state, service);
+  return {
+    kind: 'path-fails',
+    severity: 'critical',
+    text: `${pathText(path)} has been failing since ${versionText(state, service)} of ${service.name} was deployed`,
+    cause: `${path.failed} of its last ${path.failed + path.good} requests hung or returned a status of 500 or higher, and it worked before`,
+    done: offer ? `shoal does not roll back by itself; ${offer}; ${end}` : end,
+    command: shoal('logs', service.stack ?? service.name),
+  };
+};
