@@ -87,11 +87,16 @@ async function takeTurn(bed: Bed, task: string, figures: Figures): Promise<void>
       port / (await measure(`${kind}_direct`, `http://${task}/`, ...flags)),
     );
   }
-  const name = await measure('requests_name', `https://${NAME}/`);
+  // Steady load is meant, and an agent needs up to two seconds to notice that a domain is busy.
+  const measureWarm = async (way: string, url: string): Promise<number> => {
+    ok(await bed.exec(1, ['wrk', '-t1', '-c16', '-d2', url]));
+    return measure(way, url);
+  };
+  const name = await measureWarm('requests_name', `https://${NAME}/`);
   for (const [peer, port] of Object.entries({ caddy: 8443, haproxy: 9443 }))
     figures.add(
       `requests_name_vs_${peer}`,
       'ratio',
-      name / (await measure(`requests_${peer}`, `https://${NAME}:${port}/`)),
+      name / (await measureWarm(`requests_${peer}`, `https://${NAME}:${port}/`)),
     );
 }

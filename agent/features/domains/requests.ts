@@ -1,5 +1,6 @@
 /** Counts the requests in the log of this host's proxy, and tells the core once a second (rule E11). */
 
+import { dirname } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
 import { MAX_PATHS, pathStarts } from '../../../protocol/network/domains/paths.ts';
@@ -8,6 +9,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { logTail } from './proxy/log-tail.ts';
+import { sampler } from './proxy/sampling.ts';
 
 /** `ms`: the sum of the times until each answer began */
 export interface Totals {
@@ -38,53 +40,56 @@ export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Tota
   sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
 }
 
-function countPath(count: RequestCount, starts: readonly string[], hasFailed: boolean): void {
+function countPath(count: RequestCount, starts: readonly string[], hasFailed: boolean, weight: number): void {
   count.paths ??= {};
   for (const start of starts) {
     count.paths[start] ??= { good: 0, failed: 0 };
-    count.paths[start][hasFailed ? 'failed' : 'good'] += 1;
+    count.paths[start][hasFailed ? 'failed' : 'good'] += weight;
   }
 }
 
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
 export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): Requests {
   const totals = new Map<string, Totals>();
-  /** paths that have been answered well, with `#` for each part that has a digit */
+  /** the first two parts of paths that have been answered well, with `#` for each part that has a digit */
   const working = new Set<string>();
   let counts = new Map<string, RequestCount & { ms: number }>();
   let recent: (Totals & { at: number })[] = [];
   let isBusy = false;
+  const samples = sampler(dirname(path));
 
   const tail = logTail(path, (line, isOld) => {
-    const {
-      domain,
-      method = 'GET',
-      path: asked,
-      status,
-      waited,
-      duration,
-    } = Object(tryOr(null, () => JSON.parse(line)));
+    const fields = Object(tryOr(null, () => JSON.parse(line)));
+    const { domain, method = 'GET', path: asked, status, waited, duration } = fields;
     if (typeof domain !== 'string' || typeof status !== 'number') return;
-    const place = domain + String(asked).replace(/[^/]*\d[^/]*/g, '#');
+    const place =
+      domain +
+      String(asked)
+        .split('/', 3)
+        .join('/')
+        .replace(/[^/]*\d[^/]*/g, '#');
     const isOfTask = typeof waited === 'number';
     const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= PATIENCE_SECONDS;
     if (isOfTask && status < 400) working.add(place);
     if (working.size > MAX_PATHS) working.delete(working.values().next().value ?? '');
     if (isOld) return;
+    const weight = Number(fields.weight) || 1;
+    if (weight > 1) samples.noteSample(domain);
     const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
     counts.set(domain, count);
     const isError = isOfTask && status >= 500 && !UNSUPPORTED.includes(status);
     const isSuccess = isOfTask && status < 400;
     const isRegression = isError && working.has(place);
-    count.all += 1;
-    count.ms += isOfTask ? waited : Number(duration) * 1_000 || 0;
+    count.all += weight;
+    count.ms += isOfTask ? waited * weight : Number(duration) * 1_000 || 0;
     if (status >= 500 || hasHung) count.failed += 1;
-    if (isSuccess || isError) count.taskAnswers += 1;
+    if (isSuccess || isError) count.taskAnswers += weight;
     if (isError) count.taskErrors += 1;
     if (isRegression) count.regressions += 1;
     if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
     const hasFailed = hasHung || (status >= 500 && !UNSUPPORTED.includes(status));
-    if (isSuccess || hasFailed) countPath(count, pathStarts(String(method), String(asked)), hasFailed);
+    if (isSuccess || hasFailed)
+      countPath(count, pathStarts(String(method), String(asked)), hasFailed, weight);
   });
 
   async function tell(): Promise<void> {
@@ -92,6 +97,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     isBusy = true;
     // A log that cannot be read leaves a gap, and must not stop the agent.
     await tail.read().catch(() => undefined);
+    await samples.review(counts, performance.now()).catch(() => undefined);
     isBusy = false;
     if (counts.size === 0) return;
     const [at, news] = [performance.now(), [...counts]];

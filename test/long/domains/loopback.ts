@@ -10,6 +10,7 @@ import { expect, onTestFinished } from 'vitest';
 import { configOf, FOLDER_INSIDE } from '../../../agent/features/domains/proxy/admin.ts';
 import { appsOf } from '../../../agent/features/domains/proxy/config.ts';
 import type { Dialect } from '../../../agent/features/domains/proxy/dialect.ts';
+import { markExact } from '../../../agent/features/domains/proxy/sampling.ts';
 import { askHttp } from '../../../agent/features/domains/request.ts';
 import type { ProxyPlan, SiteRoute } from '../../../protocol/network/domains/proxy.ts';
 
@@ -48,6 +49,7 @@ export async function startProxy(
     ...more,
   };
   const folder = mkdtempSync(join(tmpdir(), 'caddy-'));
+  await markExact(folder, ['app.test']);
   const { port } = await absentTask();
   const config = configOf('test', appsOf(plan, { mesh: 'm', dialect }))
     .replaceAll(`${FOLDER_INSIDE}/`, `${folder}/`)

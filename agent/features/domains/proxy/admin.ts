@@ -12,6 +12,8 @@ const ANSWER_MS = 30_000;
 
 const ACCESS = 'http.log.access';
 const ERRORS = 'http.log.error';
+/** Caddy encodes every request for a log that includes this module, even if it then writes nothing. */
+const PROXYING = 'http.handlers.reverse_proxy';
 export const REQUESTS_FILE = 'requests.log';
 
 /** One short line for each request: no client, no header, and of the path only its first three parts (rule E11). */
@@ -29,7 +31,7 @@ const REQUEST_LOG = {
     wrap: { format: 'json', time_key: '', level_key: '', name_key: '', message_key: '' },
     fields: {
       ...Object.fromEntries(
-        ['request', 'resp_headers', 'user_id', 'bytes_read', 'size'].map((key) => [
+        ['request', 'resp_headers', 'user_id', 'bytes_read', 'size', 'uuid'].map((key) => [
           key,
           { filter: 'delete' },
         ]),
@@ -49,7 +51,7 @@ export const configOf = (id: string, apps: object): string =>
     },
     logging: {
       logs: {
-        default: { level: 'WARN', exclude: ['admin', ACCESS, ERRORS] },
+        default: { level: 'WARN', exclude: ['admin', ACCESS, ERRORS, PROXYING] },
         // Caddy gives this level to an error for which it has a page.
         errors: { level: 'DEBUG', include: [ERRORS] },
         requests: REQUEST_LOG,

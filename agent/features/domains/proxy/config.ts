@@ -27,17 +27,19 @@ export function appsOf(
     `chain${chains.findIndex(([one]) => one === chain)}`,
   ];
   // A CDN may redirect the CA's challenge to HTTPS, so both servers have these routes.
-  const own = [
+  const wellKnown = [
     ...ownRoutes(setting),
     ...(thumbprint !== null && ordered.length > 0 ? [challengeRoute(ordered, thumbprint)] : []),
   ];
+  // One matcher in front saves all other requests four.
+  const own = { match: [{ path: ['/.well-known/*'] }], handle: [{ handler: 'subroute', routes: wellKnown }] };
   const http = serverOf(80, setting, [
-    ...own,
+    own,
     ...sorted.map((site) => siteRoute(site, (site.isPlain ? routesOf : routesWithoutTls)(site, setting))),
   ]);
   const https = {
     ...serverOf(443, setting, [
-      ...own,
+      own,
       ...sorted.map((site) => siteRoute(site, site.isPlain ? [] : routesOf(site, setting))),
     ]),
     tls_connection_policies: [
@@ -176,7 +178,7 @@ const logged = (domain: string): object[] =>
 
 const routesOf = (site: Site, setting: Context): object[] => [
   ...(setting.isRecent ? [{ handle: logged(site.name) }] : []),
-  ...site.routes.map((route) => pathRoute(route, setting)),
+  ...site.routes.flatMap((route) => pathRoutes(site.name, route, setting)),
 ];
 
 const stripping = (path: string): object => ({
@@ -189,15 +191,13 @@ const stripping = (path: string): object => ({
 /** An operator wants this answer, so it is not counted and raises no alert. */
 const STOPPED = { handle: [{ handler: 'vars', log_skip: true }, UNAVAILABLE] };
 
-function pathRoute({ path, to, lock, options = [] }: SiteRoute, setting: Context): object {
-  if ('redirect' in to) return { handle: [redirect(to.redirect)] };
+function pathRoutes(domain: string, { path, to, lock, options = [] }: SiteRoute, setting: Context): object[] {
+  if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];
   const routes = [
     ...(lock ? lockRoutes(lock, setting) : []),
     ...(path !== '' && options.includes('strip-path') ? [stripping(path)] : []),
-    ...('isStopped' in to ? [STOPPED] : upstreamRoutes(to, setting, path, options)),
+    ...('isStopped' in to ? [STOPPED] : upstreamRoutes(to, setting, { domain, path }, options)),
   ];
-  return {
-    ...(path !== '' && { match: [{ path: [path, `${path}/*`] }] }),
-    handle: [{ handler: 'subroute', routes }],
-  };
+  if (path === '') return routes;
+  return [{ match: [{ path: [path, `${path}/*`] }], handle: [{ handler: 'subroute', routes }] }];
 }

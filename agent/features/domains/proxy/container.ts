@@ -92,7 +92,8 @@ const bodyOf = ({ folder }: Place, Image: string): Record<string, unknown> => ({
   Entrypoint: ['caddy'],
   Cmd: ['run', '--config', `${FOLDER_INSIDE}/${FIRST_CONFIG}`],
   User: '0',
-  Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data'],
+  // Caddy's heap is small, so Go would collect it many times a second. Half as often saves up to a tenth of its time.
+  Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data', 'GOGC=200'],
   Labels: { [PROXY_LABEL]: 'true' },
   HostConfig: {
     NetworkMode: 'host',

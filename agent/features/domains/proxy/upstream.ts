@@ -7,6 +7,7 @@ import { BACKEND_PORTS } from '../../../../protocol/network/overlay/backends.ts'
 import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
 import { survivingLostHost } from './answers.ts';
 import type { Dialect } from './dialect.ts';
+import { sampling } from './sampling.ts';
 
 export interface Setting {
   mesh: string;
@@ -95,7 +96,7 @@ export const proxyTo = (
 export function upstreamRoutes(
   to: Upstream,
   setting: Context,
-  path: string,
+  { domain, path }: { domain: string; path: string },
   options: ProxyOption[],
 ): object[] {
   const isTls = options.includes('https-task');
@@ -107,8 +108,12 @@ export function upstreamRoutes(
     cookie: options.includes('sticky') ? `shoal_${hash32(path).toString(36)}` : undefined,
   };
   const grpc = { ...more, digit: '0', transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
+  const proxy = {
+    ...proxyTo(to, setting, more),
+    ...(setting.isRecent && { handle_response: sampling(domain) }),
+  };
   return [
     { match: [GRPC], handle: [proxyTo(to, setting, grpc)] },
-    { handle: [SECOND, survivingLostHost(proxyTo(to, setting, more))] },
+    { handle: [SECOND, survivingLostHost(proxy)] },
   ];
 }
