@@ -1,14 +1,15 @@
 /** Finds the services, domains and published ports at which no task would answer. */
 import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { Dark } from '../../base/contract/whatif.ts';
-import { slotService } from '../../base/slot.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { hostState, isDrained, knownHosts } from '../../membership/verdict/view.ts';
 import { isAtStop, isGlobal, isJob, portsOf, type Service } from '../../model/services/read.ts';
 import { remoteVolumesOf } from '../../model/volumes/of-slot.ts';
-import type { Domain } from '../../network/domains/routes.ts';
+import { type Domain, routesOf } from '../../network/domains/routes.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type Fate, isRunning } from './tasks.ts';
@@ -19,10 +20,21 @@ const isServing = (trial: State, claim: ClaimEntry): boolean =>
   !isDrained(trial, claim.row.origin) &&
   (claim.body.run === RUN.healthy || !claim.body.lastFailure);
 
+/** A migration may be a plain service with `restart: "no"`. */
+function isFinishedJob(trial: State, service: Service): boolean {
+  const slots = desiredSlots(trial, service);
+  const hasEndedWell = (slot: Slot): boolean =>
+    wantedClaims(trial, service, slot).some(({ body }) => body.finished && body.exitCode === 0);
+  const hasFinished = slots.length > 0 && slots.every(hasEndedWell);
+  const mayServe = portsOf(service.spec).length > 0 || routesOf(service.spec).length > 0;
+  return hasFinished && !mayServe;
+}
+
 /** Returns null if the service answers all the time, or is not meant to answer. */
 function outageOf(trial: State, service: Service, fates: readonly Fate[]): Pick<Dark, 'isBrief'> | null {
   if (isJob(service.spec) || isAtStop(service) || (!isGlobal(service.spec) && service.slots.length === 0))
     return null;
+  if (isFinishedJob(trial, service)) return null;
   const claims = desiredSlots(trial, service).flatMap((slot) => entriesOf(trial.table, 'claim', slot));
   if (claims.some((claim) => isServing(trial, claim))) return null;
   if (!fates.some(({ serves }) => serves)) return { isBrief: false };

@@ -133,6 +133,23 @@ it('a finished job stays finished, a running one begins again, and a one-off com
   expect(outcomes(foresee(mesh, { lose: ['h1'] }))).toEqual(['long.1 moves', 'once.1 ends']);
 });
 
+it.each(BOTH)(
+  'a finished migration is not dark, but a service that has crashed for good is: %j',
+  (change) => {
+    const once = (name: string) =>
+      service(
+        name,
+        1,
+        { ContainerSpec: { Image: `${name}:1` }, RestartPolicy: { Condition: 'none' } },
+        { EndpointSpec: {} },
+      );
+    const image = (name: string) => ({ exitMs: 500, exitCode: name === 'migrate:1' ? 0 : 1 });
+    const mesh = meshWith([once('migrate'), once('crashed')], [], { image });
+    const answer = ask(hostOf(mesh, 1), change);
+    expect([answer.today.dark.map(({ name }) => name), darkIn(answer)]).toEqual([['crashed'], []]);
+  },
+);
+
 it('tells of hosts that are gone and tasks that wait already, and of the loss of all hosts', () => {
   const mesh = meshWith([], [service('one', 3, { Placement: { MaxReplicas: 1 } })]);
   const [waiting] = Object.entries(placesIn(mesh)).find(([, host]) => host === 'h3')!;
