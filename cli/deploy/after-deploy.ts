@@ -1,5 +1,6 @@
 /** What `shoal deploy` does for the whole stack after its request: it stores the file, and names the way back after a failure. */
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
+import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
 import type { Standing } from '../../protocol/base/wait/standing.ts';
 import type { Context } from '../context.ts';
@@ -40,6 +41,12 @@ function missedLines(stack: string, missed: readonly Standing[]): string[] {
   ];
 }
 
+/** False if the recorded deploy has changed a service that this command has left alone. */
+const isOwn = ({ services }: StackDeploy, results: readonly DeployResult[]): boolean =>
+  services.every(({ service }) =>
+    results.some((one) => one.service === service && one.result !== 'unchanged'),
+  );
+
 /** Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss. Null: nothing. */
 export async function wayBack(
   context: Context,
@@ -48,8 +55,11 @@ export async function wayBack(
   causes: readonly Standing[],
 ): Promise<WayBack | null> {
   if (results.every(({ result }) => result !== 'updated')) return null;
+  // A rollback takes back the last deploy, which is then somebody else's.
+  if (causes.some(({ isReplaced }) => isReplaced)) return null;
   try {
     const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params: { stack } });
+    if (!isOwn(plan.deploy, results)) return null;
     const { data: meant } = await context.call('GET /targets/:names', { params: { names: stack } });
     const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
     const [took, waiting] = [true, false].map((isIn) =>

@@ -82,13 +82,18 @@ describe('a failed deploy', () => {
     failing: string[],
     how: Partial<ServiceInfo>,
     state: Partial<TaskInfo> = { state: 'starting' },
+    lastDeploy = changed,
   ): Promise<string> {
     const resultOf = (name: string) => (changed.includes(name) ? 'updated' : 'unchanged');
     agent.answers = {
-      'POST /deploy': () => NAMES.map((id) => ({ id, service: id, result: resultOf(id), changed: [] })),
+      'POST /deploy': () =>
+        NAMES.map((id) => ({ id, service: id, result: resultOf(id), changed: [], release: '1' })),
       'GET /services': () => NAMES.map((id) => service({ id, name: id, ...(failing.includes(id) && how) })),
       'GET /tasks': () => failing.map((id) => task({ name: `${id}.1`, serviceId: id, ...state })),
-      'GET /stacks/:stack/rollback': () => ({ returns: changed.map((name) => ({ service: name, to: 1 })) }),
+      'GET /stacks/:stack/rollback': () => ({
+        deploy: { services: lastDeploy.map((name) => ({ service: name })) },
+        returns: lastDeploy.map((name) => ({ service: name, to: 1 })),
+      }),
       'GET /targets/:names': () => [{ kind: 'stack' }],
     };
     const { code, err } = await compose('up -d --wait-timeout 1');
@@ -106,6 +111,18 @@ describe('a failed deploy', () => {
     const err = await fail(['shop_web'], ['shop_worker'], PAUSED);
     expect(err).toContain('or roll back with `shoal rollback shop_worker`\n');
     expect(err).toMatch(/`shoal rollback shop` does not change shop_worker.*`shoal history shop`/);
+  });
+
+  it('advises no rollback if another deploy has replaced its version', async () => {
+    const err = await fail(['shop_web'], ['shop_web'], { release: '2' });
+    expect(err).toContain('another command has changed it');
+    expect(err).not.toContain('shoal rollback');
+  });
+
+  it('advises a rollback of its own service if another deploy has changed the stack since', async () => {
+    const err = await fail(['shop_web'], ['shop_web'], PAUSED, undefined, ['shop_worker']);
+    expect(err).toContain('`shoal rollback shop_web`');
+    expect(err).not.toContain('`shoal rollback shop`');
   });
 
   it('advises no rollback of a job that has failed', async () => {
