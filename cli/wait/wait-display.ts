@@ -18,12 +18,27 @@ const QUIET_MS = 5_000;
 const DETAIL_MS = 5_000;
 /** Time between two lines that show that a wait is still going on, while its plain lines are held back. */
 const REMINDER_MS = 30_000;
+/** The parts of a failure's line that change with each restart. */
+const COUNTERS = /\d+ failures|starts again in [\d.]+/g;
 
 const textOf = ({ message, detail }: WaitRow): string => [message, detail].filter((text) => text).join(', ');
+
+/** Returns a function that tells whether a line was printed since the first failure. A crashing task goes through the same lines at each restart. */
+function createRepeatCheck(): (row: WaitRow) => boolean {
+  const said = new Set<string>();
+  return (row) => {
+    if (row.kind === 'done' || (said.size === 0 && row.kind !== 'failure')) return false;
+    const line = lineOf(row).replace(COUNTERS, '');
+    const isSaid = said.has(line);
+    said.add(line);
+    return isSaid;
+  };
+}
 
 /** Returns a function that takes the rows of each moment, and returns the lines that are due. */
 export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[] {
   const printed = new Map<string, { steady: string; detail: string | null; at: number }>();
+  const isRepeat = createRepeatCheck();
   let waitedMs = 0;
   let last: { at: number; isWaiting: boolean } | undefined;
   const isDue = (now: number, row: WaitRow): boolean => {
@@ -44,7 +59,7 @@ export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[
     last = { at: now, isWaiting: rows.some(({ kind }) => kind === 'wait' || kind === 'failure') };
     // A slot can have two tasks on one host, whose lines would take turns for ever.
     const newest = new Map(rows.map((row) => [`${row.name} ${row.host}`, row]));
-    return [...newest.values()].filter((row) => isDue(now, row)).map(lineOf);
+    return [...newest.values()].filter((row) => isDue(now, row) && !isRepeat(row)).map(lineOf);
   };
 }
 

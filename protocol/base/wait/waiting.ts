@@ -3,6 +3,7 @@
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Wanted } from '../contract/results.ts';
 import { fromNanos } from '../time.ts';
+import { crashesAlone, isFreeWatch } from './crashes.ts';
 import { withReleaseFaults } from './release-faults.ts';
 import { judge, makesVersion, type Standing } from './standing.ts';
 
@@ -71,11 +72,16 @@ export function createWait(
       : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
     const isMoving = [isProgress, isStarting].map((check) => check(now, standings)).includes(true);
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
-    else if (!standings.some(({ isWatched }) => isWatched)) spentMs += now - (lastAt ?? now);
+    else if (!standings.some((one) => isFreeWatch(wanted, one))) spentMs += now - (lastAt ?? now);
     lastAt = now;
     doneAt = standings.every(({ isDone }) => isDone) ? (doneAt ?? now) : undefined;
     const isStable = doneAt !== undefined && (!isChanged || now - doneAt >= SETTLE_MS);
-    const isLate = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const isSpent = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    // A watch that is under way may still end well, unless another service is missing too.
+    const mayEndWell =
+      spentMs > 0 && doneAt === undefined && standings.every((one) => one.isDone || one.isWatched);
+    const isHopeless = limits.timeoutMs === undefined && crashesAlone(wanted, standings);
+    const isLate = (isSpent && !mayEndWell) || isHopeless;
     return { standings, isOver: isStable || isLate || standings.some(({ isLost }) => isLost) };
   };
 }
