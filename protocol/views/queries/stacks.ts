@@ -58,8 +58,10 @@ export function stackConfig(state: State, stack: string): StackConfig {
   const held = read(state, stackFile, stack);
   if (!held) return { text: null, at: null, changed: [] };
   const members = membersOf(state, stack);
+  const differs = (one: Service) =>
+    held.differing?.includes(one.name) || isChangedSince(state, one, held.stamp);
   const changed = [
-    ...members.flatMap((one) => (isChangedSince(state, one, held.stamp) ? one.name : [])),
+    ...members.flatMap((one) => (differs(one) ? one.name : [])),
     ...held.services.filter((name) => !members.some((one) => one.name === name)),
   ];
   return {

@@ -307,6 +307,48 @@ it('a stack has its changing deploys and its file, until it is removed', () => {
   expect([stackHistory(seen(), 'shop'), stackConfig(seen(), 'shop').text]).toEqual([[], null]);
 });
 
+describe('the file of a stack after a rollback', () => {
+  function deployFile(mesh: Mesh, text: string, ...services: ServiceSpec[]): void {
+    give(mesh, { command: 'deploy', stack: 'shop', services });
+    give(mesh, { command: 'storeStackFile', stack: 'shop', text }, 60_000);
+  }
+  const fileOf = (mesh: Mesh) => stackConfig(stateOf(hostOf(mesh, 2)), 'shop');
+
+  it('is the previous one, also after several tries and a second rollback', () => {
+    const mesh = releaseMesh();
+    deployFile(mesh, 'good', ...chain('1'));
+    for (const version of ['2', '3']) {
+      for (const text of ['bad', 'bad again']) deployFile(mesh, text, ...chain(version));
+      rollBack(mesh);
+      rollBack(mesh);
+      expect(fileOf(mesh)).toMatchObject({ text: 'good', changed: [] });
+    }
+  });
+
+  it('names the services that the rollback has left', () => {
+    const mesh = releaseMesh();
+    deployFile(mesh, 'good', service('app:1'), service('migrate:ok-1'), service('web:1'));
+    deployFile(mesh, 'bad', service('app:2'), service('migrate:ok-2'), service('web:2', 2), service('db:1'));
+    rollBack(mesh);
+    expect(fileOf(mesh)).toMatchObject({ text: 'good', changed: ['db', 'migrate', 'web'] });
+  });
+
+  it('stays if the deploy has stored none', () => {
+    const mesh = releaseMesh();
+    for (const image of ['app:1', 'app:2']) deployFile(mesh, image, service(image));
+    deploy(mesh, service('app:3'));
+    rollBack(mesh);
+    expect(fileOf(mesh).text).toBe('app:2');
+  });
+
+  it('stays, and names the changes, if two files are too large to keep', () => {
+    const mesh = releaseMesh();
+    for (const tag of ['1', '2']) deployFile(mesh, tag.repeat(40_000), service(`app:${tag}`));
+    rollBack(mesh);
+    expect([fileOf(mesh).text?.[0], fileOf(mesh).changed]).toEqual(['2', ['app']]);
+  });
+});
+
 it('a host keeps five ended containers of a slot, but none of a version that has left the history', () => {
   const mesh = releaseMesh(2);
   const ended = () =>

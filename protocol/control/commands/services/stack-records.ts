@@ -16,7 +16,7 @@ import { changesOf, type Made } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
 import { isOnlyForced, versionsOf } from '../../../model/services/history.ts';
 import { isObject } from '../../../model/services/parts.ts';
-import { hostPortsOf, readService, type Service } from '../../../model/services/read.ts';
+import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
 import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
@@ -52,6 +52,19 @@ function sumOf({ table }: State, results: readonly DeployResult[]): string {
     const spec = service && (service.next?.spec ?? service.spec);
     return spec ? [[id, { ...spec.TaskTemplate, ForceUpdate: undefined }, hostPortsOf(spec)]] : [];
   });
+  return hashOf(made);
+}
+
+/** Covers what a rollback leaves too. The label with the image's name is left out, since it keeps the later value. */
+function settingsSum({ table }: State, held: Service): string {
+  const service = readService(table, held.id) ?? held;
+  const spec = service.next?.spec ?? service.spec;
+  const TaskTemplate = { ...spec.TaskTemplate, ForceUpdate: undefined };
+  const Labels = { ...spec.Labels, [IMAGE_LABEL]: undefined };
+  return hashOf([TaskTemplate, Labels, spec.Mode, portsOf(spec)]);
+}
+
+function hashOf(made: unknown): string {
   const inOrder = (_: string, value: unknown): unknown =>
     isObject(value)
       ? Object.entries(value)
@@ -84,6 +97,40 @@ function entryOf(
   return [{ ...entry, rest: inBrief(rest), versions: isRenewed ? versions : undefined }];
 }
 
+const lastSum = (state: State, stack: string): string | undefined =>
+  read(state, stackDeploys, stack)?.at(-1)?.sum;
+
+/** Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one deploy. */
+function putFile(state: State, stack: string, text: string, deployer: string | undefined) {
+  const members = membersOf(state, stack);
+  const file = {
+    text,
+    deployer,
+    stamp: state.meta.hlc,
+    services: members.map(({ name }) => name),
+    sum: lastSum(state, stack),
+    sums: members.map((one) => settingsSum(state, one)),
+    former: undefined,
+    differing: undefined,
+  };
+  const held = read(state, stackFile, stack);
+  const before = held?.sum === file.sum ? held?.former : held;
+  const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
+  const fault = put(state, stackFile, stack, { ...file, former });
+  return fault && put(state, stackFile, stack, file);
+}
+
+/** Call this after a rollback of the stack. The file stays if the deploy that was taken back has stored none. */
+export function restoreFormerFile(state: State, stack: string): void {
+  const held = read(state, stackFile, stack);
+  if (!held?.former || held.sum !== lastSum(state, stack)) return;
+  const { services, sums } = held.former;
+  const differing = membersOf(state, stack)
+    .filter((one) => settingsSum(state, one) !== sums?.[services.indexOf(one.name)])
+    .map(({ name }) => name);
+  put(state, stackFile, stack, { ...held.former, stamp: state.meta.hlc, former: undefined, differing });
+}
+
 export function storeStackFile(
   state: State,
   { stack, text, user }: Extract<Command, { command: 'storeStackFile' }>,
@@ -92,10 +139,7 @@ export function storeStackFile(
   if (isFailure(found)) return found;
   const held = stackConfig(state, stack);
   if (held.text === text && held.changed.length === 0) return { notes: [] };
-  const services = membersOf(state, stack).map(({ name }) => name);
-  const fault =
-    text !== null &&
-    put(state, stackFile, stack, { text, stamp: state.meta.hlc, services, deployer: limited(user)?.name });
+  const fault = text !== null && putFile(state, stack, text, limited(user)?.name);
   if (text === null || fault) remove(state, stackFile, stack);
   const most = Math.floor(state.config.tunables.maxBodyBytes / 1024);
   return {

@@ -26,6 +26,7 @@ import { applyChange, withRestarted } from '../../change/apply.ts';
 import { DROPPED } from '../../change/release.ts';
 import { refuseLostFiles } from '../../guards/lost-files.ts';
 import { swapNotes } from '../deploy/empty-start.ts';
+import { restoreFormerFile } from './stack-records.ts';
 import { tellRollback } from './update.ts';
 
 type Touched = StoredDeploy['services'][number];
@@ -191,6 +192,7 @@ export function rollbackStack(
     tellRollback(state, result);
     result.notes?.push(...swapNotes(state, service.spec, spec));
   }
+  if (steps.length > 0) restoreFormerFile(state, stack);
   const services = withRestarted(applied).flatMap((result) => {
     const after = readService(state.table, result.id);
     return after ? { result, spec: after.next?.spec ?? after.spec } : [];

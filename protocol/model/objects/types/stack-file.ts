@@ -3,11 +3,23 @@ import { integer, list, object, optional, text } from '../../../base/wire/shape.
 import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
 
 /** `stamp`: when it was stored; `services`: those that the stack had then; `deployer`: the user who has written it, unless that is an admin */
-const shape = object({
+const file = {
   text: text(1_000_000),
   stamp: integer(),
   services: list(text(300)),
   deployer: optional(text(64)),
+  /** the `sum` of its deploy */
+  sum: optional(text(40)),
+  /** a sum of the settings of each of `services` */
+  sums: optional(list(text(40))),
+};
+
+const shape = object({
+  ...file,
+  /** the file of the deploy before, which a rollback of the stack brings back */
+  former: optional(object(file)),
+  /** after such a rollback: the services that are not as this file says */
+  differing: optional(list(text(300))),
 });
 
 export const stackFile: ObjectType<ReturnType<typeof shape>> = {
