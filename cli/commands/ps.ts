@@ -42,7 +42,9 @@ interface Options {
 
 const list = async (context: Context, names: readonly string[], { all, host }: Options): Promise<void> => {
   const service = names.length === 0 ? undefined : names.join();
-  const envelope = await context.call('GET /tasks', { query: { service, host, all } });
+  // Scripts expect that `ps --json` lists only the new tasks once a deploy has ended.
+  const old = all || !context.json || undefined;
+  const envelope = await context.call('GET /tasks', { query: { service, host, all, old } });
   show(context, envelope, (tasks) => taskTable(tasks, context));
   if (service !== undefined && envelope.data.length === 0) await tellIfScheduled(context, service);
 };

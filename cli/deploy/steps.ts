@@ -20,6 +20,7 @@ import { foreignBackupNotes } from './foreign-backups.ts';
 import { tellLeftovers, tellPruned } from './left-out.ts';
 import { checkLocalFiles } from './local-files.ts';
 import { refuseOldAgent } from './old-agent.ts';
+import { oldTaskNotes } from './old-task-notes.ts';
 import { replaceCompose } from './replace-compose.ts';
 import { resultTable, tellDeployed, tellResults } from './results.ts';
 import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
@@ -126,16 +127,18 @@ async function carryOut(
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
   await store();
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
+  const wanted = wantedOf(services, envelope.data);
   const code = options.detach
     ? EXIT.done
-    : await settle(context, wantedOf(services, envelope.data), { ...options, details }, envelope, (causes) =>
+    : await settle(context, wanted, { ...options, details }, envelope, (causes) =>
         wayBack(context, stack, envelope.data, causes),
       );
   const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
   if (options.awaitsOld && code === EXIT.done) await untilOldEnded(context, changed);
+  const ofOld = options.detach || code !== EXIT.done ? [] : oldTaskNotes(context, wanted);
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
-  tellResults(context, [{ notes: [...(await foreign), ...ofRecords] }]);
+  tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
   return (await confirm()) || code;
 }
 

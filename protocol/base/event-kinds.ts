@@ -207,6 +207,10 @@ export const EVENT_KINDS = {
     when: 'A host stops a task, for example after scaling down, an update or a move.',
     words: (it) => `${it.task} stops on ${it.host}`,
   },
+  'task.killed': {
+    when: 'A container has not exited within `stop_grace_period` after its stop signal.',
+    words: (it) => `an old container of ${it.task} was killed on ${it.host}`,
+  },
   'task.finished': {
     when: 'A task has finished and will not be restarted. `detail` is its exit code.',
     words: (it) => `${it.task} finished on ${it.host} with code ${it.detail}`,

@@ -240,6 +240,7 @@ describe('a worker', () => {
       'history',
       'image',
       'logs',
+      'oldTasks',
       'platforms',
       'proxy',
       'requests',

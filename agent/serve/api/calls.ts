@@ -15,6 +15,7 @@ import { serveEnded } from '../../between/calls/ended.ts';
 import { serveEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
+import { oldTasksCall } from '../../between/calls/old-tasks.ts';
 import { refuse } from '../../between/calls/opening.ts';
 import { restartCall } from '../../between/calls/restart.ts';
 import { usageCall } from '../../between/calls/usage.ts';
@@ -120,6 +121,7 @@ const moveCall: Call = forAdmins('move the volumes of other hosts', (context, re
 
 export const CALLS: Record<string, Call> = {
   activity: forReaders(onceStarted(activityCall.serve)),
+  oldTasks: forReaders(onceStarted(oldTasksCall.serve)),
   ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
   events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
   history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),

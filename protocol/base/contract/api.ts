@@ -20,6 +20,7 @@ import type { LocalFileRoutes } from './local-files.ts';
 import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { NotifyRoutes } from './notify.ts';
+import type { ListedTask } from './old-tasks.ts';
 import type { OperationRoutes } from './operations.ts';
 import type { PartialDeploy, TagRoutes } from './partial-deploy.ts';
 import type { RecoverRoutes } from './recover.ts';
@@ -238,10 +239,10 @@ export interface Routes
   };
   /** Removes a config, secret or login. Refused while a service uses it. */
   'DELETE /files/:kind/:name': { out: { removed: string } };
-  /** Lists tasks. `service` takes names as `GET /targets/:names` does; `all` adds the tasks that have ended. `activity` asks the hosts of starting tasks what these wait for; their answers come with later requests. */
+  /** Lists tasks. `service` takes names as `GET /targets/:names` does; `all` adds the tasks that have ended. `activity` asks the hosts of starting tasks what these wait for; their answers come with later requests. `old` asks all hosts for the tasks that are still stopping, and with `all` for those that were killed. */
   'GET /tasks': {
-    query: { service?: string; host?: string; all?: boolean; activity?: boolean };
-    out: TaskInfo[];
+    query: { service?: string; host?: string; all?: boolean; activity?: boolean; old?: boolean };
+    out: ListedTask[];
   };
   /**
    * Gives a task (SERVICE.REPLICA) a new container. Answers once the host has begun; the old container serves until the new one is

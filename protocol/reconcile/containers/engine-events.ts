@@ -9,6 +9,7 @@ import { happened } from '../../membership/verdict/happened.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { adoptInventory } from './adopt.ts';
 import { gather, staysGathered, writeGathered } from './gather.ts';
+import { noteKill } from './killed.ts';
 import { onContainer, onGone, onPullFailed, onStartFailed } from './observe.ts';
 import { onOom } from './oom.ts';
 import { onPulled } from './work.ts';
@@ -47,6 +48,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       break;
     case 'started':
     case 'changed':
+      if (event.container.state === 'exited') noteKill(state, event.container);
       state.local.containers.set(event.container.name, event.container);
       // An ended container may be kept (rule C19), so no `gone` follows. DNS and the network must forget its
       // address now.

@@ -106,6 +106,8 @@ export interface LocalState {
   keptImages: Map<string, Millis>;
   work: Map<ClaimId, Work>;
   ending: Map<string, Ending>;
+  /** names of the containers that were killed at the end of their grace period */
+  killed: Set<string>;
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
   failures: Map<ClaimId, Failures>;
   /** host requirements of services: which are met here, which checks are pending, and when to check again */
@@ -148,6 +150,7 @@ export const createLocal = (): LocalState => ({
   keptImages: new Map(),
   work: new Map(),
   ending: new Map(),
+  killed: new Set(),
   failures: new Map(),
   requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
   usage: { cpuMille: 0, memoryMille: 0, disks: [] },

@@ -25,8 +25,8 @@ export function cases(bed: () => Bed): void {
     await press('Roll back', 'Roll back depot', /rolls back: .*LEVEL/);
     await page.getByRole('link', { name: 'Compose file' }).click();
     await page.getByRole('button', { name: 'Show the file' }).click();
-    expect(await page.locator('main pre').textContent()).toMatch(/LEVEL: debug\n +DB_PASSWORD: \(hidden\)/);
-    await page.getByText('Changed since this file was deployed: depot_keycloak').waitFor();
+    expect(await page.locator('main pre').textContent()).toMatch(/LEVEL: info\n +DB_PASSWORD: \(hidden\)/);
+    expect(await page.getByText('Changed since this file was deployed').count()).toBe(0);
     await press('Stop', 'Stop depot');
     await press('Start', 'Start depot');
     expect(await seriousFindings(page)).toEqual([]);
@@ -46,5 +46,19 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('table', { name: 'Hosts' }).getByText('alive').first().waitFor();
     expect(await seriousFindings(page)).toEqual([]);
     await bed().shoal('stack', 'rm', 'depot');
+  });
+
+  it('shows an old task until it is killed', async () => {
+    const command = ['sh', '-c', 'trap "" TERM; exec sleep 1000'];
+    const worker = { image: 'idle:1', pull_policy: 'never', command, stop_grace_period: '8s' };
+    await bed().deploy('mill', JSON.stringify({ services: { worker } }));
+    const page = await bed().open('#/services/mill_worker');
+    const tasks = page.getByRole('table', { name: 'Tasks' });
+    await tasks.getByText('running').waitFor();
+    await bed().shoal('scale', '-d', 'mill_worker=0');
+    await tasks.getByText('stopping').waitFor();
+    await page.getByLabel('Show exited tasks').check();
+    await tasks.getByText(/killed: it did not exit/).waitFor({ timeout: 60_000 });
+    await bed().shoal('stack', 'rm', 'mill');
   });
 }

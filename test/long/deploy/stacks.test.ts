@@ -1,4 +1,5 @@
 // A stack on real hosts is stopped, started, rolled back and removed (rules C19, C50, C51).
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
@@ -67,6 +68,25 @@ describe.skipIf(!available().ok)('a stack', () => {
     });
   });
   afterAll(() => bed?.down());
+
+  it('accounts for an old task on another host that has to be killed', async () => {
+    const file = join(bed.host(1).dir, 'mill.yml');
+    const script = 'trap "sleep 600" TERM; while :; do sleep 1; done';
+    const release = (V: string) => {
+      writeFileSync(
+        file,
+        JSON.stringify({ services: { worker: busybox(script, 'h2', { environment: { V } }) } }),
+      );
+      return cli(bed.host(1), 'deploy', '-f', file, '--monitor', '1s', 'mill');
+    };
+    await release('1');
+    expect(await release('2')).toMatchObject({ code: 0, err: expect.stringContaining('stop_grace_period') });
+    expect(await shoal('ps', 'mill')).toMatch(/mill_worker\.1 +h2 +stopping/);
+    await expect.poll(() => shoal('events', '--json', 'mill'), WAIT).toContain('task.killed');
+    const { data } = JSON.parse(await shoal('ps', '-a', '--json', 'mill'));
+    expect(data).toMatchObject([{ state: 'running' }, { state: 'stopped', stop: { isKilled: true } }]);
+    await shoal('service', 'rm', 'mill_worker');
+  });
 
   it('stops with its dependants first, gives its standby a last pass, and starts with all its data', async () => {
     await shoal('exec', 'shop_db', 'touch', '/data/last-write');

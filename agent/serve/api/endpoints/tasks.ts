@@ -13,10 +13,12 @@ import {
   notFound,
 } from '../../../../protocol/model/services/find.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
+import { withOldTasks } from '../../../../protocol/views/queries/old-tasks.ts';
 import { serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import { stackDetail } from '../../../../protocol/views/queries/stacks.ts';
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
 import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { askOldTasks } from '../../../between/calls/old-tasks.ts';
 import { type Watching, withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
 import { searchEnded } from '../../../features/gather/ended.ts';
@@ -32,7 +34,10 @@ export const tasks = {
   'GET /tasks': async (request) => {
     const { query } = request;
     const all = query.get('all') === 'true';
-    const tasks = read(request, (state) => listTasks(state, query.get('service'), query.get('host'), all));
+    const old = query.get('old') === 'true' ? await askOldTasks(memberOf(request)) : [];
+    const tasks = read(request, (state) =>
+      listTasks(state, query.get('service'), query.get('host'), all, old),
+    );
     if (query.get('activity') !== 'true') return { data: tasks };
     // The activity of a task has the last line of its log.
     const user = limited(request.caller.user);
@@ -69,13 +74,15 @@ export function listTasks(
   names: string | null,
   host: string | null,
   all: boolean,
+  old: readonly TaskInfo[] = [],
 ): Routes['GET /tasks']['out'] {
   const chosen = names === null ? null : orFail(findTargets(state, names));
   const services = chosen ? new Set(chosen.map(({ service }) => service)) : state.services.values();
-  const tasks = [...services]
+  const claimed = [...services]
     .sort((a, b) => a.name.localeCompare(b.name))
-    .flatMap((service) => tasksOf(state, service, all))
-    .filter((task) => !chosen || isChosen(chosen, task));
+    .flatMap((service) => tasksOf(state, service, all));
+  const shown = old.filter((task) => all || task.state === 'stopping');
+  const tasks = withOldTasks(claimed, shown).filter((task) => !chosen || isChosen(chosen, task));
   if (host === null) return tasks;
   const id = orFail(findHost(state, host));
   return tasks.filter((task) => task.hostId === id);

@@ -6,7 +6,7 @@ import { limited } from '../../../../../protocol/base/formats/rights.ts';
 import { isRestartable } from '../../../../words/restarting.ts';
 import { pastOf } from '../../../../words/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
-import { link, mesh } from '../../connection/index.ts';
+import { link } from '../../connection/index.ts';
 import { whyNoChange } from '../../frame/view.ts';
 import {
   Age,
@@ -22,8 +22,8 @@ import {
   Sentence,
   Table,
   TaskStatus,
-  useCall,
 } from '../../parts/index.ts';
+import { useTasks } from './use-tasks.ts';
 
 /** A longer list shows only this many rows at first, with the tasks that do not run before the others. */
 const FIRST_ROWS = 50;
@@ -40,13 +40,8 @@ interface TasksProps {
 export function Tasks({ services, onRestart }: TasksProps) {
   const [hasEnded, setHasEnded] = useState(false);
   const [isWhole, setWhole] = useState(false);
-  const ids = new Set(services.map(({ id }) => id));
-  const live = mesh.value?.tasks.filter(({ serviceId }) => ids.has(serviceId)) ?? [];
-  const query = { service: [...ids].join(), all: true };
-  const all = useCall('GET /tasks', hasEnded ? { query } : null, [
-    hasEnded && live.map(({ key, state }) => key + state).join(),
-  ]);
-  const tasks: TaskInfo[] = ((hasEnded && all.data) || live).toSorted(byName);
+  const all = useTasks(services, hasEnded);
+  const tasks = all.tasks.toSorted(byName);
   const isCut = !isWhole && tasks.length > FIRST_ROWS;
   const shown = isCut ? tasks.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, FIRST_ROWS) : tasks;
   const hasAddresses = shown.some(({ address, ports }) => address || ports.length > 0);
@@ -58,7 +53,7 @@ export function Tasks({ services, onRestart }: TasksProps) {
   );
   return (
     <Section title="Tasks" actions={toggle}>
-      {hasEnded && all.error ? (
+      {all.error ? (
         <Failed error={all.error} retry={all.reload} />
       ) : (
         <Table

@@ -1,0 +1,46 @@
+/** The call `oldTasks`: which containers of a host are stopping or were killed. */
+import type { ListedTask } from '../../../protocol/base/contract/old-tasks.ts';
+import { LAST_DATE_MS } from '../../../protocol/base/time.ts';
+import { flag, integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
+import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { type OldContainer, oldTask, ownOldContainers } from '../../../protocol/views/queries/old-tasks.ts';
+import { within } from '../../base/waiting.ts';
+import { type Asking, answersOf } from './ask-hosts.ts';
+import { NOTHING, question } from './question.ts';
+
+/** Most containers in one answer, as a message has a size limit. */
+const MAX_CONTAINERS = 1_000;
+/** A list of tasks is most needed while hosts fail, so it hardly waits for them. */
+const ASK_MS = 500;
+
+const container = object({
+  claim: text(300),
+  id: text(100),
+  since: integer(0, LAST_DATE_MS),
+  graceMs: integer(),
+  forMs: integer(),
+  isKilled: flag,
+});
+
+export const oldTasksCall = question<Pick<Asking, 'loop'>, object, OldContainer[]>({
+  call: 'oldTasks',
+  wanted: NOTHING,
+  key: 'containers',
+  answer: list(container, MAX_CONTAINERS),
+  here: async ({ loop }) => loop.read(ownOldContainers).slice(-MAX_CONTAINERS),
+});
+
+/** Leaves out the hosts that answer late, and those of 0.4, which refuse the call. */
+export async function askOldTasks(member: Asking): Promise<ListedTask[]> {
+  const hosts = member.loop.read((state) =>
+    knownHosts(state).filter((host) => host === state.self || hostState(state, host) === 'alive'),
+  );
+  // The call by itself gives slow hosts more time.
+  const asked = hosts.map((host) =>
+    within(oldTasksCall.ask(member, [host], ASK_MS, {}), ASK_MS).catch(() => []),
+  );
+  const answers = answersOf((await Promise.all(asked)).flat());
+  return member.loop.read((state) =>
+    answers.flatMap(({ host, answer }) => answer.flatMap((one) => oldTask(state, host, one) ?? [])),
+  );
+}

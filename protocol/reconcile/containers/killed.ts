@@ -1,0 +1,25 @@
+/** Notes that a container had to be killed, since it has not ended within its grace period. */
+
+import { ofTask } from '../../auction/placement/task-name.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { killedCause } from '../../base/words/old-tasks.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+
+const SIGKILL_CODE = 137;
+/** The engine measures the grace period by its own timer. */
+const MIN_SHARE_OF_GRACE = 0.9;
+
+/** A grace period of 0 asks for the kill, and so does `stop_signal: SIGKILL`, which ends the container early. */
+export function noteKill(state: State, { name, claim, exitCode, oomKilled }: ObservedContainer): void {
+  const { containers, ending, killed } = state.local;
+  const stop = ending.get(name);
+  if (!stop?.asked || containers.get(name)?.state !== 'running') return;
+  if (exitCode !== SIGKILL_CODE || oomKilled || stop.graceMs <= 0) return;
+  if (state.now - stop.stopAt < stop.graceMs * MIN_SHARE_OF_GRACE) return;
+  for (const other of killed) if (!containers.has(other)) killed.delete(other);
+  killed.add(name);
+  const { slot } = splitClaimId(claim);
+  happened(state, { kind: 'task.killed', ...ofTask(state, slot), cause: killedCause(stop.graceMs) });
+}
