@@ -9,8 +9,12 @@ const isCreated = (wanted: readonly Wanted[], { id }: Standing): boolean =>
   wanted.some(({ result }) => result.id === id && result.result === 'created');
 
 /** True if the time does not count towards the timeout. Each restart begins another watch, so only the first one is free. */
-export const isFreeWatch = (wanted: readonly Wanted[], standing: Standing): boolean =>
-  standing.isWatched && !(isCreated(wanted, standing) && standing.arrived.some(({ restarts }) => restarts));
+export function isFreeWatch(wanted: readonly Wanted[], standing: Standing): boolean {
+  if (!isCreated(wanted, standing)) return standing.isWatched;
+  // Its tasks have outlasted their watch, and will either crash again or soon count as recovered.
+  if (standing.hasFault) return true;
+  return standing.isWatched && !standing.arrived.some(({ restarts }) => restarts);
+}
 
 /** True if the only service that has changed is in a crash loop. Beside others it may crash only until its database is ready. */
 export function crashesAlone(wanted: readonly Wanted[], standings: readonly Standing[]): boolean {
