@@ -295,12 +295,19 @@ describe.skipIf(!ready.ok)('a domain', () => {
     expect(await all()).not.toContain(first[0]);
   });
 
-  it('goes on when all other hosts die, and ends the answers that they were giving', async () => {
+  it('goes on when all other hosts die, repeats the GETs that they had not answered, and ends the answers that they were giving', async () => {
     const { bed } = world;
     await shoal('expose', 'shop_api', 'http://plain.test', ...LONG_TIMEOUT);
     const stream = await open(at(3), 'http://plain.test/stream', { signal: undefined });
     stream.resume().on('error', () => undefined);
+    for (const index of [1, 2]) {
+      const id = ok(await bed.docker(index, 'ps', '--quiet', '--filter', 'label=shoal.service=shop_web'));
+      if (id !== '') ok(await bed.docker(index, 'kill', '--signal', 'STOP', ...id.split('\n')));
+    }
+    const unanswered = Array.from({ length: 12 }, () => seenAt(3, '/').catch(String));
+    await pause(1_000);
     await Promise.all([bed.kill(1), bed.kill(2)]);
+    expect(await Promise.all(unanswered)).toMatchObject(unanswered.map(() => ({ host: 'h3' })));
     await until('h3 answers', HEAL_MS, () => seenAt(3, '/').catch(() => null));
     await until('the stream ends', HEAL_MS, () => stream.destroyed);
     expect(await seenAt(3, '/')).toMatchObject({ host: 'h3' });
