@@ -1,13 +1,21 @@
 /** The wait of a deploy, against a simulated mesh. */
+
 import { endNotes } from '../../../cli/words/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { createWait, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release } from './releases.ts';
 import { hostOf } from './scenario.ts';
+
+export const lookAt = (state: State): Look => ({
+  services: listServices(state),
+  tasks: [...state.services.values()].flatMap((one) => tasksOf(state, one)),
+  ageOf: (time) => state.wall - Date.parse(time),
+});
 
 /** Deploys and waits as the command line does. `meanwhile` runs after the first look. */
 export function deployAndWait(
@@ -21,10 +29,7 @@ export function deployAndWait(
   const wanted = wantedOf(specs, release(mesh, host, specs, limits.monitorMs));
   const judgeNow = createWait(wanted, limits);
   for (let looks = 0; ; looks++) {
-    const state = stateOf(host);
-    const tasks = [...state.services.values()].flatMap((one) => tasksOf(state, one));
-    const ageOf = (time: string): number => state.wall - Date.parse(time);
-    const { standings, isOver } = judgeNow(mesh.world.now, { services: listServices(state), tasks, ageOf });
+    const { standings, isOver } = judgeNow(mesh.world.now, lookAt(stateOf(host)));
     const seconds = (mesh.world.now - from) / 1000;
     if (isOver)
       return {

@@ -48,8 +48,14 @@ export const shop = (migration: string, app: string, replicas = 2): ServiceSpec[
   service(`migrate:${migration}`),
 ];
 
-export function release(mesh: Mesh, host: Host, services: ServiceSpec[], monitorMs?: number): DeployResult[] {
-  const { result } = commandOk(mesh, host, { command: 'deploy', stack: null, services, monitorMs });
+export function release(
+  mesh: Mesh,
+  host: Host,
+  services: ServiceSpec[],
+  monitorMs?: number,
+  stack: string | null = null,
+): DeployResult[] {
+  const { result } = commandOk(mesh, host, { command: 'deploy', stack, services, monitorMs });
   return (result?.ok ? result.data : []) as DeployResult[];
 }
 
