@@ -32,12 +32,16 @@ export const reservationsFit: Check = {
       // Usually all claims fit together, so there is no need to find out which of them count.
       if (!isOver(roomOf(started))) return [];
       const known = started.filter(({ body }) => !unknown.has(`${host.name} ${body.container}`));
-      const promised = roomOf(known.filter((claim) => isTakenUp(state, claim)));
+      const promised = roomOf(known.filter((claim) => isTakenUp(state, claim) && !awaitsRoom(claim, known)));
       return isOver(promised)
         ? [`${host.name} promised ${promised.memoryBytes} bytes and ${promised.nanoCpus} of 10^-9 cpus`]
         : [];
     }),
 };
+
+/** A new version without a container may count on the room of the old one (rule C58). */
+const awaitsRoom = ({ row, body }: ClaimEntry, claims: readonly ClaimEntry[]): boolean =>
+  body.container === null && claims.some((old) => old.row.id === row.id && old.row.group < row.group);
 
 const runningUnclaimed = (state: State): string[] =>
   [...state.local.containers.values()]

@@ -23,7 +23,7 @@ const recall = remembering(() => new Map<string, Complete>());
 /** By then each host has heard of a new number of replicas, or of a switch to global, and has acted on it. */
 const SCALED_MS = 10_000;
 
-/** An update leaves all replicas serving, or all but one where a fixed port or a volume must be freed first. */
+/** An update leaves all replicas serving, or all but one where a fixed port, a volume or a reservation must be freed first. */
 export const rolloutKeepsReplicas: Check = {
   name: 'an update keeps the service up',
   when: 'anytime',
@@ -86,7 +86,8 @@ function judge(
     return [];
   }
   // A fixed port exists once on each host, and the old task has to free it first, or its volume.
-  const least = isExclusive(service) ? Math.min(replicas, hosts) - 1 : replicas;
+  const mayLackRoom = service.spec.TaskTemplate.Resources?.Reservations !== undefined;
+  const least = isExclusive(service) ? Math.min(replicas, hosts) - 1 : replicas - Number(mayLackRoom);
   return served >= least ? [] : [`${service.name} is updated and served by ${served} of ${replicas}`];
 }
 

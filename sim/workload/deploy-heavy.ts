@@ -8,10 +8,7 @@ import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 
 const GIB = 2 ** 30;
-/**
- * Only the number of replicas ever changes. A new version's task starts before the old task stops, and would wait for
- * ever where every host is full.
- */
+/** Only the number of replicas ever changes. */
 const SERVICES = [
   { name: 'heavy', memoryBytes: 5 * GIB },
   { name: 'stout', memoryBytes: 3 * GIB },

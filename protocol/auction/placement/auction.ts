@@ -23,6 +23,7 @@ import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import type { Work } from '../claims/work.ts';
 import { type Claim, updateClaim, writeClaim } from '../claims/write.ts';
 import { keepFinished } from './finished.ts';
+import { runsToEnd } from './former-runs.ts';
 import { fetchImage } from './images.ts';
 import { listenedBefore } from './listened.ts';
 import { constraintsOf } from './misplaced.ts';
@@ -257,6 +258,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     since: state.wall,
     attempts: attemptsIn(state, service, view.slot),
     crashLoop: held?.crashLoop,
+    isJob: runsToEnd(state, service) || undefined,
     listenedBefore: listenedBefore(state, service, view.slot),
     lastExit: held?.lastExit,
     placed: constraintsOf(service).length > 0 ? 'fits' : undefined,

@@ -25,6 +25,7 @@ import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { handsOver } from '../../model/volumes/unnamed.ts';
 import { RUN, takenPort } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus, isLost } from '../claims/status.ts';
 import { failureText, reasonText } from '../claims/texts.ts';
@@ -101,6 +102,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     taskName: (slot) => taskName(state, slot),
     dataElsewhere: (slot) => dataElsewhere(state, host, slot),
     handsOver: (slot) => handsOver(state, slot, host),
+    hasFormer: (slot) => hasFormer(state, host, slot),
     filesMissing: (service) => {
       const found = state.services.get(service);
       return found ? whyUnreadable(state, found, host) : null;
@@ -117,6 +119,14 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     quarantine: new Map(),
     pauses: host === state.self ? pausesHere(state) : new Map(),
   };
+}
+
+export function hasFormer(state: State, host: HostId, slot: Slot): boolean {
+  const service = state.services.get(slotService(slot));
+  if (!service) return false;
+  return entriesOf(state.table, 'claim', slot)
+    .filter(({ row }) => row.origin === host && row.group < service.generation)
+    .some((entry) => takesRoom(state, entry) && !isWantedIn(state, service, slot, entry.row.group));
 }
 
 /**
@@ -171,6 +181,7 @@ function portsOf(state: State, { row, body }: ClaimEntry): string[] {
 }
 
 export function itemOf(service: Service, slot: Slot): Item {
+  const { isStopFirst, makesRoom } = replacementOf(service);
   return {
     slot,
     service: service.id,
@@ -180,7 +191,8 @@ export function itemOf(service: Service, slot: Slot): Item {
     ports: hostPortsOf(service.spec)
       .filter((port) => (port.PublishedPort ?? 0) > 0)
       .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),
-    endsFormer: replacementOf(service).isStopFirst,
+    endsFormer: isStopFirst,
+    makesRoom,
     constraints: service.constraints,
     requirements: service.requirements,
     ...preferencesOf(service.spec.TaskTemplate.Placement),

@@ -3,14 +3,15 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
+import { runsToEnd } from './former-runs.ts';
 
 /** Returns undefined if the new task need not listen. */
 export function listenedBefore(state: State, service: Service, slot: Slot): number[] | undefined {
-  if (isJob(service.spec) || service.schedule || service.back) return undefined;
+  if (runsToEnd(state, service) || service.schedule || service.back) return undefined;
   const claims = entriesOf(state.table, 'claim', slot);
   // A return to a version that has never listened is another try of it, and no rollback.
   const isRetry = claims.some(({ row, body }) => body.listenedBefore && service.alike.includes(row.group));

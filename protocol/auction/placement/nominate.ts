@@ -13,6 +13,7 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { mustMakeRoom } from './constraints/room.ts';
 import { kinOf, withKin } from './kin.ts';
 import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
 import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
@@ -137,15 +138,20 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
 
 /**
  * Returns the hosts that can take a task, and why each other host cannot. A host where the service is in a
- * crash loop is left out as long as any other host can take the task (rule C17).
+ * crash loop is left out as long as any other host can take the task (rule C17). So is one that would have to
+ * stop the old task for room (rule C58).
  */
 export function takersOf(
   candidates: Candidate[],
   item: Item,
 ): { takers: Candidate[]; refused: Nomination['refused'] } {
   const refused: Nomination['refused'] = [];
+  const beside = candidates.some((one) => mustMakeRoom(one, item))
+    ? { ...item, makesRoom: false }
+    : undefined;
+  const asked = beside && candidates.some((one) => firstRefusal(one, beside) === null) ? beside : item;
   const able = candidates.filter((candidate) => {
-    const refusal = firstRefusal(candidate, item);
+    const refusal = firstRefusal(candidate, asked);
     if (refusal) refused.push({ host: candidate.host, ...refusal });
     return refusal === null;
   });

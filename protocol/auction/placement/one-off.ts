@@ -25,8 +25,11 @@ export const hasBegun = (state: State, service: Service, slot: Slot): boolean =>
  * Returns true if this task of a job is running. A drained host lets it finish, since a replacement would
  * repeat the work.
  */
-export const isAtWork = ({ spec }: Service, { run, finished, container }: ClaimBody): boolean =>
-  isJob(spec) && run >= RUN.started && !finished && container !== null;
+export const isAtWork = ({ spec }: Service, body: ClaimBody): boolean =>
+  (isJob(spec) || body.isJob === true) &&
+  body.run >= RUN.started &&
+  !body.finished &&
+  body.container !== null;
 
 /** Returns true if `host` has tried the command and could not start it. */
 export const hasTried = (state: State, slot: Slot, host: HostId): boolean =>

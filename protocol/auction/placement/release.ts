@@ -16,6 +16,7 @@ import { claimStatus } from '../claims/status.ts';
 import type { Work } from '../claims/work.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { endsFormerRuns, runsToEnd } from './former-runs.ts';
 import { successorOf } from './moves.ts';
 import { isAtWork, isOneOff } from './one-off.ts';
 import { probeRival } from './rivals.ts';
@@ -74,6 +75,8 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   if (own.body.run === RUN.bidding || hasNoContainerYet(state, own)) return { kind: 'outdated' };
   if (own.body.finished) return view.holder ? { kind: 'replaced', by: view.holder.row.origin } : null;
   const next = view.holder;
+  if (own.body.isJob && runsToEnd(state, service))
+    return endsFormerRuns(state, service) ? { kind: 'gives-way', to: next?.row.origin ?? state.self } : null;
   if (next?.body.reason?.kind === 'awaits-end') return { kind: 'gives-way', to: next.row.origin };
   // A claim may still say "healthy" although its host, or its container, has ended.
   if (next?.body.run !== RUN.healthy || !claimStatus(state, next).serves)

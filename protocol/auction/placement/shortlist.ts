@@ -6,6 +6,7 @@ import { hashAfter } from '../../base/random.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { mustMakeRoom } from './constraints/room.ts';
 import { scoreOf } from './score.ts';
 
 interface Ranked {
@@ -64,6 +65,7 @@ export function shortlist(field: Field, item: Item, count: number): Candidate[] 
     if (!isBest && !isDrawn) continue;
     const candidate = candidates[at]!;
     if (candidate.quarantine.has(item.service) || firstRefusal(candidate, item)) continue;
+    if (mustMakeRoom(candidate, item)) continue;
     if (isBest) insert(best, { candidate, score, hash }, byRank, count);
     if (isDrawn) insert(drawn, { candidate, score, hash }, byHash, count);
   }

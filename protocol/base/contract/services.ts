@@ -37,6 +37,8 @@ export interface ServiceInfo {
   monitorMs?: number;
   /** another service waits for this job to complete */
   isAwaited?: boolean;
+  /** only while the new version of a job waits for a run of a previous version to end */
+  awaitsFormerRun?: true;
   /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
   networks?: string[];
   dependsOn?: Dependency[];

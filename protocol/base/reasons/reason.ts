@@ -51,7 +51,7 @@ const RELEASES = {
   outdated: {},
   /** the newer version serves */
   replaced: { by: host },
-  /** the newer version starts once this task has ended, as its service asks */
+  /** the newer version starts once this task has ended */
   'gives-way': { to: host, hasEnded: optional(flag) },
   /** the newer version needs the host port */
   'port-needed': {},
@@ -100,8 +100,10 @@ const WAITS = {
   /** the container ended while the disk was full */
   'ended-unsaid': {},
   'not-healthy-yet': unopened,
-  /** the service asks for the old task to end first */
+  /** the old task has to stop first */
   'awaits-end': {},
+  /** a former version of the job is running to its end (rule C58) */
+  'awaits-run': {},
   adopted: {},
   /** the task serves, and host `to` may start it too, in this term (rule C41) */
   offered: { to: host, term: integer() },

@@ -92,6 +92,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   resumed: () => 'starts again, since its host has restarted',
   'address-lost': () => 'stopped before its replacement with a new address was ready',
   'ended-unsaid': () => 'exited while the disk was full',
+  'awaits-run': () => 'waiting for the previous run to finish',
   'awaits-end': () => 'waiting for the old task to stop',
   'not-healthy-yet': ({ ports }) =>
     ports ? `started, not listening on ${portsText(ports)} yet` : 'started, not healthy yet',

@@ -29,7 +29,7 @@ export interface Standing {
   troubled: TaskInfo[];
   /** tasks of the wanted release that run or have finished */
   arrived: TaskInfo[];
-  /** running tasks of a job whose end other services wait for */
+  /** running tasks of a job whose end other services wait for, or its own next version */
   jobs: TaskInfo[];
   /** other services wait for this job, and it has begun a run that this command has asked for or waits for */
   hasOutput: boolean;
@@ -70,7 +70,10 @@ export const judge = (
     (task) => !isSettled(task) || (update === 'paused' && task.message !== null && task.message !== progress),
   );
   const arrived = own.filter((task) => isSettled(task) && !task.isFormer);
-  const jobs = service?.isAwaited ? arrived.filter(({ state }) => state === 'running') : [];
+  const jobs = own.filter(
+    ({ state, isFormer }) =>
+      state === 'running' && (isFormer ? service?.awaitsFormerRun : service?.isAwaited),
+  );
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
   const wentBack = service?.wentBack === true && (makesVersion(result.changed) || wasForward);
   const isReplaced = known > asked;

@@ -1,6 +1,10 @@
 /** Says how a task is replaced by a new container. */
+
+import { CREATE_LABEL } from '../../base/formats/labels.ts';
+import { createParts } from '../services/options/created.ts';
+import { isOnHostNetwork } from '../services/options/network-mode.ts';
 import { hostPortsOf, type Service } from '../services/read.ts';
-import { updatePolicyOf } from '../services/update-policy.ts';
+import { configGroupOf, updatePolicyOf } from '../services/update-policy.ts';
 import { writesVolumes } from './of-slot.ts';
 
 interface Replacement {
@@ -8,19 +12,36 @@ interface Replacement {
   isStopFirst: boolean;
   /** both containers would write the same volumes, so the old version may start again if the new one fails (rule D8) */
   needsData: boolean;
-  /** the old task ends first on whatever host it runs, since the service asks for that */
+  /** the old task ends first on whatever host it runs, since the service asks for that or holds a part of its host */
   awaitsEnd: boolean;
+  /** the old task ends first only if no host has room for a second one (rule C58) */
+  makesRoom: boolean;
 }
 
 /** `handsOver`: the new container takes over volumes without a name, which no specification shows (rule D18). */
 export function replacementOf(service: Service, handsOver = false): Replacement {
-  const isAsked = updatePolicyOf(service).isStopFirst;
+  const isAsked = updatePolicyOf(service).isStopFirst || holdsPartOfHost(service);
   const needsData = writesVolumes(service) || handsOver;
+  const isStopFirst = isAsked || handsOver || isExclusive(service);
   return {
-    isStopFirst: isAsked || handsOver || isExclusive(service),
+    isStopFirst,
     needsData,
     awaitsEnd: isAsked && !needsData,
+    makesRoom: !isStopFirst && !asksToStartFirst(service),
   };
+}
+
+const asksToStartFirst = (service: Service): boolean =>
+  service.spec[configGroupOf(service)]?.Order === 'start-first';
+
+/** True if its tasks use the host's network or a device. Two of them can rarely share that, unless the service says so (rule C58). */
+export function holdsPartOfHost(service: Service): boolean {
+  if (asksToStartFirst(service)) return false;
+  if (isOnHostNetwork(service.spec)) return true;
+  const label = service.spec.TaskTemplate.ContainerSpec.Labels?.[CREATE_LABEL];
+  if (label === undefined) return false;
+  const { Devices, DeviceRequests } = Object(createParts(label)?.['HostConfig']);
+  return Devices?.length > 0 || DeviceRequests?.length > 0;
 }
 
 /** True if two containers of one slot cannot run side by side, since both would write one volume or need one port of the host. */

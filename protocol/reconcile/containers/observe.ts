@@ -5,6 +5,7 @@ import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { containerName } from '../../auction/placement/auction.ts';
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import { noteFetched } from '../../auction/placement/images.ts';
 import { offerIn } from '../../auction/placement/moves.ts';
 import { isOneOff } from '../../auction/placement/one-off.ts';
@@ -150,6 +151,8 @@ function onRunning(
     engineStart: state.local.engine?.startId ?? entry.body.engineStart,
     container: seen.name,
     containerId: seen.id,
+    // The service that awaits a job may have arrived after the bid.
+    ...(work.generation === service.generation && { isJob: runsToEnd(state, service) || undefined }),
     isChecked: seen.health !== 'none' || undefined,
     isNotListening: seen.isNotListening,
     listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTENING) : undefined,

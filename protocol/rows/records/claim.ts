@@ -118,6 +118,8 @@ const shape = object({
   /** the image's id on this host, and its digests in registries if the name has none */
   imageId: optional(text(100)),
   digests: optional(list(text(150), MAX_DIGESTS)),
+  /** true if the task is the run of a job, which later versions wait for (rule C58) */
+  isJob: optional(flag),
   /** true if the container has a health check */
   isChecked: optional(flag),
   /** true while a container without a health check refuses connections at the ports of its service (rule C32) */
@@ -167,6 +169,7 @@ const shape = object({
 });
 type Shape = ReturnType<typeof shape>;
 type Facts =
+  | 'isJob'
   | 'isChecked'
   | 'isNotListening'
   | 'listening'

@@ -1,7 +1,7 @@
 /** Written by the steward of an update: the slots that may move to the new generation (rule C9). */
 
 import { LAST_DATE_MS } from '../../base/time.ts';
-import { integer, list, object, optional, text } from '../../base/wire/shape.ts';
+import { flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
 import { PATH_FIELDS } from './host.ts';
 import type { RecordKind } from './kind.ts';
@@ -42,6 +42,8 @@ const parse = object({
       at: integer(0, LAST_DATE_MS),
     }),
   ),
+  /** an operator has forced this generation, so the runs of a job's former versions are stopped (rule C58) */
+  endsRuns: optional(flag),
   /** the latest tasks that this host has begun, if the service is a scheduled job */
   runs: optional(list<RunRecord>(runRecord, 1_000)),
 });

@@ -2,6 +2,7 @@
 
 import { reasonText } from '../../auction/claims/texts.ts';
 import { hasEndedBadly } from '../../auction/placement/awaited.ts';
+import { formerRunOf, isAwaitedJob } from '../../auction/placement/former-runs.ts';
 import { formerInSlot } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
 import { updatedBefore } from '../../auction/placement/standings.ts';
@@ -55,6 +56,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     release: releaseOf(service),
     monitorMs: watchTimesOf(service, state.config.tunables).laterMs,
     isAwaited: isAwaitedJob(state, service),
+    ...(formerRunOf(state, service) && { awaitsFormerRun: true }),
     networks: attachmentsOf(service.spec).map(({ network }) => network),
     dependsOn: [...service.dependsOn],
     updated: update.update === null ? null : updatedCount(service, views),
@@ -118,15 +120,6 @@ export function lostPortText(state: State, service: Service): string | null {
   return lost
     ? `port ${lost.port} is already published by the older service ${state.services.get(lost.owner)?.name}`
     : null;
-}
-
-/** Returns true if another service waits for this one to complete, in its present or its next release. */
-function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean {
-  const waiting = [...(order.dependants.get(ownName) ?? []), ...order.releases.keys()];
-  return waiting
-    .flatMap((id) => services.get(id) ?? [])
-    .flatMap(({ dependsOn, next }) => [...dependsOn, ...(next?.awaits ?? [])])
-    .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
 }
 
 /** Most slots that are explained: each needs an auction, and the first ones speak for the others. */

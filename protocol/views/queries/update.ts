@@ -3,6 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimText, reasonText } from '../../auction/claims/texts.ts';
 import { unmetOf } from '../../auction/placement/awaited.ts';
+import { endsFormerRuns, formerRunOf } from '../../auction/placement/former-runs.ts';
 import { firstLeftRunning } from '../../auction/placement/left-running.ts';
 import { waitFor } from '../../auction/placement/order.ts';
 import { obstacleToReturn, versionBefore } from '../../auction/placement/return.ts';
@@ -126,11 +127,19 @@ function isAwaitedToListen({ holder, older }: SlotView): boolean {
   return run === RUN.healthy && isNotListening === true && older.some(({ body }) => !body.isNotListening);
 }
 
+function formerRunText(state: State, service: Service, { row }: ClaimEntry): string {
+  const run = `the previous run on ${hostName(state, row.origin)}`;
+  if (endsFormerRuns(state, service)) return `stopping ${run}`;
+  return `waiting for ${run} to finish; if it hangs, \`shoal update --force ${service.name}\` stops it`;
+}
+
 function stepOf(
   state: State,
   service: Service,
   views: readonly SlotView[],
 ): { text: string; isWatched: boolean } {
+  const run = formerRunOf(state, service);
+  if (run) return { text: formerRunText(state, service, run), isWatched: false };
   const { delayMs } = updatePolicyOf(service);
   const { firstMs, laterMs } = watchTimesOf(service, state.config.tunables);
   const allowed = allowedSlots(state, service);

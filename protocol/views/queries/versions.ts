@@ -1,5 +1,6 @@
 /** The versions of a service with their differences, and what a return to each would do. */
 
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
@@ -12,7 +13,7 @@ import { isJob } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
-import { needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
+import { holdsPartOfHost, needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
 import { startsFirst, unnamedOf } from '../../model/volumes/unnamed.ts';
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
@@ -31,7 +32,7 @@ export function detailedHistory(state: State, service: Service, right: Right): V
     const details = {
       differences: compare(before && specOfMade(before), specOfMade(made)),
       fromNow: compare(service.spec, spec),
-      replacement: replacementInfo(then, hasUnnamed),
+      replacement: replacementInfo(state, then, hasUnnamed),
     };
     return { ...info, details };
   });
@@ -49,11 +50,11 @@ const withoutValues = ({ key, before, after }: Difference): Difference =>
     ? { key, before: before === null ? null : '(hidden)', after: after === null ? null : '(hidden)' }
     : { key, before, after };
 
-function replacementInfo(service: Service, hasUnnamed: boolean): ReplacementInfo {
+function replacementInfo(state: State, service: Service, hasUnnamed: boolean): ReplacementInfo {
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
   const handsOver = hasUnnamed && !startsFirst(service);
   return {
-    stopsFirst: whyStopsFirst(service, handsOver),
+    stopsFirst: whyStopsFirst(state, service, handsOver),
     parallelism: Number.isFinite(parallelism) ? parallelism : null,
     delayMs,
     onFailure,
@@ -62,10 +63,12 @@ function replacementInfo(service: Service, hasUnnamed: boolean): ReplacementInfo
   };
 }
 
-function whyStopsFirst(service: Service, handsOver: boolean): ReplacementInfo['stopsFirst'] {
+function whyStopsFirst(state: State, service: Service, handsOver: boolean): ReplacementInfo['stopsFirst'] {
   const reasons: ReplacementInfo['stopsFirst'] = [];
   if (replacementOf(service, handsOver).needsData) reasons.push('data');
-  if (updatePolicyOf(service).isStopFirst) reasons.push(isJob(service.spec) ? 'job' : 'order');
+  if (isJob(service.spec) || runsToEnd(state, service)) reasons.push('job');
+  else if (updatePolicyOf(service).isStopFirst) reasons.push('order');
+  if (holdsPartOfHost(service)) reasons.push('host');
   if (needsHostPort(service)) reasons.push('port');
   return reasons;
 }

@@ -1,5 +1,6 @@
 /** Tells tasks that are late from tasks that are only on their way, as after each deploy. */
 import { claimStatus } from '../../auction/claims/status.ts';
+import { formerRunOf } from '../../auction/placement/former-runs.ts';
 import { awaitedInSlot } from '../../auction/placement/order.ts';
 import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import { hasQueue } from '../../auction/placement/turns.ts';
@@ -41,8 +42,11 @@ export function isHindered(state: State, service: Service, task: TaskInfo): bool
 export function isLate(state: State, service: Service, task: TaskInfo): boolean {
   if (isHindered(state, service, task)) return true;
   const claims = entriesOf(state.table, 'claim', slotOf(service.id, task.slot));
+  if (formerRunOf(state, service)) return false;
+  // A task that has yet to listen fails by itself when its time is up (rule C57).
+  const limitMs = Math.max(START_MS, task.hasHealthCheck ? 0 : (task.startLimitMs ?? 0));
   const ages = [Math.abs(state.wall - service.updatedAt), ...claims.map((claim) => ageOf(state, claim))];
-  return !isQueued(state, service, task) && Math.min(...ages) > START_MS;
+  return !isQueued(state, service, task) && Math.min(...ages) > limitMs;
 }
 
 const isQueued = (state: State, service: Service, { slot, hostId }: TaskInfo): boolean =>

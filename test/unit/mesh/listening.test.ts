@@ -132,3 +132,11 @@ it('a task that lacks one of its ports serves the other one if no old task is le
   expect(infoOf(mesh, 'app')?.running).toBe(0);
   expect(backendOf(first(mesh), infoOf(mesh, 'app')!.id, 80)?.to).toHaveLength(1);
 });
+
+it('a slow start is no problem either if the old task has stopped first', () => {
+  const more: More = { UpdateConfig: { Order: 'stop-first' } };
+  const mesh = running(app(GOOD, more));
+  release(mesh, hostOf(mesh, 1), app(DEAF, more));
+  runFor(mesh, 100_000);
+  expect(statusOf(first(mesh)).troubles).toEqual([]);
+});

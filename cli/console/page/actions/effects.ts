@@ -17,6 +17,7 @@ const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
   data: 'both would write the same data',
   job: 'a job must not run twice at once',
   order: 'the service is set to stop-first',
+  host: 'both would use the network or a device of the host',
   port: 'both need the same port of the host',
 };
 

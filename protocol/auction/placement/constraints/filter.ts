@@ -30,6 +30,8 @@ export interface Candidate extends Described {
   leaderElsewhere(slot: Slot): string | null;
   /** capacity that the host's tasks reserve, by slot */
   roomOf: Map<Slot, { memoryBytes: number; nanoCpus: number }>;
+  /** true if the host runs an older version in this slot */
+  hasFormer?(slot: Slot): boolean;
   /** slots of the host's tasks */
   slots: Set<Slot>;
   /** tasks that run or are about to start, in all and by service */
@@ -81,6 +83,8 @@ export interface Item {
   requirements: readonly Requirement[];
   /** an older container of the slot on the same host ends first, so its reservations are free by then */
   endsFormer: boolean;
+  /** it does so only if there is no room for both */
+  makesRoom?: boolean;
   /** most tasks of the service on one host; 0: any number */
   maxReplicas: number;
   /** attributes of hosts over whose values the tasks are to be spread, the most important one first */

@@ -1,4 +1,4 @@
-import type { Filter } from './filter.ts';
+import type { Candidate, Filter, Item } from './filter.ts';
 
 const MIB = 1024 * 1024;
 
@@ -9,7 +9,9 @@ export const room: Filter = {
   name: 'room',
   refuse: (candidate, item) => {
     const former =
-      item.endsFormer || candidate.handsOver?.(item.slot) ? candidate.roomOf.get(item.slot) : undefined;
+      item.endsFormer || mayMakeRoom(candidate, item) || candidate.handsOver?.(item.slot)
+        ? candidate.roomOf.get(item.slot)
+        : undefined;
     const freeBytes = candidate.memoryBytes - candidate.usedMemoryBytes + (former?.memoryBytes ?? 0);
     if (item.memoryBytes > 0 && item.memoryBytes > freeBytes) {
       const free = Math.max(0, Math.floor(freeBytes / MIB));
@@ -23,3 +25,10 @@ export const room: Filter = {
     return null;
   },
 };
+
+const mayMakeRoom = (candidate: Candidate, { slot, makesRoom }: Item): boolean =>
+  makesRoom === true && candidate.slots.has(slot) && candidate.hasFormer?.(slot) === true;
+
+/** True if the task fits on this host only once its older version has stopped there. Any other host is better then (rule C58). */
+export const mustMakeRoom = (candidate: Candidate, item: Item): boolean =>
+  mayMakeRoom(candidate, item) && room.refuse(candidate, { ...item, makesRoom: false }) !== null;

@@ -1,5 +1,6 @@
 /** Updates and scales one service, and rolls its containers back to an earlier version. */
 
+import { runsToEnd } from '../../../auction/placement/former-runs.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type {
@@ -18,6 +19,7 @@ import { historyOf, previousVersion, versionNumbered, withMade } from '../../../
 import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
 import { replicaNotes } from '../../../model/volumes/replicas.ts';
 import { silenceNotes } from '../../../model/volumes/search.ts';
+import { writeUpdate } from '../../../reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
 import type { Applied } from '../../change/apply.ts';
@@ -45,12 +47,19 @@ export function updateService(
   const findings = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
   const applied = applyChange(state, { origin: 'update', services: [step], findings });
   if (isFailure(applied)) return applied;
+  if (change.force) endFormerRuns(state, held.id);
   return resultOf(applied, [
     ...(note === null ? [] : [note]),
     ...silenceNotes(state, spec, volumes),
     ...replicaNotes(state, held.spec, spec),
     ...(hasImage ? storePlatforms(state, held.id, step, platforms) : []),
   ]);
+}
+
+/** `ForceUpdate` cannot say this, since deploys raise it too, and must cut off no run (rule C58). */
+function endFormerRuns(state: State, id: string): void {
+  const service = readService(state.table, id);
+  if (service && runsToEnd(state, service)) writeUpdate(state, service, { endsRuns: true });
 }
 
 export function scaleService(

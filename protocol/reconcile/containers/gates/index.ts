@@ -4,6 +4,7 @@ import type { State } from '../../../base/state.ts';
 import { data } from './data.ts';
 import { due } from './due.ts';
 import { files } from './files.ts';
+import { formerRun } from './former-run.ts';
 import type { Gate, Start, Verdict } from './gate.ts';
 import { heir } from './heir.ts';
 import { joined } from './joined.ts';
@@ -25,6 +26,7 @@ const GATES: Gate[] = [
   joined,
   files,
   heir,
+  formerRun,
   stopFirst,
   makeWay,
 ];

@@ -7,6 +7,7 @@
 import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../../auction/claims/write.ts';
 import { release } from '../../../auction/placement/auction.ts';
+import { runsToEnd } from '../../../auction/placement/former-runs.ts';
 import { publishedClaim } from '../../../auction/placement/slots.ts';
 import type { ObservedContainer } from '../../../base/engine.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slot.ts';
@@ -39,9 +40,10 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const usesData = (seen: ObservedContainer): boolean =>
     seen.name !== work.container &&
     ((writes && slotOfContainer(seen) === work.slot) || unnamedIn(seen).some((one) => inherited.has(one)));
+  const endsFirst = awaitsEnd || (!writes && runsToEnd(state, service));
   // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
   const isFormer = ({ name, claim }: ObservedContainer): boolean =>
-    awaitsEnd && name !== work.container && claim === claimId(work.slot, work.generation);
+    endsFirst && name !== work.container && claim === claimId(work.slot, work.generation);
   const blocking = [...state.local.containers.values()].filter(
     (seen) => seen.state === 'running' && (usesPort(seen) || usesData(seen) || isFormer(seen)),
   );

@@ -5,17 +5,22 @@
 import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
+import { hasFormer, itemOf, ownCandidateNow } from '../../../auction/placement/candidates.ts';
+import { mustMakeRoom } from '../../../auction/placement/constraints/room.ts';
+import { isGivingWay } from '../../../auction/placement/former-runs.ts';
 import type { State } from '../../../base/state.ts';
 import { isUnattended } from '../../../membership/verdict/endpoints.ts';
 import { replacementOf } from '../../../model/volumes/replacement.ts';
 import { handsOver } from '../../../model/volumes/unnamed.ts';
 import { RUN } from '../../../rows/records/claim.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
-import type { Gate } from './gate.ts';
+import type { Gate, Start } from './gate.ts';
 
 /** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
-export const stopFirst: Gate = (state, { service, work, claim }) => {
-  if (!replacementOf(service, handsOver(state, work.slot, state.self)).awaitsEnd) return 'go';
+export const stopFirst: Gate = (state, start) => {
+  const { service, work, claim } = start;
+  const { awaitsEnd, makesRoom } = replacementOf(service, handsOver(state, work.slot, state.self));
+  if (!awaitsEnd && !(makesRoom && lacksRoom(state, start))) return 'go';
   const isAwaited = entriesOf(state.table, 'claim', work.slot).some(
     (entry) =>
       (entry.row.group < work.generation || entry.body.placed === 'leaves') && isStillThere(state, entry),
@@ -25,10 +30,19 @@ export const stopFirst: Gate = (state, { service, work, claim }) => {
   return 'go';
 };
 
+/** True if the new task needs the reservations of the old one on this host (rule C58). */
+function lacksRoom(state: State, { service, work, claim }: Start): boolean {
+  // A released claim reserves nothing, though its container may still be stopping.
+  if (claim?.body.reason?.kind === 'awaits-end') return true;
+  if (!hasFormer(state, state.self, work.slot)) return false;
+  const host = ownCandidateNow(state, ({ row }) => row.id === work.slot && row.group === work.generation);
+  return mustMakeRoom(host, itemOf(service, work.slot));
+}
+
 /** Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now, so they are not waited for. */
 function isStillThere(state: State, entry: ClaimEntry): boolean {
   const { origin } = entry.row;
-  const { run, finished, reason } = entry.body;
+  const { run, finished } = entry.body;
   if (isUnattended(state, origin) || !claimStatus(state, entry).counts) return false;
-  return run >= RUN.started ? !finished : reason?.kind === 'gives-way' && !reason.hasEnded;
+  return run >= RUN.started ? !finished : isGivingWay(entry);
 }
