@@ -168,6 +168,12 @@ export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined 
         Number(hasTurnedUnhealthy(b.body)) - Number(hasTurnedUnhealthy(a.body)) || compareClaims(a, b),
     )[0];
 
+/** Returns the claim of the slot whose container is healthy, or else one that has been healthy and still runs. */
+export function onceHealthyClaim(state: State, slot: Slot): ClaimEntry | undefined {
+  const other = startingClaim(state, slot);
+  return publishedClaim(state, slot) ?? (other && hasTurnedUnhealthy(other.body) ? other : undefined);
+}
+
 /** Returns the claim of the slot that names lead to although it counts no more (rule V21). */
 export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {
   const claim = publishedClaim(state, slot);

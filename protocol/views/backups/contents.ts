@@ -1,6 +1,6 @@
 /** Tells which volumes a backup holds, on which hosts they are, and in which containers its commands run (rule G2). */
 
-import { desiredSlots, publishedClaim } from '../../auction/placement/slots.ts';
+import { desiredSlots, onceHealthyClaim } from '../../auction/placement/slots.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
 import { lateMs } from '../../auction/standby/sets.ts';
 import type { BackupInfo } from '../../base/contract/backups.ts';
@@ -113,7 +113,7 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
     const { before, after } = settings;
     if (before === undefined && after === undefined) continue;
     for (const slot of desiredSlots(state, service)) {
-      const claim = publishedClaim(state, slot);
+      const claim = onceHealthyClaim(state, slot);
       const part = claim && parts.get(claim.row.origin);
       if (!part || !claim.body.container)
         return `a task of ${service.name} is not running, so the commands of the backup cannot run in it`;

@@ -9,7 +9,9 @@ import { unneededVersions } from '../../../protocol/model/objects/files/needed.t
 import { partsOf } from '../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
+import { running, sicken } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {
@@ -167,4 +169,22 @@ describe('backups on a schedule', () => {
     for (const [settings, message] of wrong)
       expect(refusalOf(mesh, deployOf(db(settings)))).toContain(message);
   });
+});
+
+it('runs the commands of a backup in a task that has turned unhealthy', () => {
+  const mesh = readyMesh(1);
+  const host = alive(mesh)[0]!;
+  const spec = db({ before: 'dump', schedule: '0 3 1 6 *' });
+  spec.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'], Interval: 3e9 };
+  commandOk(mesh, host, deployOf(spec));
+  runFor(mesh, 20_000);
+  for (const { name } of running(host.engine)) sicken(host.engine, name);
+  runFor(mesh, 5_000);
+  const state = stateOf(host);
+  const plan = backupPlans(state)[0]!;
+  expect(tasksOf(state, plan.members[0]!.service).map((task) => task.state)).toEqual([
+    'unhealthy',
+    'unhealthy',
+  ]);
+  expect(partsOf(state, plan)).toMatchObject([{ commands: [{ before: 'dump' }, { before: 'dump' }] }]);
 });

@@ -119,6 +119,17 @@ describe('a task with a writable volume', () => {
     expectInService(mesh, 2);
   });
 
+  it('comes back if it has turned unhealthy and its fix crashes', () => {
+    const mesh = meshWith(app('db', 1, { mount: NAMED }));
+    change(mesh, sicken, 1);
+    runFor(mesh, 5_000);
+    const crash = { healthyMs: 1e9, exitMs: 500, exitCode: 1 };
+    for (const { engine } of mesh.hosts) engine.world.image = (name) => (name === 'fix' ? crash : {});
+    deploy(mesh, hostOf(mesh, 1), app('fix', 1, { mount: NAMED }));
+    runFor(mesh, 60_000);
+    expect(tasks(mesh)).toContainEqual(expect.objectContaining({ image: 'db', state: 'running' }));
+  });
+
   it('is replaced by `shoal restart`', () => {
     const mesh = meshWith(app('db', 1, { mount: NAMED }));
     change(mesh, sicken, 1);

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { hostForLost } from '../../../../protocol/auction/placement/lost-data.ts';
-import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts';
+import { onceHealthyClaim } from '../../../../protocol/auction/placement/slots.ts';
 import type { RestoredTask } from '../../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
@@ -88,7 +88,7 @@ const beganEmpty = (state: State, volume: string): boolean =>
 
 /** The container of a task that has the volume on this host. */
 function taskWith(state: State, volume: string, host: HostId): string {
-  const claims = slotsWithVolume(state, volume, host).map((slot) => publishedClaim(state, slot));
+  const claims = slotsWithVolume(state, volume, host).map((slot) => onceHealthyClaim(state, slot));
   const found = claims.find((claim) => claim?.row.origin === host)?.body.container;
   if (found) return found;
   throw new ApiError(

@@ -4,6 +4,7 @@
  * their successor serves.
  */
 
+import { hasTurnedUnhealthy } from '../../../auction/claims/unhealthy.ts';
 import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../../auction/claims/write.ts';
 import { release } from '../../../auction/placement/auction.ts';
@@ -112,9 +113,11 @@ function stopBlocking(
   work.replaces = undefined;
   for (const older of held) {
     const claim = ownClaim(state, older);
+    if (!claim || older === work) continue;
     // Only a version that was healthy may return if the new one fails.
-    const isSound = kind === 'port-needed' || claim?.body.run === RUN.healthy;
-    if (claim && older !== work) release(state, claim, { kind: isSound ? kind : 'outdated' });
+    const isSound =
+      kind === 'port-needed' || claim.body.run === RUN.healthy || hasTurnedUnhealthy(claim.body);
+    release(state, claim, { kind: isSound ? kind : 'outdated' });
   }
   // If other containers of the service serve, wait until clients have forgotten this one. Otherwise stop it
   // now, to keep the downtime short. A container of another service is already being stopped on its own
