@@ -1,6 +1,10 @@
 /** Reads files with variables, such as the `.env` beside a compose file, with the same syntax as Docker Compose. */
 import { noteUnset, problem, type Report } from '../report.ts';
 import { type Filled, InterpolationError, interpolate, type Lookup } from './interpolate.ts';
+import type { Position } from './position.ts';
+
+/** Called for a name alone that has no value in the caller's environment. */
+export type OnUnset = (name: string, at: Position) => void;
 
 interface Reader {
   text: string;
@@ -77,6 +81,7 @@ export const parseDotenv = (
   text: string,
   outer: Lookup,
   report: Report,
+  onUnset?: OnUnset,
 ): Map<string, string> => {
   const values = new Map<string, string>();
   const lookup: Lookup = (name) => outer(name) ?? values.get(name);
@@ -97,6 +102,7 @@ export const parseDotenv = (
     if (!sign) {
       const value = outer(name);
       if (value !== undefined) values.set(name, value);
+      else onUnset?.(name, at());
       continue;
     }
     try {
@@ -113,7 +119,13 @@ export const parseDotenv = (
 };
 
 /** Reads lines as `docker run --env-file` does: values are taken as written. A name alone means the caller's value. */
-export const parseRaw = (file: string, text: string, outer: Lookup, report: Report): Map<string, string> => {
+export const parseRaw = (
+  file: string,
+  text: string,
+  outer: Lookup,
+  report: Report,
+  onUnset?: OnUnset,
+): Map<string, string> => {
   const values = new Map<string, string>();
   for (const [index, written] of text.split(/\r?\n/).entries()) {
     const line = written.trimStart();
@@ -121,10 +133,10 @@ export const parseRaw = (file: string, text: string, outer: Lookup, report: Repo
     const equals = line.indexOf('=');
     const name = equals < 0 ? line : line.slice(0, equals);
     const value = equals < 0 ? outer(name) : line.slice(equals + 1);
-    if (name === '' || /\s/.test(name)) {
-      const at = { file, line: index + 1, column: written.length - line.length + 1 };
-      problem(report, at, '', 'expected KEY=VALUE, without spaces in KEY');
-    } else if (value !== undefined) values.set(name, value);
+    const at = { file, line: index + 1, column: written.length - line.length + 1 };
+    if (name === '' || /\s/.test(name)) problem(report, at, '', 'expected KEY=VALUE, without spaces in KEY');
+    else if (value !== undefined) values.set(name, value);
+    else onUnset?.(name, at);
   }
   return values;
 };

@@ -4,11 +4,12 @@ import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/base/formats/templates.ts';
 import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
-import { parseDotenv, parseRaw } from '../read/dotenv.ts';
+import { type OnUnset, parseDotenv, parseRaw } from '../read/dotenv.ts';
 import { isPipe } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import { count, MAX_FILE_BYTES } from '../read/limits.ts';
-import { problem, type Report } from '../report.ts';
+import type { Position } from '../read/position.ts';
+import { note, problem, type Report } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
 
 /** Reads the text of a file. Undefined if there is none, with a problem unless the file may be missing. */
@@ -41,6 +42,7 @@ const readPairs = (
   key: string,
   lookup: Lookup,
   { cwd, home, report }: Caller,
+  onUnset?: OnUnset,
 ): Map<string, string> => {
   const path = absolutePath(file.folder, file.path, home);
   if (path === undefined) {
@@ -53,7 +55,7 @@ const readPairs = (
   const lost = lostLetters(text);
   if (lost !== undefined)
     problem(report, { file: name, ...placeAfter(text.slice(0, text.indexOf('\uFFFD'))) }, '', lost);
-  const values = (file.isRaw ? parseRaw : parseDotenv)(name, text, lookup, report);
+  const values = (file.isRaw ? parseRaw : parseDotenv)(name, text, lookup, report, onUnset);
   for (const [variable, value] of values) {
     const fault = templateFault(value);
     if (fault !== undefined) problem(report, file.at, key, `${variable} in ${name}: ${fault}`);
@@ -67,16 +69,27 @@ const readAll = (
   key: string,
   own: ReadonlyMap<string, string | null>,
   caller: Caller,
+  onUnset?: OnUnset,
 ): [string, string][] =>
   [...new Map(files.map((file) => [`${file.folder}\n${file.path}`, file])).values()].flatMap((file) => [
-    ...readPairs(file, key, (name) => file.lookup(name) ?? own.get(name) ?? undefined, caller),
+    ...readPairs(file, key, (name) => file.lookup(name) ?? own.get(name) ?? undefined, caller, onUnset),
   ]);
+
+/** A line without `=` may be a part of a private key, so only a usual name is repeated. */
+function unsetText(name: string, { line }: Position): string {
+  const which = /^[A-Z][A-Z\d_]{0,39}$/.test(name) ? name : `in line ${line}`;
+  return `the variable ${which} is not set, so it is left out: set it, or remove the line`;
+}
 
 export const readEnvFiles = ({ services }: ProjectDraft, caller: Caller): void => {
   for (const [service, draft] of services) {
     const { envFiles, environment = new Map(), labelFiles, labels = new Map() } = draft;
-    const variables = readAll(envFiles, `services.${service}.env_file`, environment, caller);
+    const key = `services.${service}.env_file`;
+    const unset = new Map<string, Position>();
+    const variables = readAll(envFiles, key, environment, caller, (name, at) => unset.set(name, at));
     if (variables.length > 0) draft.environment = new Map([...variables, ...environment]);
+    for (const [name, at] of unset)
+      if (!draft.environment?.has(name)) note(caller.report, at, key, unsetText(name, at));
     const more = readAll(labelFiles, `services.${service}.label_file`, environment, caller);
     if (more.length > 0) draft.labels = new Map([...more, ...labels]);
   }

@@ -50,6 +50,13 @@ describe('the variables of files', () => {
     expect(envOf([base, over])).toEqual(['A=more', 'B=own', 'C=own', 'CALLER=c', 'D=more ']);
   });
 
+  it.each(['app.env', '{path: raw.env, format: raw}'])('get a note for an unset name alone in %s', (file) => {
+    const notesOf = (...keys: string[]) =>
+      load(withKeys(`env_file: [${file}]`, ...keys), { beside, env }).notes.map(({ message }) => message);
+    expect(notesOf()).toEqual([expect.stringContaining('the variable NONE is not set')]);
+    expect(notesOf('environment: {NONE: own}')).toEqual([]);
+  });
+
   it('can be in UTF-16, as PowerShell writes it', () => {
     const utf16 = Buffer.from('\uFEFFA=ö\r\n', 'utf16le');
     expect(envOf(withKeys('env_file: win.env'), { beside: { 'win.env': utf16 } })).toEqual(['A=ö']);
