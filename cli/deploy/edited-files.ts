@@ -67,7 +67,7 @@ async function loadHere({ io }: Context, stack?: string): Promise<Loaded | undef
   const { loadCompose } = await import('../compose/load.ts');
   for (const profiles of [['*'], undefined]) {
     try {
-      return loadCompose({ cwd: io.cwd, env: io.env, stack, profiles });
+      return loadCompose({ cwd: io.cwd, env: io.env, stack, profiles, refusesPipes: true });
     } catch (error) {
       if (!(error instanceof ComposeError || error instanceof UsageError)) throw error;
     }

@@ -12,6 +12,7 @@ import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
 import { agentTooOld } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
+import { withKnownLabels } from './old-agent.ts';
 
 type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>;
 
@@ -46,11 +47,12 @@ export const checkLocalFiles = async (
   sources: readonly BindSource[],
 ): Promise<void> => {
   const local = sources.flatMap(withContent);
-  if (deploy.services.some((spec) => needsNewAgent(spec, local))) {
-    const { data: agent } = await context.call('GET /ping', {});
-    if (isOlder(agent.version, RELEASE)) throw agentTooOld();
-  }
+  const needsNew = deploy.services.some((spec) => needsNewAgent(spec, local));
+  if (!needsNew && local.length === 0) return;
+  const { data: agent } = await context.call('GET /ping', {});
+  if (needsNew && isOlder(agent.version, RELEASE)) throw agentTooOld();
   if (local.length === 0) return;
-  const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, local } });
+  const services = withKnownLabels(deploy.services, agent.version);
+  const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, services, local } });
   for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
 };

@@ -19,7 +19,7 @@ import { tellFileNotes } from './file-notes.ts';
 import { foreignBackupNotes } from './foreign-backups.ts';
 import { tellLeftovers, tellPruned } from './left-out.ts';
 import { checkLocalFiles } from './local-files.ts';
-import { refuseOldAgent } from './old-agent.ts';
+import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
 import { replaceCompose } from './replace-compose.ts';
 import { resultTable, tellDeployed, tellResults } from './results.ts';
@@ -81,14 +81,14 @@ export async function prepareRequest(context: Context, loaded: Loaded, options: 
   const { stack, services: written, files, binds, externalNetworks } = loaded;
   const { prune, pull, expires } = options;
   const part = partOf(loaded, options);
-  await refuseOldAgent(context, newFeatureIn(part));
+  const version = await refuseOldAgent(context, newFeatureIn(part));
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
   const rest = { stack, ...part, ...(files.length > 0 && { files }), ...(prune && { prune: true }) };
   await checkLocalFiles(context, { ...rest, services: given }, binds);
   return {
     ...rest,
-    services: await withBuilt(context, given, loaded, options),
+    services: await withBuilt(context, withKnownLabels(given, version), loaded, options),
     ...(pull && { pull }),
     ...(expires && { expiresMs: expires === 'never' ? null : expires }),
   };

@@ -94,6 +94,12 @@ function checkIdle(
   }
 }
 
+async function startStopped(context: Context, names: string[]): Promise<number> {
+  if (names.length === 0) return EXIT.done;
+  // With --json, the restart prints the one document.
+  return startAll(context.json ? { ...context, say: () => {} } : context, names, {});
+}
+
 async function restartNamed(
   context: Context,
   project: Project,
@@ -105,18 +111,22 @@ async function restartNamed(
   if (meant.length === 0) context.tell('note: there is nothing to restart');
   const services = inStartOrder(deps === false ? meant : withDependants(meant, await project.deployed()));
   await refuseEdited(context, project, services);
-  const tasks = await tasksOf(context, services);
-  checkIdle(context, project, named, services, tasks.data);
+  checkIdle(context, project, named, services, (await tasksOf(context, services)).data);
   const stopped = services.flatMap(({ name, stopped }) => (stopped ? name : []));
+  const dependencies = services.flatMap(({ stopped, dependsOn = [] }) => (stopped ? [] : dependsOn));
+  const first = stopped.filter((name) => dependencies.some(({ service }) => service === name));
+  const last = stopped.filter((name) => !first.includes(name));
+  const code = await startStopped(context, first);
+  if (code !== EXIT.done) return code;
+  // Containers may have been replaced while their dependencies were starting.
+  const tasks = await tasksOf(context, services);
   const running = tasks.data.filter((task) => isRestartable(task) && !stopped.includes(task.service));
   await restartInTurn(context, { ...tasks, data: running }, DEFAULT_TIMEOUT_MS);
   await untilOldEnded(
     context,
     services.map(({ id, name }) => ({ id, service: name })),
   );
-  if (stopped.length === 0) return EXIT.done;
-  // With --json, the restart has printed the one document.
-  return startAll(context.json ? { ...context, say: () => {} } : context, stopped, {});
+  return startStopped(context, last);
 }
 
 export const restart: Subcommand = {

@@ -1,10 +1,20 @@
 /** `shoal compose up`, `build` and `pull`, and `shoal deploy --only`: what they send, build and print. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  createReadStream,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Routes } from '../../protocol/base/contract/api.ts';
-import { type FakeAgent, service, startFakeAgent, task, WRITTEN } from './fake-agent.ts';
+import { type FakeAgent, refuse, service, startFakeAgent, task, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
 /** Each build gives the image another id. */
@@ -221,4 +231,54 @@ it.each([
     task({ serviceId: 'db', state: exitCode ? 'failed' : 'finished', exitCode }),
   ];
   expect(await run('compose restart')).toMatchObject({ code, err: expect.stringContaining(text) });
+});
+
+it('`compose restart` starts a stopped dependency first', async () => {
+  agent.answers['GET /services'] = () => [
+    service({
+      id: 'web',
+      dependsOn: [{ service: 'shop_db', condition: 'service_started', restart: false, required: true }],
+    }),
+    service({ id: 'db', name: 'shop_db', stopped: 'stopped' }),
+  ];
+  agent.answers['GET /tasks'] = () => [task({ serviceId: 'web' })];
+  agent.answers['POST /start'] = () => [];
+  agent.answers['POST /tasks/:task/restart'] = () => refuse('NOT_RUNNING', 'reached the restart');
+  expect((await run('compose restart')).err).toContain('reached the restart');
+  expect(sent('/start')).toEqual({ names: ['shop_db'] });
+});
+
+it('`shoal restart` does not read a .env that is a pipe', async () => {
+  execFileSync('mkfifo', [join(cwd, '.env')]);
+  agent.answers['GET /tasks'] = () => [task()];
+  agent.answers['POST /tasks/:task/restart'] = () => ({ restarting: 'shop_web.1' });
+  expect(await run('restart --detach shop_web.1')).toMatchObject({ code: 0 });
+});
+
+it('`compose run` passes input from a file, and none from /dev/null', async () => {
+  for (const path of [join(cwd, 'key'), '/dev/null']) {
+    const stdin = createReadStream(path, { fd: openSync(path, 'r') });
+    await shoal(['compose', 'run', 'db'], { socket: agent.socket, cwd, stdin });
+    stdin.destroy();
+    expect(sent('/run')).toMatchObject({ attach: { input: path !== '/dev/null' } });
+  }
+});
+
+it.each([
+  ['0.4.0', null],
+  ['0.5.0', ['shoal.listens', 'shoal.reads-folders']],
+])('an agent of %s gets only labels that it knows', async (version, labels) => {
+  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version });
+  agent.answers['POST /deploy/local-files'] = () => ({ notes: [] });
+  const web = { image: 'web', expose: [80, 81], volumes: ['/srv/a:/a:ro'] };
+  const db = { image: 'db', volumes: ['/srv/a:/a', './key:/key'] };
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services: { web, db } }));
+  expect(await run('deploy')).toMatchObject({ code: 0 });
+  for (const route of ['/deploy/local-files', '/deploy'])
+    expect(
+      JSON.stringify(sent(route))
+        .match(/shoal\.(listens|reads-folders)/g)
+        ?.sort() ?? null,
+    ).toEqual(labels);
+  expect(sent('/stacks/shop/config')).toBeDefined();
 });
