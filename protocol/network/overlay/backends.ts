@@ -32,8 +32,9 @@ export interface LocalBackend {
 
 /** All local addresses of backends are in this range. */
 export const BACKEND_RANGE = '127.128.0.0/9';
-/** Ports of the local addresses. No program uses them, so a request reaches nothing while the kernel lacks its rules. */
-export const BACKEND_PORTS = [4, 6, 8, 10];
+const portsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
+/** Ports of the local addresses. IANA has assigned none of them, so a request reaches nothing while the kernel lacks its rules. */
+export const BACKEND_PORTS = [4, 6, 8, 10, ...portsFrom(288, 20), ...portsFrom(325, 8)];
 
 export function noteBackends({ network }: State, id: string, backends: Backend[]): void {
   if (sameValue(network.backends.get(id) ?? [], backends)) return;

@@ -1,7 +1,10 @@
 // What a real Caddy repeats, and what it answers when no task does (rule E21).
+
+import type { RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
+import { BACKEND_PORTS } from '../../../protocol/network/overlay/backends.ts';
 import { CADDY, OLD_CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { absentTask, startProxy, startTask } from './loopback.ts';
@@ -106,3 +109,26 @@ for (const [dialect, program] of [
       );
     });
   });
+
+it.skipIf(!ready.ok)(
+  'a dropped request is repeated once at most, also after many concurrent ones',
+  async () => {
+    const prefix = '127.200.7.12';
+    let arrivals = 0;
+    const listener: RequestListener = ({ url, socket }, response) => {
+      if (url !== '/close') return void setTimeout(() => response.end(), 100);
+      arrivals += 1;
+      socket.destroy();
+    };
+    for (const digit of '0123456789')
+      for (const port of BACKEND_PORTS) await startTask(listener, port, prefix + digit);
+    const { ask } = await startProxy(CADDY, '2.8', [{ path: '', to: { prefix } }]);
+    // The pools change each second, so only some rounds meet idle connections.
+    for (let round = 0; round < 15; round++) {
+      await Promise.all(Array.from({ length: 2 * BACKEND_PORTS.length }, () => ask('/')));
+      arrivals = 0;
+      expect(await ask('/close')).toMatchObject(DROPPED);
+      expect(arrivals).toBeLessThanOrEqual(2);
+    }
+  },
+);

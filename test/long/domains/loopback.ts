@@ -14,8 +14,8 @@ import { markExact } from '../../../agent/features/domains/proxy/sampling.ts';
 import { askHttp } from '../../../agent/features/domains/request.ts';
 import type { ProxyPlan, SiteRoute } from '../../../protocol/network/domains/proxy.ts';
 
-export async function startTask(listener?: RequestListener, wantedPort = 0) {
-  const server = createServer(listener).listen(wantedPort, '127.0.0.1');
+export async function startTask(listener?: RequestListener, wantedPort = 0, address = '127.0.0.1') {
+  const server = createServer(listener).listen(wantedPort, address);
   await once(server, 'listening');
   onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;

@@ -43,6 +43,12 @@ function dialsOf(to: Upstream, digit: string): string[] {
   return 'prefix' in to ? BACKEND_PORTS.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
 }
 
+/**
+ * Caddy repeats a dropped GET on each idle connection of its pool. A backend therefore has many pools with one idle
+ * connection each (rule E21). The other kinds of upstream have a single pool for each task.
+ */
+const idlePerPool = (to: Upstream): number => ('prefix' in to && !('slots' in to) ? 1 : 256);
+
 /** Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client writes there. */
 const forwarded = ({ trusted, isRecent }: Context): object =>
   trusted.length === 0
@@ -82,7 +88,7 @@ export const proxyTo = (
     protocol: 'http',
     dial_timeout: '2s',
     // Close idle connections soon, since a task is stopped only when no proxy is connected to it.
-    keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: 256 },
+    keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: idlePerPool(to) },
     ...transport,
   },
   headers: {
