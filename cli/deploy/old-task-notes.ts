@@ -2,7 +2,6 @@
 import type { ListedTask } from '../../protocol/base/contract/old-tasks.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
-import { fromNanos } from '../../protocol/base/time.ts';
 import { makesVersion } from '../../protocol/base/wait/standing.ts';
 import { killedCause, stoppingText } from '../../protocol/base/words/old-tasks.ts';
 import type { Context } from '../context.ts';
@@ -18,7 +17,7 @@ function fateOf({ result, spec }: Wanted, tasks: readonly ListedTask[]): string 
   const old = own.flatMap(({ stop, version }) => (stop ? { ...stop, version: version ?? 0 } : []));
   const { StopGracePeriod } = spec.TaskTemplate.ContainerSpec;
   const killed = old.findLast(({ isKilled, version }) => isKilled && version >= latest - RECENT_VERSIONS);
-  if (killed && fromNanos(StopGracePeriod) <= killed.graceMs)
+  if (killed && Number(StopGracePeriod ?? 0) / 1e6 <= killed.graceMs)
     return `an old task was killed, since ${killedCause(killed.graceMs)}: make it exit at its stop signal, or raise that period`;
   // At the first update nothing shows yet whether the default is enough.
   const isUntried = StopGracePeriod === undefined && latest === 2;

@@ -175,7 +175,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       failingDomains: fc.constantFrom(undefined, ['a.test']),
       pathReports: fc.constantFrom(undefined, [
-        { domain: 'a.test', path: 'GET /', release: '1', good: 0, failed: 5, workedBefore: true },
+        { domain: 'a.test', path: 'GET /', release: '1', good: 0, failed: 5, before: { good: 9, failed: 0 } },
       ]),
       shut: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       boot: word,

@@ -2,7 +2,7 @@
 
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
 import { isWantedIn } from '../../../protocol/auction/placement/rollout-rows.ts';
-import { desiredSlots, publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import { desiredSlots, onceHealthyClaim } from '../../../protocol/auction/placement/slots.ts';
 import type { RestoredTask } from '../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.ts';
@@ -34,6 +34,6 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
     // The task goes on waiting for its other lost volumes, and that of a global service for `volume forget`.
     if (lostVolumesOf(state, service, slot).some((name) => name !== volume || isGlobal(service.spec)))
       return [];
-    const containerId = publishedClaim(state, slot)?.body.containerId ?? null;
+    const containerId = onceHealthyClaim(state, slot)?.body.containerId ?? null;
     return { serviceId: service.id, slot: slotIndex(slot), containerId };
   });

@@ -8,7 +8,7 @@ import { settledWithin } from '../../base/waiting.ts';
 import { openCallers } from './callers.ts';
 import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';
-import { connectDocker, type DockerTarget } from './docker/connection.ts';
+import { type Connection, connectDocker, type DockerTarget } from './docker/connection.ts';
 import { containerFor, dockerCopy } from './docker/copy.ts';
 import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
@@ -71,7 +71,6 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     return containers.map(freezes.mark);
   }
 
-  const pull = puller(connection, timing, logins, setup.watchArrival);
   const [logLimit, leaveToMesh] = [logLimiter(connection, timing.createMs), hostNames(connection)];
   const [book, confinement] = [new FolderBook(setup.foldersFile), () => confined];
   const starter = { ...base, freezes, leaveToMesh, logLimit, confinement, book, callers: openCallers() };
@@ -79,8 +78,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
     outage: () => down,
-    pull: (image, policy, platform) =>
-      makePresent(connection, image, timing.callMs, pull, { policy, platform }),
+    pull: imagePuller(connection, setup),
     start: (plan, unwanted) =>
       guard(plan, async () =>
         freezes.during(plan.volumes, startContainer(starter, await withSocket(plan), unwanted)),
@@ -164,4 +162,10 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
       connection.close();
     },
   };
+}
+
+function imagePuller(connection: Connection, { timing, logins, watchArrival }: EngineSetup): Driver['pull'] {
+  const pull = puller(connection, timing, logins, watchArrival);
+  return (image, policy, platform) =>
+    makePresent(connection, image, timing.callMs, pull, { policy, platform });
 }

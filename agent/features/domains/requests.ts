@@ -3,7 +3,7 @@
 import { dirname } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
-import { MAX_PATHS, pathStarts } from '../../../protocol/network/domains/paths.ts';
+import { MAX_PATHS, pathStarts, withoutIds } from '../../../protocol/network/domains/paths.ts';
 import { NO_REQUESTS, type RequestCount } from '../../../protocol/network/domains/requests.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
@@ -62,12 +62,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const fields = Object(tryOr(null, () => JSON.parse(line)));
     const { domain, method = 'GET', path: asked, status, waited, duration } = fields;
     if (typeof domain !== 'string' || typeof status !== 'number') return;
-    const place =
-      domain +
-      String(asked)
-        .split('/', 3)
-        .join('/')
-        .replace(/[^/]*\d[^/]*/g, '#');
+    const place = domain + withoutIds(String(asked).split('/', 3).join('/'));
     const isOfTask = typeof waited === 'number';
     const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= PATIENCE_SECONDS;
     if (isOfTask && status < 400) working.add(place);

@@ -6,7 +6,7 @@ import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { isAtStop, isJob, type Service } from '../../model/services/read.ts';
 import { isOneOff } from './one-off.ts';
 import { keepsData } from './rollout-rows.ts';
-import { desiredSlots, publishedClaim, viewSlot } from './slots.ts';
+import { desiredSlots, publishedClaim, type SlotView, viewSlot } from './slots.ts';
 
 /** A database may refuse clients for this long after its container has started. */
 const WARM_UP_MS = 30_000;
@@ -25,6 +25,15 @@ export const isHostJustLost = (state: State): boolean =>
       hostState(state, host) !== 'alive' &&
       state.now - (state.membership.peers.get(host)?.stateSince ?? 0) < LOSS_MS,
   );
+
+/**
+ * True if the task has finished, or exits on purpose between its runs, so that its absence explains nothing. A single
+ * exit with 0 and a quick restart may be a database that somebody has stopped.
+ */
+export function endsOnPurpose({ holder }: SlotView): boolean {
+  const { cleanEnds = 0, pauseMs = 0 } = holder?.body.lastExit ?? {};
+  return holder?.body.finished === true || cleanEnds > 1 || (cleanEnds === 1 && pauseMs > WARM_UP_MS);
+}
 
 const dependsOn = (service: Service, other: Service): boolean =>
   service.dependsOn.some((named) => named.service === other.ownName);
@@ -49,7 +58,7 @@ function isAway(state: State, service: Service): boolean {
     return Math.abs(state.wall - service.updatedAt) < state.config.tunables.trialMs;
   const warmUpMs = keepsData(state, service) ? WARM_UP_MS : 0;
   const isReady = (slot: Slot): boolean => {
-    if (viewSlot(state, service, slot).holder?.body.finished) return true;
+    if (endsOnPurpose(viewSlot(state, service, slot))) return true;
     const claim = publishedClaim(state, slot);
     return claim !== undefined && Math.abs(state.wall - claim.body.since) >= warmUpMs;
   };

@@ -19,7 +19,7 @@ export function isAwaitedJob({ order, services }: State, { ownName }: Service): 
     .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
 }
 
-/** True for the job modes, and for services whose end another one awaits. Scheduled jobs and `shoal run` have their own rules (J1, D13). */
+/** True for the job modes, and for services whose end another one awaits. Scheduled jobs and `shoal run` are handled elsewhere (rules J1, D13). */
 export const runsToEnd = (state: State, service: Service): boolean =>
   !service.schedule && !isOneOff(service) && (isJob(service.spec) || isAwaitedJob(state, service));
 

@@ -12,7 +12,9 @@ import { runsToEnd } from './former-runs.ts';
 /** Returns undefined if the new task need not listen. */
 export function listenedBefore(state: State, service: Service, slot: Slot): number[] | undefined {
   if (runsToEnd(state, service) || service.schedule || service.back) return undefined;
-  const claims = entriesOf(state.table, 'claim', slot);
+  const own = entriesOf(state.table, 'claim', slot);
+  // A replica that the release adds is held to the ports of the first one.
+  const claims = own.length > 0 ? own : entriesOf(state.table, 'claim', service.slots[0] ?? slot);
   // A return to a version that has never listened is another try of it, and no rollback.
   const isRetry = claims.some(({ row, body }) => body.listenedBefore && service.alike.includes(row.group));
   if (!isRetry && isRollback(state.table, service)) return undefined;

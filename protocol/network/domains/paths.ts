@@ -39,7 +39,7 @@ export function sumOf(counts: readonly PathCount[]): PathCount {
   return sum;
 }
 
-const MIN_FAILURES = 5;
+export const MIN_FAILURES = 5;
 /** The fewest requests of which five failures are the majority. */
 export const MIN_RECENT_REQUESTS = 2 * MIN_FAILURES - 1;
 

@@ -34,11 +34,12 @@ export function exitOf(
   end: End,
 ): ClaimBody['lastExit'] {
   const at = Math.floor(state.wall);
-  const { lateCrashes = [], crashes = lateCrashes } = body.lastExit ?? {};
+  const { lateCrashes = [], crashes = lateCrashes, cleanEnds = 0 } = body.lastExit ?? {};
   const added = isOwnCrash(state, service, end) ? [at] : [];
   return {
     at,
     text: shorten(reasonText(state, end.reason), MAX_LINE),
+    cleanEnds: end.kind === 'ended well' ? cleanEnds + 1 : 0,
     pauseMs: Math.round(end.retryAt - state.now),
     crashes: [...crashes, ...added].slice(-MAX_CRASHES),
     lateCrashes: end.ranMs < LATE_MS ? lateCrashes : [...lateCrashes, ...added].slice(-MAX_LATE_CRASHES),

@@ -60,14 +60,16 @@ export interface RequestWatch {
 export interface PathWatch {
   domain: string;
   path: string;
-  /** the release of the stack that `recent` and `workedBefore` are about */
+  /** the release of the stack that `recent` and `before` are about */
   release: string;
   /** the requests since the last review */
   fresh?: PathCount | undefined;
   recent: (PathCount & { at: Millis })[];
-  /** whether the next release is expected to serve this path; absent: not known yet */
-  works?: boolean;
-  workedBefore: boolean;
+  /** the counts that the next release will be compared with */
+  baseline?: PathCount | undefined;
+  before: PathCount;
+  /** true once its failures were held against `release` */
+  isBlamed?: boolean;
   failingSince?: Millis | undefined;
 }
 
@@ -94,6 +96,7 @@ export interface LocalState {
     /** by the id of a service with a domain: when its requests last had another reason to fail than a release */
     disturbedAt: Map<string, Millis>;
     reviewAt: Millis;
+    reportedAt: Millis;
   };
   /** an inventory has arrived since the engine came up: no other containers run */
   hasInventory: boolean;
@@ -142,6 +145,7 @@ export const createLocal = (): LocalState => ({
     pathReports: [],
     disturbedAt: new Map(),
     reviewAt: 0,
+    reportedAt: 0,
   },
   hasInventory: false,
   containers: new Map(),

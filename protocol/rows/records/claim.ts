@@ -137,6 +137,8 @@ const shape = object({
     object({
       at: time,
       text: text(MAX_LINE),
+      /** how many containers in a row have exited with 0 */
+      cleanEnds: optional(integer()),
       /** the pause before the next start */
       pauseMs: optional(integer()),
       /** the last crashes that nothing outside the service explains (rule C60) */

@@ -50,7 +50,7 @@ export const PATH_FIELDS = {
   good: integer(),
   failed: integer(),
 };
-const pathReport = object({ ...PATH_FIELDS, workedBefore: flag });
+const pathReport = object({ ...PATH_FIELDS, before: object({ good: integer(), failed: integer() }) });
 export type PathReport = ReturnType<typeof pathReport>;
 
 const parse = object({

@@ -74,8 +74,7 @@ export function withOldTasks(tasks: readonly ListedTask[], old: readonly ListedT
       continue;
     }
     const sibling = all.findLastIndex(({ name }) => name === task.name);
-    const above =
-      sibling >= 0 ? sibling : all.findLastIndex(({ service }) => service.localeCompare(task.service) <= 0);
+    const above = sibling >= 0 ? sibling : all.findLastIndex(({ service }) => service <= task.service);
     all.splice(above + 1, 0, task);
   }
   return all;

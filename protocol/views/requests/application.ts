@@ -46,7 +46,7 @@ function applicationOf(state: State, entry: Service): Application {
   const behind = behindOf(entry, stack);
   // The update has a watch of its own, and the old tasks may be the ones that fail.
   const isUpdating = stack.some((one) => updateInfo(state, one, viewsOf(state, one)).update !== null);
-  const lacksService = [...behind].some((one) => isAtStop(one) || isDependencyDown(state, one));
+  const lacksService = isAtStop(entry) || [...behind].some((one) => isDependencyDown(state, one));
   if (isUpdating || lacksService || isDisturbed(state, entry, stack)) disturbedAt.set(entry.id, state.now);
   const suspect = suspectOf(state, stack, behind);
   return {

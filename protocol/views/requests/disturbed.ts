@@ -1,6 +1,6 @@
 /** Tells when failed requests say nothing about a release (rules C29, C59). */
 
-import { isHostJustLost } from '../../auction/placement/dependency-down.ts';
+import { endsOnPurpose, isHostJustLost } from '../../auction/placement/dependency-down.ts';
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import { publishedClaim } from '../../auction/placement/slots.ts';
 import { viewsOf } from '../../auction/placement/watch.ts';
@@ -16,9 +16,7 @@ export function isDisturbed(state: State, service: Service, stack: readonly Serv
     const views = viewsOf(state, one);
     const goesBack =
       one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
-    return (
-      goesBack || views.some(({ slot, holder }) => !holder?.body.finished && !publishedClaim(state, slot))
-    );
+    return goesBack || views.some((view) => !endsOnPurpose(view) && !publishedClaim(state, view.slot));
   };
   // A job that is still to run has no task that could be down.
   const servers = stack.filter(

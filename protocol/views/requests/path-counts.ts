@@ -15,6 +15,9 @@ import type { Application } from './application.ts';
 /** A path is judged by its requests of this time, or by its last nine if those are more. */
 const RECENT_MS = 60_000;
 
+/** Requests may fail for this long before their cause is noticed. */
+const NOTICE_MS = 20_000;
+
 export const pathKey = ({ domain, path }: { domain: string; path: string }): string => `${domain} ${path}`;
 
 export function countPaths(state: State, counts: Record<string, RequestCount>): void {
@@ -22,7 +25,7 @@ export function countPaths(state: State, counts: Record<string, RequestCount>): 
   for (const [domain, ofDomain] of Object.entries(counts))
     for (const [path, count] of Object.entries(ofDomain.paths ?? {})) {
       const key = pathKey({ domain, path });
-      const watch = paths.get(key) ?? { domain, path, release: '', recent: [], workedBefore: false };
+      const watch = paths.get(key) ?? { domain, path, release: '', recent: [], before: sumOf([]) };
       watch.fresh = sumOf([count, ...(watch.fresh ? [watch.fresh] : [])]);
       // Insert it again, so that the map stays in the order of the last requests.
       paths.delete(key);
@@ -38,23 +41,24 @@ export function countPaths(state: State, counts: Record<string, RequestCount>): 
 export function updatePath(state: State, watch: PathWatch, application: Application): void {
   if (watch.release !== application.release) {
     watch.release = application.release;
-    watch.workedBefore = watch.works === true;
+    watch.before = watch.baseline ?? sumOf([]);
     watch.recent = [];
+    watch.isBlamed = false;
   }
   const { fresh } = watch;
   watch.fresh = undefined;
   if (application.isDisturbed) {
-    // Requests begin to fail a moment before their cause is known.
-    watch.recent = [];
-    if (fresh && isWorking(fresh)) watch.works ??= true;
+    watch.recent = watch.recent.filter(({ at }) => state.now - at > NOTICE_MS);
+    if (fresh && isWorking(fresh)) watch.baseline ??= fresh;
     return;
   }
   if (!fresh) return;
   watch.recent.push({ ...fresh, at: state.now });
   while (isOldestSpare(state, watch.recent)) watch.recent.shift();
   // The errors of a bad release must not excuse the next one.
-  const isOnTrial = watch.workedBefore && application.suspect !== undefined;
-  if (!isOnTrial) watch.works = isWorking(sumOf(watch.recent));
+  const isOnTrial = application.suspect !== undefined && (isWorking(watch.before) || watch.isBlamed);
+  const sum = sumOf(watch.recent);
+  if (!isOnTrial || sum.failed === 0) watch.baseline = sum;
 }
 
 const requestsIn = ({ good, failed }: PathCount): number => good + failed;

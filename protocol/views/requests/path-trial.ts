@@ -1,6 +1,6 @@
 /**
  * Holds a path against a release if it worked before and now mostly fails, counted over all proxies (rule C59). A host
- * publishes its counts of a path only while that path mostly fails at some proxy, so a good release costs no rows.
+ * publishes its counts of a path only while that path mostly fails at some proxy.
  */
 
 import type { State } from '../../base/state.ts';
@@ -8,7 +8,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isFailing, sumOf } from '../../network/domains/paths.ts';
+import { isFailing, isWorking, MIN_FAILURES, sumOf } from '../../network/domains/paths.ts';
 import type { PathWatch } from '../../reconcile/containers/local.ts';
 import { writeUpdate } from '../../reconcile/containers/rollout.ts';
 import { MAX_PATH_REPORTS, type PathReport } from '../../rows/records/host.ts';
@@ -17,6 +17,7 @@ import { surveyApplications } from './application.ts';
 import { pathKey, updatePath } from './path-counts.ts';
 
 const REVIEW_MS = 3_000;
+const REPORT_MS = 30_000;
 /** Time for the other proxies to add their counts. */
 const CONFIRM_MS = 6_000;
 /** While the failures go on, the finding is written again after this share of a trial's time. */
@@ -36,9 +37,9 @@ export function reviewPaths(state: State): void {
     if (!application) continue;
     updatePath(state, watch, application);
     if (!application.suspect) continue;
-    const { domain, path, release, workedBefore } = watch;
+    const { domain, path, release, before } = watch;
     const { good, failed } = sumOf(watch.recent);
-    const own = { domain, path, release, workedBefore, good: Math.round(good), failed };
+    const own = { domain, path, release, before, good, failed };
     const all = [own, ...ofOthers.filter((one) => one.release === release && pathKey(one) === key)];
     if (all.some((one) => one.failed > one.good)) reports.push(own);
     judgePath(state, watch, application.suspect, all);
@@ -46,12 +47,24 @@ export function reviewPaths(state: State): void {
   publish(state, reports);
 }
 
+/** The part of a report whose change other proxies must hear of at once. */
+const gistOf = (report: PathReport): string =>
+  [
+    pathKey(report),
+    report.release,
+    Math.min(MIN_FAILURES, report.failed),
+    report.failed > report.good,
+  ].join();
+
 function publish(state: State, reports: PathReport[]): void {
   // The paths that scanners try have never worked, and must not crowd out the others.
-  reports.sort((a, b) => Number(b.workedBefore) - Number(a.workedBefore) || b.failed - a.failed);
+  reports.sort((a, b) => Number(isWorking(b.before)) - Number(isWorking(a.before)) || b.failed - a.failed);
   const published = reports.slice(0, MAX_PATH_REPORTS);
-  if (sameValue(published, state.local.requests.pathReports)) return;
-  state.local.requests.pathReports = published;
+  const { requests } = state.local;
+  const isAlike = sameValue(published.map(gistOf).sort(), requests.pathReports.map(gistOf).sort());
+  if (isAlike && (published.length === 0 || state.now - requests.reportedAt < REPORT_MS)) return;
+  requests.pathReports = published;
+  requests.reportedAt = state.now;
   publishHost(state);
 }
 
@@ -66,7 +79,9 @@ function judgePath(state: State, watch: PathWatch, suspect: Service, reports: re
   if (!lastFailure || state.now - watch.failingSince < CONFIRM_MS) return;
   // An agent that has restarted knows only from the earlier finding that the path once worked.
   const wasBlamed = recentlyFailed(state, suspect).some((one) => pathKey(one) === pathKey(watch));
-  if (!wasBlamed && !reports.some(({ workedBefore }) => workedBefore)) return;
+  if (!wasBlamed && !isWorking(sumOf(reports.map(({ before }) => before)))) return;
+  watch.isBlamed = true;
+  watch.baseline = watch.before;
   const { trialMs } = state.config.tunables;
   const ageMs = state.now - lastFailure.at;
   const at = Math.floor(state.wall - ageMs);

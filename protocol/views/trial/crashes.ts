@@ -41,7 +41,12 @@ export function crashesOf(state: State, service: Service): Crashes | undefined {
   if (!last) return undefined;
   const calmMs = calmNeeded(times);
   const recoversAt = calmMs === undefined ? 0 : latest + (last.pauseMs ?? 0) + calmMs;
-  const blamedUntil = endOfBlame(state, service, times);
+  const blamedUntil = endOfBlame(
+    state,
+    service,
+    times,
+    exits.flatMap(({ lateCrashes }) => lateCrashes),
+  );
   const until = Math.max(recoversAt, blamedUntil);
   if (state.wall >= until) return undefined;
   return { last, isSlow: last.lateCrashes.includes(latest), until, isOfRelease: state.wall < blamedUntil };
@@ -60,12 +65,19 @@ function calmNeeded(times: readonly Millis[]): Millis | undefined {
 }
 
 /** A second crash during the trial is held against the release until a whole trial's time has passed without another. */
-function endOfBlame(state: State, service: Service, times: readonly Millis[]): Millis {
+function endOfBlame(
+  state: State,
+  service: Service,
+  times: readonly Millis[],
+  late: readonly Millis[],
+): Millis {
   const period = trialPeriodOf(state, service);
   if (!period) return 0;
   let until = 0;
   for (const at of times.slice(1)) {
-    const isInTrial = at >= period.from && at < period.until;
+    // After a long pull, a first deploy may still be under way, and its programs crash until the others are ready.
+    const isAfterDeploy = at >= period.from && (!period.isEstimated || late.length > 0);
+    const isInTrial = isAfterDeploy && at < period.until;
     if (isInTrial || at < until) until = at + state.config.tunables.trialMs;
   }
   return until;

@@ -11,6 +11,8 @@ import { entriesOf } from '../../rows/records/table.ts';
 interface TrialPeriod {
   from: Millis;
   until: Millis;
+  /** true if no host has recorded the end of the deploy */
+  isEstimated: boolean;
 }
 
 /** No host records the end of a first deploy, so it counts as ended after this share of the trial. */
@@ -29,7 +31,9 @@ export function trialPeriodOf(state: State, service: Service): TrialPeriod | und
   const ends = notesOnRelease(state, service).flatMap(({ completedAt }) => completedAt ?? []);
   const from = ends.length > 0 ? Math.min(...ends) : deployedAt + FIRST_DEPLOY_SHARE * trialMs;
   // A clock that was set back must not make the trial last for hours.
-  return from > state.wall + trialMs ? undefined : { from, until: from + trialMs };
+  return from > state.wall + trialMs
+    ? undefined
+    : { from, until: from + trialMs, isEstimated: ends.length === 0 };
 }
 
 /** Returns the end of the trial, or undefined if the service is not on trial. */

@@ -9,10 +9,19 @@ import { shoal } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
+function hasReturned(state: State, id: string): boolean {
+  const former = versionsOf(state, id);
+  const current = former.pop();
+  return current !== undefined && former.some((version) => isSameMade(version, current));
+}
+
 /** Services that were released together go back together. Returns null for a service's first version. */
 export function rollbackOffer(state: State, { id, name, stack }: Service): string | null {
   const versions = versionsOf(state, id);
   if (versions.length < 2) return null;
+  // The previous version may be the bad one that the user has just left.
+  if (hasReturned(state, id))
+    return `the service has run this version before, so choose a version to go back to from \`${shoal('history', name)}\``;
   const lastDeploy = read(state, stackDeploys, stack ?? '')?.at(-1);
   const renewed = lastDeploy?.services.filter((one) => one.versions !== undefined) ?? [];
   const isOfLastDeploy = renewed.some(
@@ -29,7 +38,7 @@ export function withWayBack(state: State, service: Service, done: string | null)
   const former = versionsOf(state, service.id);
   const current = former.pop();
   if (!current?.at || state.wall - current.at > NEW_MS) return done;
-  if (former.length === 0 || former.some((version) => isSameMade(version, current))) return done;
+  if (former.length === 0 || hasReturned(state, service.id)) return done;
   const offer = `the service was updated recently, and ${rollbackOffer(state, service)}`;
   return done === null ? offer : `${done}; ${offer}`;
 }

@@ -13,7 +13,7 @@ import { troublesAt } from './answers.ts';
 
 const WAIT = { timeout: HEAL_MS, interval: 500 };
 const PATHS = ['/', '/cgi-bin/order', '/old'];
-const NGINX = 'events {} http { server { listen 80; location / { proxy_pass http://app:8000; } } }';
+const NGINX = 'server { listen 80; location / { proxy_pass http://app:8000; } }';
 
 let bed: Bed;
 let timer: NodeJS.Timeout;
@@ -42,9 +42,9 @@ chmod +x cgi-bin/order; ${before}; exec httpd -f -p ${address}`;
   const services = {
     nginx: {
       image: 'nginx:latest',
-      command: ['sh', '-c', `echo '${NGINX}' >/tmp/n.conf; exec nginx -c /tmp/n.conf -g 'daemon off;'`],
+      command: ['sh', '-c', `echo '${NGINX}' >/etc/nginx/conf.d/default.conf; exec nginx -g 'daemon off;'`],
       depends_on: ['app'],
-      labels: { 'shoal.domains': 'http://shop.test' },
+      labels: { 'shoal.host': 'http://shop.test' },
     },
     app: { ...busybox(server), expose: ['8000'], depends_on },
     worker: { ...busybox(worker), depends_on },
@@ -54,9 +54,14 @@ chmod +x cgi-bin/order; ${before}; exec httpd -f -p ${address}`;
   return deployAgain();
 }
 
+async function expectExit(wanted: number, command: ReturnType<typeof shoal>): Promise<void> {
+  const { code, out, err } = await command;
+  expect(code, out + err).toBe(wanted);
+}
+
 async function expectGood(deployed: ReturnType<typeof release>): Promise<void> {
-  expect(await deployed).toMatchObject({ code: 0 });
-  expect(await shoal('status', 'shop', '--wait')).toMatchObject({ code: 0 });
+  await expectExit(0, deployed);
+  await expectExit(0, shoal('status', 'shop', '--wait'));
   expect(orders.at(-1)).toBe(201);
 }
 
@@ -66,7 +71,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
     bed = await mesh('long-trial', 2, { apps: ['nginx'] });
     await prepareCaddyImage(bed);
     await tell(bed.host(1), 'domain', 'set', '--image', CADDY_IMAGE);
-    expect(await release()).toMatchObject({ code: 0 });
+    await expectExit(0, release());
     let count = 0;
     timer = setInterval(async () => {
       const path = PATHS[++count % PATHS.length];
@@ -90,7 +95,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
 
   it('reports a release that fails its orders, until it is rolled back', async () => {
     await release({ order: 500 });
-    expect(await shoal('status', 'shop', '--wait')).toMatchObject({ code: 1 });
+    await expectExit(1, shoal('status', 'shop', '--wait'));
     expect(await troublesAt(bed.host(2), 'shop')).toMatchObject([
       {
         kind: 'path-fails',
@@ -98,8 +103,8 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
         done: expect.stringContaining('`shoal rollback shop`'),
       },
     ]);
-    expect(await deployAgain()).toMatchObject({ code: 1 });
-    expect(await shoal('rollback', 'shop')).toMatchObject({ code: 0 });
+    await expectExit(1, deployAgain());
+    await expectExit(0, shoal('rollback', 'shop'));
     await expect.poll(() => troublesAt(bed.host(2), 'shop'), WAIT).toEqual([]);
   });
 
@@ -107,7 +112,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
 
   it('reports a release whose worker crashes after its deploy', async () => {
     await release({ worker: 'sleep 15; exit 1' });
-    expect(await shoal('status', 'shop', '--wait')).toMatchObject({ code: 1 });
+    await expectExit(1, shoal('status', 'shop', '--wait'));
     expect(await troublesAt(bed.host(2), 'shop')).toMatchObject([
       { kind: 'crashing', subject: { name: 'shop_worker' } },
     ]);
@@ -117,7 +122,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
 
   it('fails a release that listens only on loopback, and serves on', async () => {
     const first = orders.length;
-    expect(await release({ address: '127.0.0.1:8000' })).toMatchObject({ code: 1 });
+    await expectExit(1, release({ address: '127.0.0.1:8000' }));
     expect(new Set(orders.slice(first))).toEqual(new Set([201]));
   });
 });

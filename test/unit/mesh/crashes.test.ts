@@ -1,5 +1,7 @@
 /** A service that keeps crashing is never green, and one that has recovered soon is (rule C60). */
+
 import { expect, it } from 'vitest';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { statusOf } from '../../../protocol/views/overview/status.ts';
 import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { deployAndWait } from './deploy-and-wait.ts';
@@ -30,8 +32,10 @@ it.each([
 
 it('a first deploy that crashes until something else is ready ends well, and then all is well', () => {
   let mesh: Mesh | undefined;
-  mesh = releaseMesh(1, { image: () => (mesh && deathsIn(mesh) < 4 ? { exitMs: 1_000, exitCode: 1 } : {}) });
-  expect(deployAndWait(mesh, [service('app:1')]).isGood).toBe(true);
+  mesh = releaseMesh(1, {
+    image: () => (mesh && deathsIn(mesh) < 4 ? { pullMs: 70_000, exitMs: 1_000, exitCode: 1 } : {}),
+  });
+  expect(deployAndWait(mesh, [service('app:1')], { timeoutMs: 300_000 }).isGood).toBe(true);
   expect([deathsIn(mesh), kindsOf(mesh)]).toEqual([4, []]);
 });
 
@@ -40,4 +44,18 @@ it('a repeated deploy does not end well between two crashes', () => {
   release(mesh, hostOf(mesh, 1), [service('app:fail-40')]);
   runUntilTrue(mesh, 200_000, () => deathsIn(mesh) === 3);
   expect(deployAndWait(mesh, [service('app:fail-40')]).isGood).toBe(false);
+});
+
+it('a backup that exits with 0 and pauses for an hour excuses no crashes', () => {
+  const mesh = releaseMesh(1);
+  const backup = service('backup:ok-2');
+  backup.TaskTemplate.RestartPolicy = { Delay: 3_600e9 };
+  backup.TaskTemplate.ContainerSpec['Mounts'] = [{ Type: 'volume', Source: 'dumps', Target: '/dumps' }];
+  const specs = [backup, service('app:fail-90')].map((spec) => ({
+    ...spec,
+    Labels: { [STACK_LABEL]: 'shop' },
+  }));
+  release(mesh, hostOf(mesh, 1), specs, undefined, 'shop');
+  runFor(mesh, 240_000);
+  expect(kindsOf(mesh)).toContain('slow-crashes');
 });

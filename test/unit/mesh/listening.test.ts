@@ -140,3 +140,10 @@ it('a slow start is no problem either if the old task has stopped first', () => 
   runFor(mesh, 100_000);
   expect(statusOf(first(mesh)).troubles).toEqual([]);
 });
+
+it('replicas that a release adds must listen too', () => {
+  const mesh = running(app(GOOD, {}, {}, 1));
+  release(mesh, hostOf(mesh, 1), app(DEAF, {}, {}, 3));
+  runFor(mesh, 30_000);
+  expect(infoOf(mesh, 'app')?.running).toBe(1);
+});

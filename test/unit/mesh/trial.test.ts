@@ -32,6 +32,11 @@ it.each<[string, Release, string]>([
   ['has a worker that crashes after 90 s', { worker: crashAfter(90) }, 'shop_worker'],
   ['fails each order', answering(ORDER, 500), 'shop_app'],
   ['fails 70 % of the orders', answering(ORDER, 500, 70), 'shop_app'],
+  [
+    'fails each order beside a worker that exits on purpose',
+    { ...answering(ORDER, 500), worker: { exitMs: 14_000 } },
+    'shop_app',
+  ],
   ['hangs at a rare path', answering(REPORT, HANGS), 'shop_app'],
   ['fails the page of each item', answering('/items/', 500), 'shop_app'],
   ['fails everything after 3 min', { answer: (_, { seconds }) => (seconds > 180 ? 503 : 200) }, 'shop_app'],
