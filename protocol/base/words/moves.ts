@@ -68,7 +68,7 @@ export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo
 export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>
     unnamed?.isDatabase
-      ? `${unnamed.task} stops, since its data is in an anonymous volume on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes`
+      ? `${unnamed.task} stops, since its data is in an anonymous volume on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes, then run \`shoal deploy --detach\` and \`shoal host drain ${host} --with-data\``
       : unnamed
         ? `${unnamed.task} starts with an empty ${unnamed.path} if it moves to another host: its files stay in volume ${name} on ${host}`
         : [],

@@ -120,6 +120,8 @@ describe('a volume without a name', () => {
     const { mesh, home, other } = started(at('/var/lib/mysql'));
     const before = running(home.engine)[0]?.unnamed;
     const state = stateOf(other);
+    const [advice] = stayingLines(listVolumes(state), hostInfo(state, home.id));
+    expect(advice).toContain(`\`shoal deploy --detach\` and \`shoal host drain ${home.name} --with-data\``);
     expect(stayingLines(listVolumes(state), hostInfo(state, home.id))).toEqual([
       expect.stringMatching(/^db.1 stops, .*external: true/),
     ]);

@@ -23,7 +23,13 @@ export interface WithMounts {
   /** id of the image */
   Image: string;
   Mounts?: MountPoint[] | null;
-  Config: { Labels: Labels | null; Cmd?: string[] | null; Env?: string[] | null; WorkingDir?: string };
+  Config: {
+    Labels: Labels | null;
+    Entrypoint?: string[] | null;
+    Cmd?: string[] | null;
+    Env?: string[] | null;
+    WorkingDir?: string;
+  };
   HostConfig: MountOptions;
 }
 
@@ -94,18 +100,22 @@ const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
   Mounts?.find(({ Name }) => Name === volume)?.Source;
 
 const REDIS = /\b(?:redis|valkey)-server\b/;
-/** A variable of the official images, which start the server if the command has only options. */
+/** A variable of the official images, which start the server if the command begins with an option or a config file. */
 const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
-/** Arguments after which the command does not show that snapshots go to the working directory. */
-const OTHER_SETTINGS = /\.conf\b|--(?:dir|sentinel)\b|--save(?!\s+['"]?\d)/;
+const ONLY_ARGUMENTS = /^-|\.conf$/;
+/** Only the command can rule out snapshots. A config file is not read, so it counts as having Redis's defaults. */
+const NO_SNAPSHOTS = /--sentinel\b|--save(?!\s+['"]?\d)/;
+const DIR_OPTION = /--dir\s+['"]?([^\s'"]+)/;
 
 /** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
 function rdbOf(found: WithMounts, path: string, volume: string): Pick<UnnamedVolume, 'hasRdb'> {
-  const { Cmd, Env, WorkingDir = '' } = found.Config;
-  const command = (Cmd ?? []).join(' ');
+  const { Entrypoint, Cmd, Env, WorkingDir = '' } = found.Config;
+  const command = [...(Entrypoint ?? []), ...(Cmd ?? [])].join(' ');
   const isServer =
-    REDIS.test(command) || (command.startsWith('-') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
-  const willSave = clean(WorkingDir) === path && isServer && !OTHER_SETTINGS.test(command);
+    REDIS.test(command) ||
+    (ONLY_ARGUMENTS.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
+  const dir = posix.resolve('/', WorkingDir, DIR_OPTION.exec(command)?.[1] ?? '.');
+  const willSave = dir === path && isServer && !NO_SNAPSHOTS.test(command);
   const folder = folderOf(found, volume);
   return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
 }
