@@ -4,6 +4,7 @@ import type { ContainerTemplate, PortConfig, ServiceSpec, TaskTemplate } from '.
 import {
   ATTACHABLE_LABEL,
   BACKUP_LABEL,
+  BUILT_ID_LABEL,
   CHOSEN_PORTS_LABEL,
   CLONE_LABEL,
   CREATE_LABEL,
@@ -73,7 +74,7 @@ function changesOfTask(before: TaskTemplate, after: TaskTemplate): string[] {
     ...fileChanges('Config', oldConfigs, Configs),
     ...fileChanges('Secret', oldSecrets, Secrets),
     ...differing(oldContainer, container).flatMap((key) =>
-      key === 'Labels' ? changesOfLabels(old.Labels, now.Labels) : inWords(key),
+      key === 'Labels' ? changesOfLabels(old.Labels, now.Labels, oldImage !== image) : inWords(key),
     ),
     ...differing(oldTask, nowTask).map(inWords),
   ];
@@ -94,8 +95,14 @@ function fileChanges(kind: 'Config' | 'Secret', before: unknown, after: unknown)
 }
 
 /** Some labels are options of containers, which have names of their own. */
-function changesOfLabels(before: ContainerTemplate['Labels'], after: ContainerTemplate['Labels']): string[] {
+function changesOfLabels(
+  before: ContainerTemplate['Labels'],
+  after: ContainerTemplate['Labels'],
+  hasNewImage: boolean,
+): string[] {
   const names = differing(before, after).flatMap((label) => {
+    // This label also changes when a built image gives way to one that was not built.
+    if (label === BUILT_ID_LABEL && hasNewImage) return [];
     if (label === CREATE_LABEL)
       return differing(partsIn(before?.[label]), partsIn(after?.[label])).map(inWords);
     if (label === MESH_SOCKET_LABEL && before?.[SOCKET_LABEL] !== after?.[SOCKET_LABEL]) return [];
