@@ -131,6 +131,18 @@ export const DIFFERENCES: readonly Difference[] = [
     ],
   },
   {
+    what: '`cp` needs a running container',
+    reason: "so pipe a stopped service's files through `run`",
+    seen: [
+      {
+        script: 'cp',
+        command: '$COMPOSE cp site/css/main.css db:/data/copied',
+        compose: 'exit 0;',
+        shoal: 'exit 1;',
+      },
+    ],
+  },
+  {
     what: 'Other commands and some flags, such as `run -v`, are refused before anything changes',
     reason: 'mostly because they assume a single host',
     seen: [
