@@ -41,6 +41,7 @@ import {
   profilesOfNamed,
   type Selection,
   selectServices,
+  volumesSharedWithOthers,
 } from './resolve/selection.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
@@ -55,7 +56,9 @@ export interface Loaded {
   named: string[];
   /** full names of the files' other services, with those of inactive profiles */
   alsoInFile: string[];
-  /** content of the configs and secrets that they use */
+  /** volumes of the chosen services that those others mount too */
+  sharedVolumes: string[];
+  /** content of the configs and secrets that the chosen services use */
   files: FileInput[];
   /** paths of those that were read from disk, as the compose file has them, by `KIND NAME` */
   filePaths: Map<string, string>;
@@ -169,6 +172,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     services,
     named: (options.only ?? []).map((name) => `${stack}_${name}`),
     alsoInFile: otherNames(project, chosen).map((name) => `${stack}_${name}`),
+    sharedVolumes: volumesSharedWithOthers(project, chosen, stack),
     files: contents,
     filePaths: pathsOfFiles(part, stack),
     builds: buildsFor(project, chosen, stack),

@@ -1,7 +1,9 @@
 /** The steps of a deploy, from reading the compose files to the end of the wait. `shoal deploy` and `shoal compose` share them. */
+
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { lockText } from '../../protocol/base/formats/access.ts';
+import { isOlder, RELEASE } from '../../protocol/base/formats/releases.ts';
 import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, show } from '../context.ts';
@@ -78,10 +80,13 @@ function newFeatureIn({ named, alsoInFile, renew }: PartialDeploy): string | und
 
 /** Runs the checks that come before a deploy, builds and sends its images, and returns its request. */
 export async function prepareRequest(context: Context, loaded: Loaded, options: DeployOptions) {
-  const { stack, services: written, files, binds, externalNetworks } = loaded;
+  const { stack, services: written, files, binds, externalNetworks, sharedVolumes } = loaded;
   const { prune, pull, expires } = options;
   const part = partOf(loaded, options);
   const version = await refuseOldAgent(context, newFeatureIn(part));
+  // An agent of 0.4 refuses this key, and --replace-compose may pass the request on to one.
+  const canShare = !isOlder(version, RELEASE) && !options.replaceCompose;
+  if (canShare && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
   const rest = { stack, ...part, ...(files.length > 0 && { files }), ...(prune && { prune: true }) };

@@ -54,8 +54,9 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
-      /** these four are those of `PartialDeploy` */
+      /** these five are those of `PartialDeploy` */
       alsoInFile?: string[];
+      sharedVolumes?: string[];
       named?: string[];
       renew?: boolean;
       rerun?: boolean;

@@ -20,6 +20,7 @@ export const deployBody = z.strictObject({
   services: z.array(z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null)).min(1),
   prune: z.boolean().optional(),
   alsoInFile: z.array(z.string()).optional(),
+  sharedVolumes: z.array(z.string()).optional(),
   named: z.array(z.string()).optional(),
   renew: z.boolean().optional(),
   rerun: z.boolean().optional(),

@@ -1,6 +1,8 @@
 /** Chooses the services that a command names, with those that they need. */
+
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { hint } from '../../../protocol/base/text/nearest.ts';
+import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Position } from '../read/position.ts';
 import { problem, type Remark, type Report } from '../report.ts';
@@ -81,4 +83,20 @@ export const otherNames = (
 export function notesFor(project: ProjectDraft, chosen: ProjectDraft['services'], notes: Remark[]): Remark[] {
   const others = otherNames(project, chosen).filter((name) => project.services.has(name));
   return notes.filter(({ key }) => !others.some((name) => key.startsWith(`services.${name}.`)));
+}
+
+/** Names the volumes that a chosen service shares with one that is left out, also with one of an inactive profile. */
+export function volumesSharedWithOthers(
+  project: ProjectDraft,
+  chosen: ReadonlyMap<string, ServiceDraft>,
+  stack: string,
+): string[] {
+  const mountedBy = ({ volumes = [] }: ServiceDraft): string[] =>
+    volumes
+      .filter(({ type, source }) => type === 'volume' && source !== '')
+      .map(({ source }) => volumeName(stack, source, project.volumes));
+  const all = [...project.services, ...(project.unchosenDrafts ?? [])];
+  const ofOthers = all.flatMap(([name, draft]) => (chosen.has(name) ? [] : mountedBy(draft)));
+  const ofChosen = new Set([...chosen.values()].flatMap(mountedBy));
+  return [...ofChosen].filter((name) => ofOthers.includes(name));
 }

@@ -1,4 +1,5 @@
 /** A deploy of some services of a file leaves the others alone (rule C56). */
+
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL, DEPENDS_ON_LABEL, PULL_POLICY_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -6,6 +7,7 @@ import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
 import { stackVolumes } from '../../../protocol/model/objects/types/stack-volumes.ts';
+import { heldSharing } from '../../../protocol/model/volumes/of-slot.ts';
 import { areStrangers } from '../../../protocol/model/volumes/strangers.ts';
 import { succeededBy } from '../../../protocol/model/volumes/writers.ts';
 import { stackHistory } from '../../../protocol/views/queries/stacks.ts';
@@ -13,7 +15,7 @@ import { tagsToRead } from '../../../protocol/views/queries/tags.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { runFor } from '../../../sim/mesh/mesh.ts';
 import { imagesOf } from './releases.ts';
-import { hostOf } from './scenario.ts';
+import { hostOf, idsOf } from './scenario.ts';
 import { CI, content, deploying, PRIVILEGED, spec, usersMesh, volume } from './users.ts';
 
 const NEEDS_DB = { Labels: { [DEPENDS_ON_LABEL]: 'shop_db:service_started' } };
@@ -159,6 +161,15 @@ describe('a partial deploy', () => {
     expect(images()).toBe('db:1 web:2 mailer:1');
     expect(tried(part([web(2), db], { alsoInFile: [], prune: true }))).toMatch(/^the user ci may not /);
     expect(tried(part([guarded], { renew: true }))).toMatch(/^the user ci may not /);
+  });
+
+  it('shares only volumes that the sent services mount, and replaces no container for that', () => {
+    const { done, state, mesh } = shop();
+    const before = idsOf(mesh);
+    const sharedVolumes = ['shop_data', 'blog_data'];
+    expect(done(part([db], { sharedVolumes }), CI)).toBe('');
+    expect(sharedVolumes.map((name) => heldSharing(state(), name))).toEqual([true, null]);
+    expect(idsOf(mesh)).toEqual(before);
   });
 
   it('is refused beside a host of the previous release, as is --remove-orphans', () => {

@@ -142,3 +142,33 @@ it.each([false, true])('a rename that adds replicas says that each has a volume 
   atRest(mesh, 10_000);
   expect(deployed(using('s_db', 2))).toContain('s_db: each replica has a volume of its own');
 });
+
+const deployPart = (mesh: Mesh, sharedVolumes: string[]): Answer =>
+  commandOk(mesh, hostOf(mesh, 1), {
+    command: 'deploy',
+    stack: null,
+    services: [using('db', 2)],
+    sharedVolumes,
+  });
+
+it('replicas share a volume with a service of their file that is deployed later', () => {
+  const mesh = readyMesh(3);
+  expect(notesOf(deployPart(mesh, ['data']))).toBe('');
+  atRest(mesh, 20_000);
+  deploy(mesh, hostOf(mesh, 1), using('copier', 1));
+  atRest(mesh, 20_000);
+  expect(mounted(mesh)).toEqual(['data', 'data']);
+  expect(volumes(mesh)).toHaveLength(1);
+});
+
+it('existing replicas keep their volumes and containers when a deploy tells of such a service', () => {
+  const mesh = readyMesh(3);
+  deployPart(mesh, []);
+  atRest(mesh, 20_000);
+  const before = idsOf(mesh);
+  expect(notesOf(deployPart(mesh, ['data']))).toBe('');
+  runFor(mesh, 30_000);
+  expect(idsOf(mesh)).toEqual(before);
+  restartAll(mesh);
+  expect(mounted(mesh)).toEqual(['data', 'data.2']);
+});

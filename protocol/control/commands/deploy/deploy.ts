@@ -35,7 +35,7 @@ import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
 import { notesBefore } from './deploy-notes.ts';
 import { withFolders } from './folders.ts';
-import { keptBy, refusePartial } from './partial.ts';
+import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
@@ -140,6 +140,7 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: De
     stack === null || prune ? [] : leftOver(state, stack, [...specs, ...kept.map(({ spec }) => spec)]);
   const removed = (change.removed ?? []).map(({ id }) => id);
   if (stack !== null) noteShares(state, [...file, ...kept]);
+  shareAsInFile(state, command, specs);
   for (const [at, step] of change.services.entries()) {
     const { id, notes } = results[at]!;
     restoreRefused(state, id, step.spec, command);

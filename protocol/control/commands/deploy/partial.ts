@@ -5,11 +5,14 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
+import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
-import { isAtStop, type Service } from '../../../model/services/read.ts';
+import { isAtStop, isGlobal, type Service } from '../../../model/services/read.ts';
+import { writeSharing } from '../../../model/volumes/home.ts';
+import { heldSharing, ownVolumesOf, sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { sharedText } from '../../../views/backups/plans.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
 import type { Step } from '../../guards/change.ts';
@@ -22,6 +25,19 @@ export function keptBy(state: State, { stack, alsoInFile, services }: Deploy): S
   return membersOf(state, stack).filter(
     ({ ownName }) => alsoInFile.includes(ownName) && services.every(({ Name }) => Name !== ownName),
   );
+}
+
+/** Shares the volumes that a deploy of the whole file would share. Replicas that have their own volumes keep them (rule D9). */
+export function shareAsInFile(
+  state: State,
+  { sharedVolumes = [] }: Deploy,
+  specs: readonly ServiceSpec[],
+): void {
+  const mounted = specs.filter((spec) => !isGlobal(spec)).flatMap(sourcesOf);
+  for (const source of new Set(mounted)) {
+    if (!sharedVolumes.includes(source) || hasTemplate(source) || heldSharing(state, source)) continue;
+    if (ownVolumesOf(state, source).length === 0) writeSharing(state, source, true);
+  }
 }
 
 export function refusePartial(state: State, command: Deploy, steps: readonly Step[]): Failure | null {

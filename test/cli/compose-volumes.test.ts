@@ -1,0 +1,57 @@
+/** What `shoal compose` does about the volumes of services that are left out or stopped. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
+import { type FakeAgent, service, startFakeAgent } from './fake-agent.ts';
+import { shoal } from './run.ts';
+
+let agent: FakeAgent;
+let cwd: string;
+
+beforeEach(async () => {
+  agent = await startFakeAgent({
+    'GET /services': () => [],
+    'GET /tasks': () => [],
+    'POST /deploy': () => [],
+  });
+  cwd = mkdtempSync(join(tmpdir(), 'shoal-volumes-'));
+});
+afterEach(async () => {
+  await agent.close();
+  rmSync(cwd, { recursive: true });
+});
+
+function run(line: string, profiles: string[] = []) {
+  const a = { image: 'a', volumes: ['u:/u', 'own:/own', '/anonymous'], deploy: { replicas: 2 } };
+  const b = { image: 'b', volumes: ['u:/u:ro', '/anonymous'], profiles };
+  const file = { name: 'shop', services: { a, b }, volumes: { u: {}, own: {} } };
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(file));
+  return shoal(line.split(' '), { socket: agent.socket, cwd, env: { HOME: cwd } });
+}
+
+it.each([
+  ['compose up -d a', [], '0.5.0', ['shop_u']],
+  ['compose up -d', ['tools'], '0.5.0', ['shop_u']],
+  ['compose up -d', [], '0.5.0', undefined],
+  ['deploy', ['tools'], '0.4.0', undefined],
+])(
+  '`%s` with a reader in the profiles %j tells an agent of %s to share %j',
+  async (line, profiles, version, shared) => {
+    agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version });
+    expect(await run(line, profiles)).toMatchObject({ code: 0 });
+    const sent = agent.asked.find(({ path }) => path === '/deploy')?.body as PartialDeploy;
+    expect(sent.sharedVolumes).toEqual(shared);
+  },
+);
+
+it.each([
+  ['dump.rdb a:/u/dump.rdb', "'cat > PATH' < FILE"],
+  ['a:/u/dump.rdb .', "'cat PATH' > FILE"],
+])('`compose cp %s` advises a command that leaves a stopped service stopped', async (paths, pipe) => {
+  agent.answers['GET /services'] = () => [service({ name: 'shop_a', stack: 'shop', stopped: 'stopped' })];
+  const { code, err } = await run(`compose cp ${paths}`);
+  expect(code).toBe(1);
+  expect(err).toContain(`\`shoal compose run -T --no-deps --entrypoint sh a -c ${pipe}\``);
+});
