@@ -23,12 +23,15 @@ export const sameAnswers: Check = {
   },
 };
 
+/** Each host ends these by its own clock, which may be wrong. */
+const BY_OWN_CLOCK = { trialEndsAt: undefined, releaseFault: undefined, keepsCrashing: undefined };
+
 /**
  * All answers of a host as text. Each host's own measurements are left out, and so is the reason of a pending task,
  * which may name the host's own loads.
  */
 function answersOf(state: State): string[] {
-  const services = listServices(state).map((info) => JSON.stringify(info));
+  const services = listServices(state).map((info) => JSON.stringify({ ...info, ...BY_OWN_CLOCK }));
   const tasks = [...state.services.values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .flatMap((service) => tasksOf(state, service))
