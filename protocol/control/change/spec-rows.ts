@@ -1,5 +1,6 @@
 /** Writes specifications. Only the field groups that differ are written, so that concurrent changes of other groups survive (rule R2). */
 
+import { updateFailures } from '../../auction/placement/rollout-rows.ts';
 import type { ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -18,8 +19,10 @@ import { GROUPS, hostPortsOf, pinnedTask, type Service, stampOf } from '../../mo
 import { configGroupOf } from '../../model/services/update-policy.ts';
 import { groupsOf, newId, writeGroup } from '../../model/services/write.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';
-import { returnFrom } from '../../rows/records/rollout.ts';
+import { isComplete, returnFrom } from '../../rows/records/rollout.ts';
 import { entriesOf, latest } from '../../rows/records/table.ts';
+import { crashesOf } from '../../views/trial/crashes.ts';
+import { recentlyFailed } from '../../views/trial/failing-path.ts';
 
 export function createService(state: State, spec: ServiceSpec): string {
   const id = newId(state);
@@ -44,10 +47,20 @@ function differing(state: State, id: string, spec: ServiceSpec): [group: string,
 export const groupsToWrite = (state: State, id: string, spec: ServiceSpec): string[] =>
   differing(state, id, spec).map(([group]) => group);
 
+function isFailing(state: State, id: string): boolean {
+  const service = state.services.get(id);
+  if (!service) return false;
+  const hasFailedUpdate =
+    updateFailures(state, service).why !== null && !isComplete(state.table, id, service.generation);
+  return (
+    hasFailedUpdate || crashesOf(state, service) !== undefined || recentlyFailed(state, service).length > 0
+  );
+}
+
 /** Writes only the groups that differ, and returns their names. */
 export function writeChanges(state: State, id: string, spec: ServiceSpec): string[] {
   const before = madeOf(state.table, id);
-  const former = before && formerRow(state, id);
+  const former = before && formerRow(state, id, isFailing(state, id));
   const groups = differing(state, id, spec);
   for (const [group, value] of groups) writeGroup(state, id, group, value ?? null);
   const changed = groups.map(([group]) => group);

@@ -10,7 +10,7 @@ import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, LAST_DATE_MS } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { integer, list, object, optional, plain, text } from '../../base/wire/shape.ts';
+import { flag, integer, list, object, optional, plain, text } from '../../base/wire/shape.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import {
   currentGeneration,
@@ -53,6 +53,7 @@ const shape = object({
   task: plain,
   hostPorts: list(plain),
   shared: optional(list(plain)),
+  wasFailing: optional(flag),
 });
 
 interface Version extends Made {
@@ -62,6 +63,8 @@ interface Version extends Made {
   generations: Generation[];
   /** why the service has rolled back from this version automatically */
   failed?: string;
+  /** true if it was failing when another version replaced it, so that no problem offers it as the way back */
+  wasFailing?: boolean | undefined;
 }
 
 /** Former versions, oldest first. Members may write anything, so unreadable values are skipped. */
@@ -208,7 +211,11 @@ export const isOnlyForced = (a: Made, b: Made): boolean =>
   isSameMade({ ...a, task: { ...a.task, ForceUpdate: 0 } }, { ...b, task: { ...b.task, ForceUpdate: 0 } });
 
 /** The row that will keep the wanted version when another replaces it; null if the version is too large for a row. */
-export function formerRow(state: State, id: string): { group: string; value: unknown } | null {
+export function formerRow(
+  state: State,
+  id: string,
+  wasFailing: boolean,
+): { group: string; value: unknown } | null {
   const current = versionsOf(state, id).at(-1);
   if (!current) return null;
   const kept = formerVersions(state.table, id);
@@ -216,7 +223,8 @@ export function formerRow(state: State, id: string): { group: string; value: unk
   const free = GROUPS.find((group) => !kept.some((version) => version.group === group));
   const group = same?.group ?? free ?? kept[0]?.group ?? GROUP;
   const generations = [...alikeGenerations(state.table, id), ...current.generations].slice(-MAX_GENERATIONS);
-  const value = { ...current, task: withNeeds(current.task), generations };
+  const value: Version = { ...current, task: withNeeds(current.task), generations };
+  if (wasFailing) value.wasFailing = true;
   return rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value })
     ? null
     : { group, value };

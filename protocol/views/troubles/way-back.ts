@@ -9,36 +9,33 @@ import { shoal } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
-function hasReturned(state: State, id: string): boolean {
-  const former = versionsOf(state, id);
-  const current = former.pop();
-  return current !== undefined && former.some((version) => isSameMade(version, current));
+/** True if `shoal rollback STACK` would take this version back, together with other services of its deploy. */
+function isOfJointDeploy(state: State, id: string, stack: string, version: number): boolean {
+  if ([...state.services.values()].some(({ name }) => name === stack)) return false;
+  const lastDeploy = read(state, stackDeploys, stack)?.at(-1);
+  const renewed = lastDeploy?.services.filter(({ versions }) => versions !== undefined) ?? [];
+  return renewed.length > 1 && renewed.some((one) => one.id === id && one.versions?.[1] === version);
 }
 
-/** Services that were released together go back together. Returns null for a service's first version. */
+/** Offers the latest version that is not known to be bad. Returns null if none is kept. */
 export function rollbackOffer(state: State, { id, name, stack }: Service): string | null {
-  const versions = versionsOf(state, id);
-  if (versions.length < 2) return null;
-  // The previous version may be the bad one that the user has just left.
-  if (hasReturned(state, id))
-    return `the service has run this version before, so choose a version to go back to from \`${shoal('history', name)}\``;
-  const lastDeploy = read(state, stackDeploys, stack ?? '')?.at(-1);
-  const renewed = lastDeploy?.services.filter((one) => one.versions !== undefined) ?? [];
-  const isOfLastDeploy = renewed.some(
-    (one) => one.id === id && one.versions?.[1] === versions.at(-1)?.number,
-  );
-  const isStackName = ![...state.services.values()].some((one) => one.name === stack);
-  if (stack !== null && isStackName && isOfLastDeploy && renewed.length > 1)
+  const former = versionsOf(state, id);
+  const current = former.pop();
+  if (!current) return null;
+  const good = former.findLast((one) => !one.wasFailing && !one.failed && !isSameMade(one, current));
+  if (!good) return null;
+  if (good !== former.at(-1))
+    return `\`${shoal('rollback', name, '--to', String(good.number))}\` goes back to the last version without problems`;
+  if (stack !== null && isOfJointDeploy(state, id, stack, current.number))
     return `\`${shoal('rollback', stack)}\` undoes that deploy`;
   return `\`${shoal('rollback', name)}\` goes back to the previous version`;
 }
 
-/** Adds the offer to what shoal has done. A version that the service has gone back to gets none, since it would undo that. */
+/** Adds the offer to what shoal has done, if the version is new. */
 export function withWayBack(state: State, service: Service, done: string | null): string | null {
-  const former = versionsOf(state, service.id);
-  const current = former.pop();
-  if (!current?.at || state.wall - current.at > NEW_MS) return done;
-  if (former.length === 0 || hasReturned(state, service.id)) return done;
-  const offer = `the service was updated recently, and ${rollbackOffer(state, service)}`;
+  const since = versionsOf(state, service.id).at(-1)?.at;
+  const rollback = since && state.wall - since <= NEW_MS ? rollbackOffer(state, service) : null;
+  if (rollback === null) return done;
+  const offer = `the service was updated recently, and ${rollback}`;
   return done === null ? offer : `${done}; ${offer}`;
 }

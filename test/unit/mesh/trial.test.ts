@@ -112,6 +112,10 @@ it('the errors of a bad release do not excuse the next one, and nothing rolls ba
   shop.deploy(answering(ORDER, 500));
   untilReported(shop);
   expect(faultsOf(shop)).toEqual([expect.stringContaining('version 3')]);
+  expect(shop.status.troubles[0]?.done).toContain('`shoal rollback shop_app --to 1`');
+  commandOk(shop.mesh, hostOf(shop.mesh, 1), { command: 'rollback', service: 'shop_app', to: 1 });
+  shop.visit(100);
+  expect(shop.status.troubles).toEqual([]);
 });
 
 it('the problem ends after ten good minutes', () => {

@@ -212,15 +212,17 @@ it.each([
   awaitNone(mesh);
 });
 
-it('a release that crashes only after its watch gets a rollback offered, and a rollback gets none', () => {
+it('a release that crashes only after its watch gets a rollback offered, but never to a version that crashed too', () => {
   const mesh = meshWith(service('app:fail-20'));
   expect(awaited(mesh, 'crashing', 300_000).done).not.toContain('rollback');
+  deploy(mesh, hostOf(mesh, 1), service('app:2'));
+  runFor(mesh, 30_000);
   deploy(mesh, hostOf(mesh, 1), service('app:fail-21'));
   awaitNone(mesh);
   expect(awaited(mesh, 'crashing', 300_000).done).toContain('`shoal rollback app`');
-  commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
+  commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app', to: 1 });
   runFor(mesh, 30_000);
-  expect(awaited(mesh, 'crashing', 300_000).done).not.toContain('rollback');
+  expect(awaited(mesh, 'crashing', 300_000).done).toContain('`shoal rollback app --to 2`');
 });
 
 it('an engine that is down, a nearly full disk and a store that refuses are troubles of their hosts', () => {
