@@ -65,7 +65,7 @@ const unpublish = async (context: Context): Promise<void> =>
   );
 
 export const examples: CommandModule['examples'] = [
-  ['shoal console', 'use the agent of this host, or the hosts of the context'],
+  ['shoal console', 'print a link to the console of your mesh'],
   ['shoal console -H ssh://root@h1 -H ssh://root@h2', 'switch to h2 if h1 fails'],
   ['shoal console --read-only', 'refuse changes and shells'],
   ['shoal console publish ops.example.com --access staff', 'serve it read-only under a domain'],

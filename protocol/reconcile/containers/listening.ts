@@ -1,10 +1,13 @@
 /** Decides whether a new task without a health check listens as its predecessor did. Until then it counts as starting (rule C57). */
 
+import { viewSlot } from '../../auction/placement/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { DEFAULT_PORT_LABEL, LISTENS_LABEL } from '../../base/formats/labels.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { isRollback } from '../../model/services/history.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
@@ -45,6 +48,17 @@ export function missingPorts(
   const missing = awaited.filter((port) => !listening.includes(port));
   if (missing.length > 0) return missing;
   return listening.length > 0 || service.spec.Labels?.[LISTENS_LABEL] === 'none' ? undefined : [];
+}
+
+/** A rollback never fails for its ports, but the task that it replaces serves for a while until it listens (rule C32). */
+export function isRollbackStarting(
+  state: State,
+  service: Service,
+  slot: Slot,
+  { health, listening }: ObservedContainer,
+): boolean {
+  if (health !== 'none' || listening?.length !== 0 || !isRollback(state.table, service)) return false;
+  return viewSlot(state, service, slot).older.some(({ body }) => body.listening !== undefined);
 }
 
 /** The ports of such a container may be those of the services that join it, and they start after it (rule C40). */

@@ -26,7 +26,7 @@ import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
 import { noteHostname } from './hostname.ts';
 import { joinedBy } from './joined.ts';
-import { missingPorts } from './listening.ts';
+import { isRollbackStarting, missingPorts } from './listening.ts';
 import { serviceOfWork } from './put-back.ts';
 import { noteStarted } from './record-unnamed.ts';
 import { failedCheckOf, isStoppedFor, startLimitMs } from './unhealthy.ts';
@@ -154,7 +154,7 @@ function onRunning(
     // The service that awaits a job may have arrived after the bid.
     ...(work.generation === service.generation && { isJob: runsToEnd(state, service) || undefined }),
     isChecked: seen.health !== 'none' || undefined,
-    isNotListening: seen.isNotListening,
+    isNotListening: isRollbackStarting(state, service, work.slot, seen) || seen.isNotListening,
     listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTENING) : undefined,
     startLimitMs: healthy || failure ? undefined : startLimitMs(state, service, entry.body, seen),
     imageId: seen.image?.id,

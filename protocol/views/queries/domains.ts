@@ -136,7 +136,7 @@ function certificateFaults(state: State, name: string, certificate: Certificate 
 
 function orderFaults(state: State, name: string): string[] {
   if (ordererOf(state, name) === undefined)
-    return ['certificates are ordered by hosts that joined as operators, and none is alive'];
+    return ['only operator hosts can request certificates, and none is alive'];
   const ordered = orderedName(state, name);
   const order = orderOf(state, ordered);
   if (!order?.fault) return [];

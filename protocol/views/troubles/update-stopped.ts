@@ -1,4 +1,5 @@
 /** An update has paused, or cannot start a new task. */
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isHindered } from './late.ts';
@@ -10,12 +11,15 @@ export const updateStopped: Check<ServiceReport> = (state, { service, info, task
   );
   const isPaused = info.update === 'paused';
   if (!isPaused && !hindered) return null;
+  const caveat = runsToEnd(state, service)
+    ? ', but the rollback runs the previous version of this job again'
+    : '';
   return {
     kind: 'update-stopped',
     severity: severityOf(info),
     text: `the update of ${info.name} ${isPaused ? 'has stopped' : 'is stuck'}`,
     cause: (isPaused ? info.progress : null) ?? (hindered ? taskText(hindered) : info.message),
-    done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert`,
+    done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert${caveat}`,
     command: shoal('ps', info.name),
   };
 };

@@ -1,5 +1,6 @@
 /** Offers a rollback in the troubles that a release may have brought after its deploy had ended well. */
 
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import type { State } from '../../base/state.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
@@ -18,7 +19,10 @@ function isOfJointDeploy(state: State, id: string, stack: string, version: numbe
 }
 
 /** Offers the latest version that is not known to be bad. Returns null if none is kept. */
-export function rollbackOffer(state: State, { id, name, stack }: Service): string | null {
+export function rollbackOffer(state: State, service: Service): string | null {
+  // The rollback of a job would run its previous version on the present data.
+  if (runsToEnd(state, service)) return null;
+  const { id, name, stack } = service;
   const former = versionsOf(state, id);
   const current = former.pop();
   if (!current) return null;

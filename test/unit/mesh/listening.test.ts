@@ -1,7 +1,10 @@
 /** A release must listen if the one before it did (rule C57). */
+
 import { expect, it } from 'vitest';
+import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, LISTENS_LABEL, UNHEALTHY_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { slotOf } from '../../../protocol/base/slot.ts';
 import { backendOf } from '../../../protocol/network/overlay/backends.ts';
 import { statusOf } from '../../../protocol/views/overview/status.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -80,7 +83,7 @@ it('a worker need not listen, nor does a rollback to it', () => {
   expect(deployAndWait(mesh, app(DEAF)).isGood).toBe(true);
   expect(deployAndWait(mesh, app(GOOD)).isGood).toBe(true);
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
-  runFor(mesh, 40_000);
+  runFor(mesh, 110_000);
   expect(imagesOf(mesh, 'app')).toEqual([DEAF, DEAF]);
 });
 
@@ -146,4 +149,17 @@ it('replicas that a release adds must listen too', () => {
   release(mesh, hostOf(mesh, 1), app(DEAF, {}, {}, 3));
   runFor(mesh, 30_000);
   expect(infoOf(mesh, 'app')?.running).toBe(1);
+});
+
+it('a rollback gets no requests before it listens', () => {
+  const slow = 'app:listen-30-80';
+  const mesh = running(app(slow, {}, {}, 1));
+  runFor(mesh, 30_000);
+  expect(deployAndWait(mesh, app(GOOD, {}, {}, 1)).isGood).toBe(true);
+  const serving = () => publishedClaim(first(mesh), slotOf(infoOf(mesh, 'app')!.id, '1'))?.body.image;
+  commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
+  runFor(mesh, 20_000);
+  expect(serving()).toBe(GOOD);
+  runFor(mesh, 20_000);
+  expect(serving()).toBe(slow);
 });
