@@ -8,6 +8,7 @@ import { claimId, slotService } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict/view.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
+import { isRollback } from '../../model/services/history.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
 import { isOnGivenUpData } from '../../model/volumes/takeover.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -91,7 +92,11 @@ export const LISTEN_MS = 45_000;
 
 /** True for a while if this container takes connections, and its successor does not yet (rule C32). */
 function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry): boolean {
-  const leftMs = body.since + LISTEN_MS - state.wall;
+  const service = state.services.get(slotService(row.id));
+  // The version that a rollback restores gets as long to start as it had at its deploy.
+  const isReturn = body.isNotListening && service && isRollback(state.table, service);
+  const waitMs = isReturn ? state.config.tunables.startDeadlineMs : LISTEN_MS;
+  const leftMs = body.since + waitMs - state.wall;
   if (!body.isNotListening || own.body.run !== RUN.healthy || own.body.isNotListening || leftMs <= 0)
     return false;
   lookAgainAt(state, slotService(row.id), state.now + leftMs);

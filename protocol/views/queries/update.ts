@@ -147,8 +147,12 @@ function stepOf(
     holder?.row.group === service.generation && holder.body.run === RUN.healthy;
   const serving = views.filter(serves);
   const awaited = views.find(isAwaitedToListen);
-  if (awaited)
-    return { text: `waiting until the new ${taskName(state, awaited.slot)} is listening`, isWatched: false };
+  if (awaited) {
+    // The wait of a rollback ends by itself, so it does not use up the command's timeout.
+    const isWatched =
+      serves(awaited) && ageOf(state, awaited.holder!) < state.config.tunables.startDeadlineMs;
+    return { text: `waiting until the new ${taskName(state, awaited.slot)} is listening`, isWatched };
+  }
   const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
   const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)

@@ -83,7 +83,7 @@ it('a worker need not listen, nor does a rollback to it', () => {
   expect(deployAndWait(mesh, app(DEAF)).isGood).toBe(true);
   expect(deployAndWait(mesh, app(GOOD)).isGood).toBe(true);
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
-  runFor(mesh, 110_000);
+  runFor(mesh, 260_000);
   expect(imagesOf(mesh, 'app')).toEqual([DEAF, DEAF]);
 });
 
@@ -152,14 +152,14 @@ it('replicas that a release adds must listen too', () => {
 });
 
 it('a rollback gets no requests before it listens', () => {
-  const slow = 'app:listen-30-80';
+  const slow = 'app:listen-90-80';
   const mesh = running(app(slow, {}, {}, 1));
-  runFor(mesh, 30_000);
+  runFor(mesh, 120_000);
   expect(deployAndWait(mesh, app(GOOD, {}, {}, 1)).isGood).toBe(true);
   const serving = () => publishedClaim(first(mesh), slotOf(infoOf(mesh, 'app')!.id, '1'))?.body.image;
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
-  runFor(mesh, 20_000);
-  expect(serving()).toBe(GOOD);
-  runFor(mesh, 20_000);
+  runFor(mesh, 70_000);
+  expect([serving(), infoOf(mesh, 'app')?.isWatched]).toEqual([GOOD, true]);
+  runFor(mesh, 50_000);
   expect(serving()).toBe(slow);
 });
