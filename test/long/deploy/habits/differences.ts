@@ -114,7 +114,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: '`run` never updates a dependency and always removes its container',
-    reason: "since it's only a one-off command",
+    reason: "since it's a one-off",
     seen: [
       {
         script: 'run-dependencies',
@@ -132,7 +132,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: '`cp` needs a running container',
-    reason: "so pipe a stopped service's files through `run`",
+    reason: 'so use `run` for stopped services',
     seen: [
       {
         script: 'cp',
