@@ -71,6 +71,8 @@ const claimBody: fc.Arbitrary<Bodies['claim']> = fc
     ran: fc.boolean(),
     finished: fc.boolean(),
     exitCode: fc.option(fc.nat(2), { nil: undefined }),
+    endedAt: fc.option(fc.nat(3), { nil: undefined }),
+    repeats: fc.option(fc.nat(3), { nil: undefined }),
     ranOn: fc.option(fc.constantFrom('h1', 'h2'), { nil: undefined }),
     term: fc.nat(2),
     score: fc.nat(2),

@@ -14,7 +14,10 @@ export interface Sending {
   everyMs: number;
   maxPauseMs: number | undefined;
   line: number;
+  jobEndedAt: number | undefined;
   stop: AbortController;
+  /** ends the wait for the next sync */
+  hurry: AbortController;
   /** why the last sync has failed */
   error: string | null;
   /** set while the pauses are near their limit */

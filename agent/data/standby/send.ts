@@ -21,13 +21,13 @@ const RUN_PER_PAUSE = 4;
 /** Begins the syncs that are new in `sends`, and ends those that it lacks. */
 export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
-  const wanted = new Map<string, Omit<Sending, 'stop' | 'error'>>(
-    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line, isStill }) =>
+  const wanted = new Map<string, Omit<Sending, 'stop' | 'hurry' | 'error'>>(
+    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line, isStill, jobEndedAt }) =>
       hosts.map(
         (to) =>
           [
             `${volumes} ${to} ${everyMs} ${maxPauseMs} ${line} ${isStill}`,
-            { volumes, to, everyMs, maxPauseMs, line },
+            { volumes, to, everyMs, maxPauseMs, line, jobEndedAt },
           ] as const,
       ),
     ),
@@ -38,8 +38,14 @@ export function follow(member: Keeping, sends: readonly StandbySend[]): void {
     sendings.delete(key);
   }
   for (const [key, send] of wanted) {
-    if (sendings.has(key)) continue;
-    const sending = { ...send, stop: new AbortController(), error: null };
+    const running = sendings.get(key);
+    if (running) {
+      // A sync that is under way goes on, and the next one follows it.
+      if ((send.jobEndedAt ?? 0) > (running.jobEndedAt ?? 0)) running.hurry.abort();
+      running.jobEndedAt = send.jobEndedAt;
+      continue;
+    }
+    const sending = { ...send, stop: new AbortController(), hurry: new AbortController(), error: null };
     sendings.set(key, sending);
     void keepSending(member, sending);
   }
@@ -62,6 +68,7 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
   const watchPause = pauseWatch(member, volumes);
   while (!signal.aborted) {
     const began = performance.now();
+    if (sending.hurry.signal.aborted) sending.hurry = new AbortController();
     let waitMs: number;
     try {
       const before = note;
@@ -96,7 +103,7 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
       if (isTooLong) restsUntil = performance.now() + restAfter(++longPauses, sending);
       waitMs = Math.min(everyMs, RETRY_MS * 2 ** failures++);
     }
-    await delay(waitMs, signal, false);
+    await delay(waitMs, AbortSignal.any([signal, sending.hurry.signal]), false);
   }
   await close();
 }

@@ -17,6 +17,7 @@ import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostBody, hostName, isEverybodyHeard, liveHosts } from '../../membership/verdict/view.ts';
 import { isAtStop, type Service, shortName } from '../../model/services/read.ts';
 import { declineHomes } from '../../model/volumes/home.ts';
+import { repeatOf } from '../../model/volumes/repeat.ts';
 import { type ClaimReasons, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService, ownerBody } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
@@ -247,6 +248,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     finished: false,
     exitCode: undefined,
     ranOn: undefined,
+    repeats: repeatOf(state, service)?.stamp,
     term: view.nextTerm,
     score: nomination.score,
     boot: bootOf(state),

@@ -13,6 +13,7 @@ import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, ranTerm } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import { awaitedByRepeat } from './repeats.ts';
 
 /** The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it is under way. */
 export type Standing = Record<Condition | 'hasFailed' | 'isUpdating', boolean>;
@@ -110,5 +111,9 @@ const isNewTask = (state: State, slot: Slot): boolean =>
   );
 
 /** Returns the dependency that keeps hosts from bidding for this slot, or null. */
-export const awaitedInSlot = (state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null =>
-  service.dependsOn.length > 0 && isNewTask(state, slot) ? awaitedByNew(state, service) : null;
+export function awaitedInSlot(state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null {
+  if (service.dependsOn.length === 0) return null;
+  const awaited = awaitedByRepeat(state, service, slot);
+  if (awaited) return waitFor(awaited);
+  return isNewTask(state, slot) ? awaitedByNew(state, service) : null;
+}

@@ -10,6 +10,7 @@ import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
+import { isUndone } from '../../model/volumes/repeat.ts';
 import { isOnGivenUpData } from '../../model/volumes/takeover.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
@@ -50,6 +51,8 @@ export function reasonToRelease(
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
   if (!desired) return reasonOfUnwanted(state, service);
   if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, service, view, own);
+  // The record stays until the job can run again, since a restore or an undo makes it count again (rule J10).
+  if (isUndone(state, service, own.body)) return view.open || view.holder ? { kind: 'taken-over' } : null;
   const rival = view.holder;
   // The holder has offered the task to this host, and decides itself which of the two stays (rule C41).
   if (rival && successorOf(state, rival) === own) return null;

@@ -7,6 +7,7 @@ import { type Service, stampOf } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
 import { configGroupOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
+import { isUndone } from '../../model/volumes/repeat.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { handsOver } from '../../model/volumes/unnamed.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -150,9 +151,11 @@ export function formerInSlot(state: State, service: Service, slot: Slot): Genera
   return null;
 }
 
-/** Returns the claims of all hosts on this slot that are of the wanted version, those of lost hosts included. */
+/** Returns the claims of all hosts on this slot that are of the wanted version, those of lost hosts included. Runs that a failover has undone are left out (rule J10). */
 export const wantedClaims = (state: State, service: Service, slot: Slot): ClaimEntry[] =>
-  entriesOf(state.table, 'claim', slot).filter(({ row }) => isWantedIn(state, service, slot, row.group));
+  entriesOf(state.table, 'claim', slot).filter(
+    ({ row, body }) => isWantedIn(state, service, slot, row.group) && !isUndone(state, service, body),
+  );
 
 export const rolloutAllows = (state: State, service: Service, slot: Slot): boolean =>
   allowedSlots(state, service).has(slot);

@@ -8,6 +8,7 @@ import { availabilityOf, isDrained, liveHosts } from '../../membership/verdict/v
 import { type DueTask, dueTasks } from '../../model/schedules/due.ts';
 import { isAtStop, isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { isAwayFromData } from '../../model/volumes/home.ts';
+import { isUndone } from '../../model/volumes/repeat.ts';
 import { MAX_TERM, RUN, ranTerm } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -103,6 +104,7 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     const isRunning = body.run >= RUN.started;
     const isCurrent = isWantedIn(state, service, slot, row.group);
     if (isCurrent) highestTerm = Math.max(highestTerm, ranTerm(body));
+    if (isCurrent && isUndone(state, service, body)) continue;
     if (!counts) blocked ||= isRunning && state.now < opensAt;
     else if (isDrained(state, row.origin)) {
       if (isRunning) leaving.push(entry);

@@ -15,6 +15,7 @@ import { MAX_WHY, type StandbyPlan } from '../../rows/records/standby.ts';
 import { isStopping } from '../placement/stopping.ts';
 import { chooseKeepers } from './choose.ts';
 import { fencesFor } from './fence.ts';
+import { lastJobEnd } from './repeat-jobs.ts';
 import { allAskedVolumes, lineOf, setsOf, sourceOf } from './sets.ts';
 import { allCopiedWith } from './together.ts';
 import { volumesWithRows, writeOwn } from './write.ts';
@@ -36,12 +37,14 @@ export function planSends(state: State): StandbySend[] {
     const isReady = (host: HostId): boolean =>
       liveHosts(state).includes(host) &&
       volumes.every((one) => standbyRow(state, one, host)?.accepts === sourceOf(state, one)?.since);
+    const jobEndedAt = lastJobEnd(state, set);
     return {
       volumes,
       to: keepers.filter(isReady),
       everyMs: set.settings.everyMs,
       ...(set.settings.maxPauseMs && { maxPauseMs: set.settings.maxPauseMs }),
       line: lineOf(state, volumes),
+      ...(jobEndedAt > 0 && { jobEndedAt }),
       ...(set.users.every(({ service }) => isAtStop(service) && !isStopping(state, service)) && {
         isStill: true as const,
       }),

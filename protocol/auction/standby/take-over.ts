@@ -18,6 +18,7 @@ import { lossText, planOf, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeTakeover } from '../../model/volumes/takeover.ts';
 import { databasesOf } from '../../model/volumes/unnamed.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
+import { planRepeats } from './repeat-jobs.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
 import { mergeSets, setsInSamePause } from './together.ts';
 
@@ -98,6 +99,8 @@ export function takeOverAndTell(
     const span = { since: Math.max(0, Math.floor(since)), until: Math.ceil(until) };
     return { volume, stamp: lastTakeover(state, volume), from: hostName(state, fromId), fromId, ...span };
   });
+  const isWayBack = all.some(({ how }) => how?.fromAside);
+  planRepeats(state, taken, isWayBack);
   for (const one of taken)
     recordTakeover(state, {
       ...one,

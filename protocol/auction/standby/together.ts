@@ -2,12 +2,16 @@
  * Decides which volume sets of a stack are copied in one pause, so that a database and its uploads fail over to the
  * same point in time (rule F9).
  */
+import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hostName, hostWord, presentHosts } from '../../membership/verdict/view.ts';
 import { homeOf } from '../../model/volumes/home.ts';
+import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
+import { runsToEnd } from '../placement/former-runs.ts';
+import type { VolumeUser } from '../placement/volume-users.ts';
 import { whyUnfit } from './choose.ts';
 import { askedVolumes, setOf, setsOf, type VolumeSet } from './sets.ts';
 
@@ -16,20 +20,39 @@ const firstVolume = (set: VolumeSet): string => set.volumes[0] ?? '';
 
 const ownerOf = (state: State, set: VolumeSet): HostId | null => homeOf(state, firstVolume(set));
 
-const imageOf = ({ users }: VolumeSet) => users[0]?.service.spec.TaskTemplate.ContainerSpec.Image;
+const writtenBy = (state: State, { service, slot }: VolumeUser): string[] =>
+  writtenVolumesOf(state, service, slot);
 
-/** Returns the stack to which all users of the set belong, or null if there is no such stack. */
-function soleStack({ users }: VolumeSet): string | null {
-  const stacks = new Set(users.map(({ service }) => service.stack));
-  const [stack = null] = stacks;
-  return stacks.size === 1 ? stack : null;
+/** Returns the image of the program that keeps the data, rather than that of a reader or a job. */
+export function imageOf(state: State, set: VolumeSet): string {
+  const stack = owningStack(state, set);
+  const writers = set.users.filter(
+    (user) => user.service.stack === stack && writtenBy(state, user).length > 0,
+  );
+  const servers = writers.filter(({ service }) => !service.schedule && !runsToEnd(state, service));
+  const user = servers[0] ?? writers[0] ?? set.users[0];
+  return withoutDigest(user?.service.spec.TaskTemplate.ContainerSpec.Image ?? '');
 }
 
-/** Lists the sets for which a stack asks for copies, without those that it shares with other services. */
+/** Returns the one stack that writes the set, or null. A stack that only reads another one's volume does not count (rule D34). */
+export function owningStack(state: State, { users }: VolumeSet): string | null {
+  const stacks = [...Map.groupBy(users, ({ service }) => service.stack)].map(([stack, own]) => ({
+    stack,
+    mounted: own.flatMap(({ names }) => names),
+    written: own.flatMap((user) => writtenBy(state, user)),
+  }));
+  const allWritten = stacks.flatMap(({ written }) => written);
+  const owners = stacks.filter(({ mounted, written }) =>
+    mounted.every((name) => written.includes(name) || !allWritten.includes(name)),
+  );
+  return owners.length === 1 ? owners[0]!.stack : null;
+}
+
+/** Lists the sets for which a stack asks for copies, without those that other services write too. */
 function copiedInStack(state: State, stack: string): VolumeSet[] {
   const services = [...state.services.values()].filter((service) => service.stack === stack);
   const volumes = services.flatMap((service) => askedVolumes(state, service)).sort();
-  return setsOf(state, volumes).filter((set) => soleStack(set) === stack);
+  return setsOf(state, volumes).filter((set) => owningStack(state, set) === stack);
 }
 
 /** Makes one set out of several that have equal settings. */
@@ -73,7 +96,7 @@ const hasOwnerAndSettings = (
 export function setsInSamePause(state: State, volume: string): [VolumeSet, ...VolumeSet[]] {
   const own = setOf(state, volume);
   const isCopied = own.settings !== null && own.volumes.includes(volume);
-  const stack = isCopied ? soleStack(own) : null;
+  const stack = isCopied ? owningStack(state, own) : null;
   if (stack === null) return [own];
   const owner = ownerOf(state, own);
   const others = copiedInStack(state, stack).filter((set) => !set.volumes.includes(volume));
@@ -122,7 +145,7 @@ export function momentNotes(state: State, stack: string | null): { volumes: stri
     const other = firstVolume(set);
     if (ownerOf(state, set) === null || inSamePause.includes(other)) return [];
     // Tasks with the same image are replicas or members of a quorum, which are meant to be apart.
-    if (imageOf(set) === imageOf(first)) return [];
+    if (imageOf(state, set) === imageOf(state, first)) return [];
     const why = explainSeparation(state, first, set, sets);
     return {
       volumes: [volume, other],

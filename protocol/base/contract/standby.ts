@@ -46,6 +46,8 @@ export interface StandbySend {
   line: number;
   /** the tasks have ended by a stop. A change begins a sync at once. */
   isStill?: true;
+  /** the last end of a job that a service of the stack awaits, in Unix ms. A new value begins a sync at once (rule J9). */
+  jobEndedAt?: number;
 }
 
 /** An action of the duty effect `standby`. An action may come again after a crash, and must then give the same result. */

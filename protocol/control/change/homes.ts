@@ -35,6 +35,8 @@ import { succeededBy } from '../../model/volumes/writers.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { volumeOfId } from '../../rows/records/volume.ts';
+import { protectedSets } from '../../views/backups/mates.ts';
+import { hostWithMates } from './one-host.ts';
 
 /**
  * Call this after the rows of a command were written. `found`: hosts that have a volume already, which is its home then (rule D3).
@@ -145,7 +147,10 @@ function suitingHost(
   const leader = leaderOf(state, slot);
   const service = state.services.get(slotService(leader));
   const [nomination] = service ? nominate(state, service, [leader], () => 1) : [];
-  return nomination ? hostFor(state, nomination, volumes, found) : null;
+  if (!service || !nomination) return null;
+  const sets = service.stack === null || volumes.some(isFolder) ? [] : protectedSets(state, service.stack);
+  const ranked = nomination.ranking.map(({ host }) => host);
+  return hostWithMates(state, slot, ranked, sets, found) ?? hostFor(state, nomination, volumes, found);
 }
 
 /**

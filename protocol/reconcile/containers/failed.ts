@@ -136,6 +136,7 @@ function finish(
     run: RUN.healthy,
     ran: true,
     finished: true,
+    endedAt: state.wall,
     exitCode: ended?.exitCode ?? -1,
     ...why,
     // Name the container here: one that ended at once was never seen running, so the claim does not have it yet.

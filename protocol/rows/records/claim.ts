@@ -103,6 +103,10 @@ const shape = object({
   finished: flag,
   /** the exit code of a finished task */
   exitCode: optional(integer(-1, 0x7fffffff)),
+  /** when a finished task ended; `since` also changes with each boot */
+  endedAt: optional(time),
+  /** the stamp of the failover for which this run repeats its job (rule J10) */
+  repeats: optional(integer()),
   /** name of the host that ran a finished task, if another host has taken over its record (rule D11) */
   ranOn: optional(text(253)),
   /** rises by one each time a claim replaces a lost holder; the lower term is the original */
@@ -171,6 +175,8 @@ const shape = object({
 });
 type Shape = ReturnType<typeof shape>;
 type Facts =
+  | 'endedAt'
+  | 'repeats'
   | 'isJob'
   | 'isChecked'
   | 'isNotListening'

@@ -20,6 +20,7 @@ import { runsOf } from '../../model/schedules/runs.ts';
 import { jobTime } from '../../model/schedules/ticks.ts';
 import { versionNumbers } from '../../model/services/history.ts';
 import { isGlobal, type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { isUndone } from '../../model/volumes/repeat.ts';
 import { type ClaimBody, RUN, takenPort } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { differingImages } from './image-ids.ts';
@@ -79,7 +80,9 @@ export function claimedTasks(
 ): ClaimedTask[] {
   const entries = entriesOf(state.table, 'claim', slot).toSorted(compareClaims);
   const lastResort = desired || isGlobal(service.spec) ? lastResortIn(state, slot) : undefined;
-  const running = entries.filter((e) => e.body.run >= RUN.started && (!isLost(state, e) || e === lastResort));
+  const running = entries
+    .filter((e) => e.body.run >= RUN.started && (!isLost(state, e) || e === lastResort))
+    .filter(({ row, body }) => row.group !== service.generation || !isUndone(state, service, body));
   const shown = all ? entries.filter(wasTask) : running;
   const tasks = shown
     .map((claim): ClaimedTask => ({ info: taskInfo(state, service, claim), claim }))

@@ -20,7 +20,7 @@ export function listRisks(state: State, stack?: string): Risk[] {
       ([isDismissed, subjects]) => ({
         kind,
         subjects,
-        fix,
+        fix: typeof fix === 'string' ? fix : fix(subjects, state),
         isDismissed,
         text: text(fewOf(subjects, 5), state),
       }),

@@ -16,12 +16,13 @@ import { isEncrypted } from '../../network/overlay/encrypted.ts';
 import { contentsOf } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listVolumes } from '../queries/volumes.ts';
+import { scatteredData } from './scattered-data.ts';
 
 interface Kind {
   /** Lists what has this risk, among these services and the mesh. */
   subjects(state: State, services: readonly Service[]): string[];
   text(subjects: string, state: State): string;
-  fix: string;
+  fix: string | ((subjects: string[], state: State) => string);
 }
 
 const ofMesh = (isAtRisk: boolean): string[] => (isAtRisk ? ['mesh'] : []);
@@ -68,6 +69,7 @@ export const RISKS: Record<string, Kind> = {
     text: (domains) => `a single task serves ${domains}`,
     fix: 'deploy: {replicas: 2}',
   },
+  'scattered-data': scatteredData,
   'no-check': {
     subjects: (state, services) =>
       withDomains(services)

@@ -1,0 +1,93 @@
+/** Keeps migrations with their data: a sync follows each of them, and a failover to older data repeats them (rules J9, J10). */
+
+import type { State } from '../../base/state.ts';
+import { type Hlc, type Millis, stampedAt } from '../../base/time.ts';
+import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
+import { isRollback } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { writeGroup } from '../../model/services/write.ts';
+import { isUsedBy } from '../../model/volumes/of-slot.ts';
+import {
+  endOf,
+  hasSucceeded,
+  mayBeMissing,
+  REPEAT_GROUP,
+  type Repeat,
+  repeatOf,
+} from '../../model/volumes/repeat.ts';
+import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { isAwaitedJob } from '../placement/former-runs.ts';
+import { dueRepeat, neededBy, slotsThatWrite } from '../placement/repeats.ts';
+import { wantedClaims } from '../placement/rollout-rows.ts';
+import { specifiedSlots } from '../placement/slots.ts';
+import type { VolumeSet } from './sets.ts';
+
+interface Taken {
+  volume: string;
+  stamp: Hlc;
+  /** the moment of the data that has come back */
+  since: Millis;
+}
+
+/** Returns the claims of the job's present version, without those that a failover has undone. */
+export const runsOf = (state: State, job: Service): ClaimBody[] =>
+  specifiedSlots(state, job).flatMap((slot) => wantedClaims(state, job, slot).map(({ body }) => body));
+
+export const isRepeating = (state: State, job: Service): boolean =>
+  specifiedSlots(state, job).some((slot) => dueRepeat(state, job, slot));
+
+const isMigration = (state: State, job: Service): boolean => !job.schedule && isAwaitedJob(state, job);
+
+/** True if the job mounts the volume, or depends on a service that writes it. */
+export const worksOn = (state: State, job: Service, volume: string): boolean =>
+  isUsedBy(state, job, volume) ||
+  neededBy(state, job).some(({ service }) => slotsThatWrite(state, service, volume).length > 0);
+
+/** Returns the last end of an awaited job in the stacks that use these volumes; 0: there is none. */
+export function lastJobEnd(state: State, { users }: VolumeSet): Millis {
+  const stacks = new Set(users.map(({ service }) => service.stack));
+  const jobs = [...state.services.values()].filter((one) => stacks.has(one.stack) && isMigration(state, one));
+  const runs = jobs.flatMap((job) => runsOf(state, job));
+  return Math.max(0, ...runs.filter(hasSucceeded).map(endOf));
+}
+
+/** Orders the jobs to run again whose work these takeovers may have given up. An undo takes such orders back. */
+export function planRepeats(state: State, taken: readonly Taken[], isUndo: boolean): void {
+  for (const job of state.services.values()) {
+    const own = isMigration(state, job) ? taken.filter(({ volume }) => worksOn(state, job, volume)) : [];
+    if (own.length === 0) continue;
+    if (isUndo) {
+      if (repeatOf(state, job)) writeGroup(state, job.id, REPEAT_GROUP, null);
+    } else if (mustRepeat(state, job, own))
+      writeGroup(state, job.id, REPEAT_GROUP, orderFor(state, job, own));
+  }
+}
+
+function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolean {
+  // A host of 0.4 would keep the job finished.
+  if (meshLevel(state) < LEVEL || isRolledBack(state, job)) return false;
+  const oldest = Math.min(...taken.map(({ since }) => since));
+  // A run that is under way may have done a part of its work on the data that is given up.
+  const isLost = (run: ClaimBody): boolean =>
+    run.finished ? mayBeMissing(run, oldest) : run.run >= RUN.started;
+  return isRepeating(state, job) || runsOf(state, job).some(isLost);
+}
+
+/** A rollback leaves a finished job in its version, while the services that await it go back. */
+function isRolledBack(state: State, job: Service): boolean {
+  // The job of a release that was deployed again is at a former version as well.
+  if (isRollback(state.table, job)) return false;
+  return [...state.services.values()]
+    .filter((one) => stampedAt(one.generation) >= stampedAt(job.generation) && isRollback(state.table, one))
+    .some((one) => neededBy(state, one).some(({ service }) => service.id === job.id));
+}
+
+function orderFor(state: State, job: Service, taken: readonly Taken[]): Repeat {
+  const earlier = isRepeating(state, job) ? (repeatOf(state, job)?.taken ?? []) : [];
+  const stamps = new Map([...earlier, ...taken].map(({ volume, stamp }) => [volume, stamp]));
+  return {
+    generation: job.generation,
+    stamp: Math.max(...stamps.values()),
+    taken: [...stamps].map(([volume, stamp]) => ({ volume, stamp })),
+  };
+}

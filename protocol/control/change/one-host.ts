@@ -1,0 +1,57 @@
+/** Lets the protected volumes of a stack begin on one host (rule D32). */
+
+import { whyNoRoom } from '../../auction/placement/volume-users.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { VolumeFindings } from '../../model/volumes/search.ts';
+import { hostOfSet, matesOf, namesIn, type Protected, twinsOf } from '../../views/backups/mates.ts';
+
+/** Chooses among the hosts that can run the task, which come best first. Undefined: its volumes belong with no others. */
+export function hostWithMates(
+  state: State,
+  slot: Slot,
+  ranked: readonly HostId[],
+  sets: readonly Protected[],
+  found: VolumeFindings['found'],
+): HostId | undefined {
+  const own = sets.find(({ users }) => users.some((user) => user.slot === slot));
+  const mates = own ? matesOf(own, sets) : [];
+  if (!own || mates.length === 0) return undefined;
+  const ofTwins = twinsOf(own, sets).flatMap((twin) => hostOfSet(state, twin) ?? []);
+  if (ofTwins.length > 0) return ranked.find((host) => !ofTwins.includes(host));
+  const able = ranked.filter((host) => whyNoRoom(state, host, own.users) === null);
+  const counts = able.map((host) => matesOn(state, host, own, mates, found));
+  return able[counts.indexOf(Math.max(...counts))];
+}
+
+/** Counts the mates that are on this host, or that could follow. Those that are there count more, since they never move. */
+function matesOn(
+  state: State,
+  host: HostId,
+  own: Protected,
+  mates: readonly Protected[],
+  found: VolumeFindings['found'],
+): number {
+  let { users } = own;
+  let count = 0;
+  for (const alike of Map.groupBy(mates, ({ image }) => image).values()) {
+    const free = alike.find((mate) => boundTo(state, mate, found) === undefined);
+    if (alike.some((mate) => boundTo(state, mate, found) === host)) count += mates.length;
+    else if (free && whyNoRoom(state, host, [...users, ...free.users]) === null) {
+      users = [...users, ...free.users];
+      count += 1;
+    }
+  }
+  return count;
+}
+
+/** Returns the host that has the data, or that is about to get it because of a bind mount. */
+function boundTo(state: State, set: Protected, found: VolumeFindings['found']): HostId | undefined {
+  const home = hostOfSet(state, set);
+  if (home !== undefined) return home;
+  const holders = namesIn(set).flatMap((name) => found[name] ?? []);
+  const prefersSelf = set.fixed.some(isFolder) && (holders.length === 0 || holders.includes(state.self));
+  return prefersSelf && whyNoRoom(state, state.self, set.users) === null ? state.self : holders[0];
+}

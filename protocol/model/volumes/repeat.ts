@@ -1,0 +1,47 @@
+/** The order to run a job again, since a failover has brought back data from before its end (rule J10). */
+
+import type { State } from '../../base/state.ts';
+import { hlcWall, type Millis } from '../../base/time.ts';
+import { integer, list, object, readStored, text } from '../../base/wire/shape.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+import type { Service } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
+import { allAside } from './aside.ts';
+
+/** A group of the past is no part of the specification, so it makes neither a release nor an event. */
+export const REPEAT_GROUP = 'Former.repeat';
+
+/** A database may keep its last writes in memory, and clocks differ. */
+const MARGIN_MS = 60_000;
+
+const shape = object({
+  generation: text(80),
+  /** tells the runs after this order from those before it */
+  stamp: integer(),
+  /** the volumes that the job works on, each with the stamp of its takeover */
+  taken: list(object({ volume: text(200), stamp: integer() }), 1_000),
+});
+export type Repeat = ReturnType<typeof shape>;
+
+/** Returns the order that holds for the job. A new version ends it, and so does a restore, since the job may be the damage. */
+export function repeatOf(state: State, job: Service): Repeat | undefined {
+  const stored = groupRow(state.table, job.id, REPEAT_GROUP)?.body.value;
+  const repeat = stored ? readStored(shape, stored, REPEAT_GROUP) : undefined;
+  if (repeat?.generation !== job.generation) return undefined;
+  const restored = allAside(state).filter(({ kind, at }) => kind === 'restore' && at > hlcWall(repeat.stamp));
+  const isRestored = repeat.taken.some(({ volume }) => restored.some(({ of }) => of === volume));
+  return isRestored ? undefined : repeat;
+}
+
+export const hasSucceeded = ({ finished, exitCode }: ClaimBody): boolean => finished && exitCode === 0;
+
+/** True for the record of a run whose work a failover has given up. It no longer holds its slot. */
+export const isUndone = (state: State, job: Service, body: ClaimBody): boolean =>
+  hasSucceeded(body) && (body.repeats ?? 0) < (repeatOf(state, job)?.stamp ?? 0);
+
+/** Hosts of 0.4 do not write `endedAt`. */
+export const endOf = ({ endedAt, since }: ClaimBody): Millis => endedAt ?? since;
+
+/** True if data of the moment `since` may lack the work of this finished run. */
+export const mayBeMissing = (body: ClaimBody, since: Millis): boolean =>
+  hasSucceeded(body) && since < endOf(body) + MARGIN_MS;

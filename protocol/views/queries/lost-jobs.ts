@@ -1,0 +1,80 @@
+/** Tells what becomes of finished jobs when older data comes back, by a failover, an undo or a restore (rule J10). */
+
+import { claimText, failureText } from '../../auction/claims/texts.ts';
+import { hasEndedBadly } from '../../auction/placement/awaited.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isRepeating, runsOf, worksOn } from '../../auction/standby/repeat-jobs.ts';
+import type { State } from '../../base/state.ts';
+import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
+import type { Service } from '../../model/services/read.ts';
+import { usersOf } from '../../model/volumes/of-slot.ts';
+import { endOf, mayBeMissing, repeatOf } from '../../model/volumes/repeat.ts';
+
+interface Loss {
+  volumes: readonly string[];
+  /** the moment of the data that has come back; null: not known */
+  since: Millis | null;
+  /** the stamp of the takeover; a restore has none */
+  stamp?: Hlc | undefined;
+}
+
+interface LostJobs {
+  /** these run again, or wait for their dependencies to do so */
+  repeating: string[];
+  repeated: string[];
+  /** these were repeated in vain; `why` ends with their last line of output */
+  failed: { job: string; why: string; command: string }[];
+  /** the data may lack the work of these, and only `command` runs them again */
+  named: { job: string; command: string; text: string }[];
+}
+
+export function jobsAfterLoss(state: State, loss: Loss): LostJobs {
+  const found: LostJobs = { repeating: [], repeated: [], failed: [], named: [] };
+  for (const service of servicesNear(state, loss.volumes)) {
+    const job = service.name;
+    const command = `shoal update --force ${job}`;
+    if (isRepeatedFor(state, service, loss)) {
+      const why = whyFailed(state, service);
+      if (why !== null) found.failed.push({ job, why, command });
+      else if (isRepeating(state, service)) found.repeating.push(job);
+      else found.repeated.push(job);
+    } else if (isWorkMissing(state, service, loss)) {
+      const text = `the data may lack the work of the job ${job}: \`${command}\` runs it again`;
+      found.named.push({ job, command, text });
+    }
+  }
+  return found;
+}
+
+/** Many files leave `depends_on` out, so any job of the stack may have worked on its volumes. */
+function servicesNear(state: State, volumes: readonly string[]): Service[] {
+  const stacks = volumes.flatMap((volume) => usersOf(state, volume)).flatMap(({ stack }) => stack ?? []);
+  return [...state.services.values()]
+    .filter((one) => !one.schedule && !isOneOff(one))
+    .filter(
+      (one) => stacks.includes(one.stack ?? '') || volumes.some((volume) => worksOn(state, one, volume)),
+    )
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function isRepeatedFor(state: State, job: Service, { volumes, stamp }: Loss): boolean {
+  const taken = repeatOf(state, job)?.taken ?? [];
+  return stamp !== undefined && taken.some((one) => volumes.includes(one.volume) && one.stamp >= stamp);
+}
+
+function isWorkMissing(state: State, job: Service, { since, stamp }: Loss): boolean {
+  const lostAt = stamp === undefined ? Number.POSITIVE_INFINITY : hlcWall(stamp);
+  // A restore takes back the order to repeat a job.
+  if (stamp === undefined && isRepeating(state, job)) return true;
+  return runsOf(state, job).some((run) => mayBeMissing(run, since ?? 0) && endOf(run) <= lostAt);
+}
+
+function whyFailed(state: State, job: Service): string | null {
+  const runs = runsOf(state, job);
+  const ended = runs.find(hasEndedBadly);
+  if (ended) return claimText(state, ended) ?? `exited with code ${ended.exitCode}`;
+  if (!isRepeating(state, job)) return null;
+  const stamp = repeatOf(state, job)?.stamp;
+  const failure = runs.find(({ repeats, lastFailure }) => repeats === stamp && lastFailure)?.lastFailure;
+  return failure ? failureText(state, failure) : null;
+}

@@ -1,0 +1,162 @@
+/** Migrations go with the data: a sync follows them, and only a failover repeats them (rules J9, J10). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { recordedTakeovers } from '../../../protocol/model/volumes/aside.ts';
+import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
+import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { release, service } from '../mesh/releases.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+import { asideOn, FENCED } from './story.ts';
+
+const DONE = 'service_completed_successfully';
+const NONE = { repeating: [], repeated: [], failed: [], named: [] };
+
+function job(name: string, version: number, dependsOn?: string): ServiceSpec {
+  const spec = service(`m_${name}:job${version}`, 1, dependsOn);
+  spec.TaskTemplate.RestartPolicy = { Condition: 'none' };
+  return spec;
+}
+
+function stack(version: number, everyMs: number): ServiceSpec[] {
+  const db = withStandbys('m_db', ['data'], { ...FENCED, everyMs }, { image: 'db:1' });
+  db.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'] };
+  return [
+    db,
+    job('migrate', version, 'm_db:service_healthy'),
+    job('seed', version, `m_migrate:${DONE}`),
+    job('import', version, 'm_db:service_healthy'),
+    job('assets', version),
+    service(`m_web:${version}`, 1, `m_seed:${DONE},m_assets:${DONE}`),
+  ];
+}
+
+/** Deploys two releases. `starts` lists the containers of the database and the jobs that start after that. */
+function migrated({ everyMs = 300_000, seed = 1 } = {}) {
+  const ending = { exitMs: 2_000, exitCode: 0, lastLine: 'no such table' };
+  const mesh = readyMesh(3, {
+    seed,
+    image: (name) => (name.includes(':job') ? ending : { healthyMs: 6_000 }),
+  });
+  release(mesh, mesh.hosts[0]!, stack(1, everyMs), undefined, 'm');
+  runFor(mesh, 30_000);
+  release(mesh, mesh.hosts[0]!, stack(2, everyMs), undefined, 'm');
+  runFor(mesh, 15_000);
+  const owner = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  const keeper = mesh.hosts.find(({ engine }) => engine.standbys.has('data'))!;
+  const starts: { name: string; beside: string[] }[] = [];
+  const unready = (): string[] =>
+    mesh.hosts
+      .flatMap(({ engine }) => running(engine))
+      .filter(({ name, health }) => health === 'starting' || name.startsWith('m_migrate'))
+      .map(({ name }) => name);
+  for (const host of mesh.hosts)
+    host.tap = {
+      persist: () => undefined,
+      engine(op) {
+        const name = op.op === 'start' && op.container.name.split('.')[0];
+        if (name && name !== 'm_web') starts.push({ name, beside: unready() });
+      },
+    };
+  const jobStarts = () => starts.map(({ name }) => name).filter((name) => name !== 'm_db');
+  const failOver = (): void => {
+    cutPower(owner);
+    runUntilTrue(mesh, 60_000, () => keeper.engine.volumes.has('data'));
+  };
+  return { mesh, owner, keeper, ending, starts, jobStarts, failOver };
+}
+
+function told(host: Host) {
+  const [last] = recordedTakeovers(stateOf(host)).toSorted((a, b) => b.stamp - a.stamp);
+  const jobs = jobsAfterLoss(stateOf(host), { volumes: ['data'], since: last!.since, stamp: last!.stamp });
+  return { ...jobs, named: jobs.named.map(({ job }) => job) };
+}
+
+function tasksAt(host: Host, name: string) {
+  const found = [...stateOf(host).services.values()].find((one) => one.name === name);
+  return tasksOf(stateOf(host), found!);
+}
+
+it('syncs as soon as an awaited job has ended', () => {
+  const { keeper } = migrated();
+  const endedAt = Date.parse(tasksAt(keeper, 'm_seed')[0]!.since!);
+  expect(keeper.engine.standbys.get('data')?.copy.takenAt).toBeGreaterThanOrEqual(endedAt);
+});
+
+it.each([1, 2, 3, 4])('repeats the migrations once and in order, and names other jobs (seed %i)', (seed) => {
+  const { mesh, owner, keeper, starts, failOver } = migrated({ seed });
+  failOver();
+  const named = ['m_assets', 'm_import'];
+  expect(told(keeper)).toEqual({ ...NONE, repeating: ['m_migrate', 'm_seed'], named });
+  expect(tasksAt(keeper, 'm_migrate')).toMatchObject([
+    { state: 'pending', message: expect.stringContaining('m_db') },
+  ]);
+  // The former primary returns with its old records: before, during or after the new runs.
+  runFor(mesh, (seed - 1) * 5_000);
+  boot(owner);
+  runFor(mesh, 40_000);
+  const results = release(mesh, keeper, stack(2, 300_000), undefined, 'm');
+  expect(results.filter(({ result }) => result !== 'unchanged')).toEqual([]);
+  expect(starts.map(({ name }) => name)).toEqual(['m_db', 'm_migrate', 'm_seed']);
+  expect(starts.flatMap(({ beside }) => beside)).toEqual([]);
+  expect(told(owner)).toEqual({ ...NONE, repeated: ['m_migrate', 'm_seed'], named });
+  expect(tasksAt(owner, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
+});
+
+it('repeats nothing if the standby is a minute younger than the jobs', () => {
+  const { mesh, keeper, jobStarts, failOver } = migrated({ everyMs: 10_000 });
+  runFor(mesh, 70_000);
+  failOver();
+  runFor(mesh, 20_000);
+  expect([jobStarts(), told(keeper)]).toEqual([[], NONE]);
+});
+
+it('tells the last line of a repeated job that fails', () => {
+  const { mesh, keeper, ending, jobStarts, failOver } = migrated();
+  ending.exitCode = 1;
+  failOver();
+  runFor(mesh, 30_000);
+  expect(jobStarts()).toEqual(['m_migrate']);
+  expect(told(keeper).failed).toEqual([
+    {
+      job: 'm_migrate',
+      why: expect.stringContaining('no such table'),
+      command: 'shoal update --force m_migrate',
+    },
+  ]);
+});
+
+it('repeats nothing after an undo', () => {
+  const { mesh, owner, keeper, jobStarts, failOver } = migrated();
+  failOver();
+  boot(owner);
+  runFor(mesh, 30_000);
+  commandOk(mesh, keeper, { command: 'revertVolume', volume: asideOn(owner)[0]! });
+  runFor(mesh, 40_000);
+  expect(jobStarts()).toEqual(['m_migrate', 'm_seed']);
+  expect(told(keeper)).toEqual({ ...NONE, named: expect.arrayContaining(['m_migrate']) });
+});
+
+it('repeats nothing after a restore, though a failover has just asked for it', () => {
+  const { mesh, keeper, jobStarts, failOver } = migrated();
+  failOver();
+  commandOk(mesh, keeper, { command: 'volumeAside', volume: 'data-aside-20260301-140500', of: 'data' });
+  runFor(mesh, 30_000);
+  expect(jobStarts()).toEqual([]);
+  expect(tasksAt(keeper, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
+  expect(jobsAfterLoss(stateOf(keeper), { volumes: ['data'], since: 0 }).named).toHaveLength(4);
+});
+
+it('does not repeat the migrations of a release that was rolled back', () => {
+  const { mesh, keeper, jobStarts, failOver } = migrated();
+  commandOk(mesh, keeper, { command: 'rollback', service: 'm_web' });
+  runFor(mesh, 5_000);
+  failOver();
+  runFor(mesh, 30_000);
+  expect(jobStarts()).toEqual([]);
+  expect(told(keeper).named).toContain('m_migrate');
+});

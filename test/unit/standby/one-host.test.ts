@@ -1,0 +1,95 @@
+/** The protected volumes of a stack begin on one host, and are copied in one pause (rules D32, D33, D34). */
+
+import { expect, it } from 'vitest';
+import { allCopiedWith } from '../../../protocol/auction/standby/together.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { hostBody } from '../../../protocol/membership/verdict/view.ts';
+import { listRisks } from '../../../protocol/views/risks/index.ts';
+import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { release } from '../mesh/releases.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+import { FENCED } from './story.ts';
+
+const NAMES = ['cache', 'db', 'uploads'];
+const copied = (name: string, how = {}) =>
+  withStandbys(`shop_${name}`, [name], FENCED, { image: `${name}:1`, ...how });
+const plain = (name: string): ServiceSpec => ({ ...copied(name), Labels: {} });
+
+function pinned(spec: ServiceSpec, host: string): ServiceSpec {
+  spec.TaskTemplate.Placement = { Constraints: [`node.hostname==${host}`] };
+  return spec;
+}
+
+function deployed(services: ServiceSpec[], mesh = readyMesh(3), stack = 'shop'): Mesh {
+  release(mesh, mesh.hosts[0]!, services, undefined, stack);
+  runFor(mesh, 10_000);
+  return mesh;
+}
+
+const hostsOf = ({ hosts }: Mesh, volumes = NAMES): string[] =>
+  hosts.filter(({ engine }) => volumes.some((one) => engine.volumes.has(one))).map(({ name }) => name);
+const risks = (mesh: Mesh) =>
+  listRisks(stateOf(mesh.hosts[0]!)).filter(({ kind }) => kind === 'scattered-data');
+
+it('puts volumes with equal standbys on one host, also those of a later deploy', () => {
+  const mesh = deployed([copied('cache'), copied('db')]);
+  deployed(
+    NAMES.map((name) => copied(name)),
+    mesh,
+  );
+  expect([hostsOf(mesh).length, risks(mesh)]).toEqual([1, []]);
+});
+
+it('puts the volumes of a backup on one host, except the excluded ones', () => {
+  const mesh = readyMesh(3);
+  const backup = { to: '/srv/backups', schedule: '@daily', password: 'pw', exclude: ['cache'] };
+  const Labels = { [BACKUP_LABEL]: JSON.stringify([backup]) };
+  const services = NAMES.map((name) => ({ ...plain(name), Labels }));
+  const password = { kind: 'secret', name: 'pw', bytes: Uint8Array.of(120), isFolder: false } as const;
+  commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'shop', services, files: [password] });
+  runFor(mesh, 10_000);
+  expect([hostsOf(mesh, ['db', 'uploads']).length, hostsOf(mesh).length]).toEqual([1, 2]);
+});
+
+it.each(['h1', 'h2', 'h3'])('follows a later service that is pinned to %s', (host) => {
+  expect(hostsOf(deployed([copied('cache'), copied('db'), pinned(copied('uploads'), host)]))).toEqual([host]);
+});
+
+it('takes a second host for lack of room, and advises no move that would fail', () => {
+  const mesh = readyMesh(3);
+  const state = stateOf(mesh.hosts[0]!);
+  const MemoryBytes = Math.floor(hostBody(state, state.self)!.memoryBytes * 0.4);
+  const services = NAMES.map((name) => copied(name));
+  for (const { TaskTemplate } of services) TaskTemplate.Resources = { Reservations: { MemoryBytes } };
+  deployed(services, mesh);
+  expect([hostsOf(mesh).length, risks(mesh)]).toEqual([2, []]);
+});
+
+it('keeps replicas and services of one image apart', () => {
+  const mesh = deployed([copied('cache'), copied('db', { replicas: 2 }), copied('peer', { image: 'db:1' })]);
+  expect([hostsOf(mesh, ['db', 'db.2', 'peer']).length, risks(mesh)]).toEqual([3, []]);
+});
+
+it('spreads unprotected volumes, and names the moves once they are protected', () => {
+  const mesh = deployed(NAMES.map(plain));
+  expect([hostsOf(mesh).length, risks(mesh)]).toEqual([3, []]);
+  const [host = ''] = hostsOf(mesh, ['db']);
+  deployed([copied('cache'), pinned(copied('db'), host), copied('uploads')], mesh);
+  expect(hostsOf(mesh)).toHaveLength(3);
+  expect(risks(mesh).map(({ fix }) => fix)).toEqual([
+    `shoal volume move cache --to ${host} && shoal volume move uploads --to ${host}`,
+  ]);
+});
+
+it('keeps the joint pause when another stack reads a volume', () => {
+  const mesh = deployed(NAMES.map((name) => copied(name)));
+  const report = withStandbys('rep_report', [], null);
+  report.TaskTemplate.ContainerSpec['Mounts'] = [
+    { Type: 'volume', Source: 'out', Target: '/out' },
+    { Type: 'volume', Source: 'uploads', Target: '/uploads', ReadOnly: true },
+  ];
+  deployed([report], mesh, 'rep');
+  expect(allCopiedWith(stateOf(mesh.hosts[0]!), 'db').volumes).toEqual(['cache', 'db', 'out', 'uploads']);
+});
