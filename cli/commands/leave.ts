@@ -1,5 +1,6 @@
 /** `shoal leave [--keep] [--force]`: takes this host out of its mesh. */
 import { show } from '../context.ts';
+import { oneLine } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent first stops the host's containers, which takes up to two minutes */
@@ -35,7 +36,9 @@ export const define: CommandModule['define'] = (command, act) => {
           deadlineMs: DEADLINE_MS,
         });
         show(context, envelope, () => `${envelope.freshness.host} has left the mesh`);
-        if (keep && !context.json) context.tell(NAMELESS);
+        if (context.json) return;
+        for (const note of envelope.data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
+        if (keep) context.tell(NAMELESS);
       }),
     );
 };

@@ -78,6 +78,7 @@ export function summaryText(answer: WhatIf, style: Style): string {
     table(['without', 'move', 'find no host', 'wait for data', 'stay unavailable'], rows, style),
     ...listed(HEADINGS['no-host'], ({ outcome }) => outcome === 'no-host'),
     ...listed(HEADINGS.data, ({ outcome }) => outcome === 'data'),
+    ...listed(HEADINGS.paused, ({ outcome }) => outcome === 'paused'),
     ...listed('Would move, with a warning', ({ outcome, why }) => outcome === 'moves' && why !== null),
   ];
   const tight = cases.filter(({ isTight }) => isTight).flatMap(({ lose }) => lose);
@@ -90,6 +91,9 @@ function summaryOf({ cases, fits, today }: WhatIf): string {
   if (unfit.length > 0)
     return `A task would have no host to run on if ${unfit.join(' or ')} failed: \`shoal whatif --lose ${unfit[0]}\` shows more.`;
   if (!fits) return `Even now, no host can run ${count(having(today.tasks, 'no-host').length, 'task')}.`;
+  const pausing = cases.filter(({ tasks }) => having(tasks, 'paused').length > 0).flatMap(({ lose }) => lose);
+  if (pausing.length > 0)
+    return `Tasks on other hosts would be paused if ${pausing.join(' or ')} failed: \`shoal whatif --lose ${pausing[0]}\` shows more.`;
   const hasData = cases.some(({ tasks }) => having(tasks, 'data').length > 0);
   return `After the loss of any one host, every task${hasData ? ' that does not wait for its data' : ''} would find a host.`;
 }

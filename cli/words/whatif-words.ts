@@ -5,6 +5,7 @@ import type { WhatIf, WhatIfCase, WhatIfTask } from '../../protocol/base/contrac
 export const HEADINGS: Record<WhatIfTask['outcome'], string> = {
   'no-host': 'Would find no host',
   data: 'Would wait for their data',
+  paused: 'Would be paused',
   waits: 'Would wait',
   moves: 'Would move',
   ends: 'Would stop',
@@ -13,6 +14,7 @@ export const HEADINGS: Record<WhatIfTask['outcome'], string> = {
 const VERBS: typeof HEADINGS = {
   'no-host': 'find no host',
   data: 'wait for data',
+  paused: 'be paused',
   waits: 'wait',
   moves: 'move',
   ends: 'stop',

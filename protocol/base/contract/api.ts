@@ -108,7 +108,7 @@ export interface Routes
   /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. */
   'POST /join': { body: { invite: string; publicAddress?: string; force?: boolean }; out: Membership };
   /** Takes this host out of its mesh. `keep` lets its containers run on; `force` lets the last host leave. */
-  'POST /leave': { body: { keep?: boolean; force?: boolean }; out: { left: true } };
+  'POST /leave': { body: { keep?: boolean; force?: boolean }; out: { left: true; notes?: string[] } };
   /** Returns the state of the mesh, without the files of volumes. `keys` adds this host's private keys, secrets and logins. */
   'GET /backup': { query: { keys?: boolean }; out: Backup };
   /** Lists the hosts of the mesh. */

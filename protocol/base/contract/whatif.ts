@@ -37,9 +37,10 @@ export interface WhatIfTask {
   service: string;
   /**
    * moves: it would run on `to`; no-host: no host could take it; data: it would wait for the host with its data; waits: it
-   * would wait for something else, such as `depends_on`; ends: nothing would replace it, as with a task of a global service
+   * would wait for something else, such as `depends_on`; ends: nothing would replace it, as with a task of a global service;
+   * paused: its host survives, but would pause it because of `failover: fenced`
    */
-  outcome: 'moves' | 'no-host' | 'data' | 'waits' | 'ends';
+  outcome: 'moves' | 'no-host' | 'data' | 'waits' | 'ends' | 'paused';
   /** null: it runs nowhere today */
   from: string | null;
   to: string | null;

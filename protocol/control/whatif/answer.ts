@@ -15,6 +15,7 @@ import { whyNoRun } from '../../views/queries/job-room.ts';
 import { darkIn } from './dark.ts';
 import type { ImageCopies } from './images.ts';
 import { otherOrders } from './orders.ts';
+import { pausedFates } from './paused.ts';
 import { place, type Steps, type Vacancy, vacanciesOf } from './place.ts';
 import { quorumNotes } from './quorum.ts';
 import { type StandbyTimes, standbyNotes } from './standbys.ts';
@@ -94,6 +95,7 @@ function* attempt({ snapshot, copies, times }: Mesh, question: Question, order?:
     if (vacancy.view.older.length === 0) fates.push(fateOf(snapshot, trial, vacancy, times));
     yield;
   }
+  fates.push(...pausedFates(trial, fates));
   return { trial, vacancies, fates };
 }
 

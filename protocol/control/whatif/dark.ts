@@ -35,7 +35,10 @@ function outageOf(trial: State, service: Service, fates: readonly Fate[]): Pick<
   if (isJob(service.spec) || isAtStop(service) || (!isGlobal(service.spec) && service.slots.length === 0))
     return null;
   if (isFinishedJob(trial, service)) return null;
-  const claims = desiredSlots(trial, service).flatMap((slot) => entriesOf(trial.table, 'claim', slot));
+  const paused = fates.flatMap(({ slot, outcome }) => (outcome === 'paused' ? slot : []));
+  const claims = desiredSlots(trial, service)
+    .filter((slot) => !paused.includes(slot))
+    .flatMap((slot) => entriesOf(trial.table, 'claim', slot));
   if (claims.some((claim) => isServing(trial, claim))) return null;
   if (!fates.some(({ serves }) => serves)) return { isBrief: false };
   // A drained host serves until the replacement does, unless both would write the same volume.

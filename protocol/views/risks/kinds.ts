@@ -16,6 +16,7 @@ import { isEncrypted } from '../../network/overlay/encrypted.ts';
 import { contentsOf } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listVolumes } from '../queries/volumes.ts';
+import { unfencedVolumes, volumesWithoutFailover } from './failover.ts';
 import { scatteredData } from './scattered-data.ts';
 
 interface Kind {
@@ -70,6 +71,18 @@ export const RISKS: Record<string, Kind> = {
     fix: 'deploy: {replicas: 2}',
   },
   'scattered-data': scatteredData,
+  'no-failover': {
+    subjects: volumesWithoutFailover,
+    text: (volumes) =>
+      `automatic failover and fencing are off for ${volumes}, since they need three hosts and a standby on an operator host`,
+    fix: 'shoal host add USER@HOST',
+  },
+  unfenced: {
+    subjects: unfencedVolumes,
+    text: (volumes) =>
+      `a disconnected primary of ${volumes} keeps accepting writes after an automatic failover, and those writes are lost`,
+    fix: 'failover: fenced',
+  },
   'no-check': {
     subjects: (state, services) =>
       withDomains(services)

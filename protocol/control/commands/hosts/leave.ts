@@ -6,13 +6,14 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hostBody, hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { writeRow } from '../../../rows/records/write.ts';
+import { endedFailoverNotes } from '../../../views/risks/failover.ts';
 
 const MAX_NAMED = 3;
 
 export function leave(
   state: State,
   { force, withdrawn }: Extract<Command, { command: 'leave' }>,
-): { left: true } | Failure {
+): { left: true; notes?: string[] } | Failure {
   const body = hostBody(state, state.self);
   if (!body) return failure('NOT_A_MEMBER', 'this host is not a member of a mesh');
   const loss = force ? null : lossOf(state);
@@ -22,8 +23,9 @@ export function leave(
       `${body.name} ${loss}; \`shoal backup\` keeps a copy, \`shoal leave --force\` leaves anyway`,
     );
   }
+  const notes = endedFailoverNotes(state, [state.self]);
   writeRow(state, 'host', state.self, 'self', { ...body, left: true, withdrawn });
-  return { left: true };
+  return notes.length > 0 ? { left: true, notes } : { left: true };
 }
 
 /** Describes what would be lost if this host left; null while another host is alive. */

@@ -14,6 +14,7 @@ import { findHost, isFailure } from '../../../model/services/find.ts';
 import { lostHomeNotes } from '../../../model/volumes/advice.ts';
 import { removalOf } from '../../../rows/records/node.ts';
 import { writeAt } from '../../../rows/records/write.ts';
+import { endedFailoverNotes } from '../../../views/risks/failover.ts';
 import { endInviteOf } from '../../invites/records.ts';
 import { freeRemoteVolumes, remoteVolumesAt } from '../volumes/volumes.ts';
 
@@ -32,7 +33,11 @@ export function removeHosts(
   const names = hosts.map((host) => hostName(state, host));
   const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
   const tooOld = tooOldHosts(state).filter((host) => !hosts.includes(host));
-  const notes = [...missingNotes(state, hosts), ...tooOldNotes(state, tooOld)];
+  const notes = [
+    ...missingNotes(state, hosts),
+    ...tooOldNotes(state, tooOld),
+    ...endedFailoverNotes(state, hosts),
+  ];
   for (const host of hosts) notes.push(...removeOne(state, host));
   return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
 }

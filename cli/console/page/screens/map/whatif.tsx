@@ -28,6 +28,7 @@ interface Question {
 const TONES: Record<WhatIfTask['outcome'], Tone> = {
   'no-host': 'bad',
   data: 'warn',
+  paused: 'warn',
   waits: 'warn',
   moves: 'ok',
   ends: 'idle',
