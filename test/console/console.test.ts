@@ -11,10 +11,12 @@ import { type Bed, raiseConsole } from './harness.ts';
 /** The export `cases` of each file. `bed` may be called only inside a test or hook. */
 type Cases = (bed: () => Bed) => void;
 
+const LAST = ['protection', 'loss'];
+
 const why = await ensureChromium(console.log);
 const names = readdirSync(join(import.meta.dirname, 'cases')).map((file) => file.replace(/\.ts$/, ''));
 const files: [string, Cases][] = [];
-for (const name of names.toSorted((a, b) => Number(a === 'loss') - Number(b === 'loss')))
+for (const name of names.toSorted((a, b) => LAST.indexOf(a) - LAST.indexOf(b)))
   files.push([name, (await import(`./cases/${name}.ts`)).cases]);
 
 describe.skipIf(why)(`the console${why ? ` (skipped: ${why})` : ''}`, () => {

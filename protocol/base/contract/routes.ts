@@ -106,7 +106,7 @@ export const ROUTE_TABLE = {
   'POST /volumes/:volume/accept': { needs: 'admin', kind: 'json' },
   'POST /volumes/:volume/revert': { needs: 'admin', kind: 'json' },
   'POST /volumes/:volume/locate': { needs: 'admin', kind: 'json' },
-  'POST /volumes/:volume/restore': { needs: 'admin', kind: 'operation' },
+  'POST /volumes/:volume/restore': { needs: 'admin', kind: 'operation', inConsole: true },
   'POST /volumes/:volume/move': { needs: 'admin', kind: 'operation', inConsole: true },
   'POST /volume-data': { needs: 'admin', kind: 'upgrade' },
   'POST /volume-move': { needs: 'admin', kind: 'upgrade' },

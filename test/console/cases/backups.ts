@@ -11,7 +11,7 @@ secrets: { pass: { content: hush } }
 
 export function cases(bed: () => Bed): void {
   it('shows the backups of a stack, and why one that it has begun has failed', async () => {
-    await bed().deploy('saved', COMPOSE);
+    await bed().deploy('saved', COMPOSE, '--detach');
     const page = await bed().open('#/stacks/saved');
     await page.getByRole('cell', { name: 'never' }).waitFor();
     await page.getByRole('button', { name: 'Back up now: saved_rows' }).click();

@@ -1,19 +1,19 @@
-/** The risks of `shoal status`, below the hosts. */
+/** The risks of `shoal status`, of the mesh or of one stack. */
 import { useState } from 'preact/hooks';
 import type { Risk } from '../../../../../protocol/base/contract/status.ts';
 import { call } from '../../connection/index.ts';
 import { Button, Command, Confirm, Icon, now, Section, useCall } from '../../parts/index.ts';
 
-/** The stream of the state has no risks, so the map asks again after this time. */
+/** The stream of the state has no risks, so this asks again after this time. */
 const REFRESH_MS = 10_000;
 
-export function Risks() {
-  const { data, reload } = useCall('GET /status', { query: {} }, [Math.floor(now.value / REFRESH_MS)]);
+export function Risks({ stack }: { stack?: string }) {
+  const { data, reload } = useCall('GET /status', { query: { stack } }, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<Risk | null>(null);
   const risks = data?.risks.filter(({ isDismissed }) => !isDismissed) ?? [];
   if (risks.length === 0) return null;
   const dismiss = (name: string) =>
-    call('POST /status/dismiss', { body: { name, isDismissed: true } }).then(reload);
+    call('POST /status/dismiss', { body: { name, stack, isDismissed: true } }).then(reload);
   return (
     <Section title="Risks" note="what could cause downtime or data loss if something fails">
       {risks.map((risk) => (
@@ -30,7 +30,7 @@ export function Risks() {
         <Confirm
           title="Dismiss this risk?"
           verb="Dismiss the risk"
-          command={['shoal', 'status', '--dismiss', asked.kind]}
+          command={['shoal', 'status', ...(stack ? [stack] : []), '--dismiss', asked.kind]}
           run={() => dismiss(asked.kind)}
           onClose={() => setAsked(null)}
         >

@@ -39,7 +39,7 @@ export function Screen({ name, ...rest }: ScreenProps) {
   const service = mesh.value?.services.find((one) => one.name === name || one.id === name);
   if (service) return <Service key={service.id} service={service} {...rest} />;
   return (
-    <Page title={name} kind="Service" crumbs={[{ label: 'Services', href: links.stack('') }]}>
+    <Page title={name} kind="Service" crumbs={[{ label: 'Stacks', href: links.stack('') }]}>
       <Empty title="There is no such service" command={['shoal', 'service', 'ls']}>
         The service may have been removed. The <a href={links.timeline({ service: name })}>timeline</a> shows
         what has happened.
@@ -69,7 +69,7 @@ function Service({ service, tab: asked, query }: Omit<ScreenProps, 'name'> & { s
       title={name}
       kind="Service"
       crumbs={[
-        { label: 'Services', href: links.stack('') },
+        { label: 'Stacks', href: links.stack('') },
         ...(stack ? [{ label: stack, href: links.stack(stack) }] : []),
       ]}
       status={<ServiceStatus service={service} />}

@@ -5,7 +5,7 @@ import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/base/contr
 import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
 import { copyText } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
-import { Facts, links, Section, State, Table } from '../../parts/index.ts';
+import { type Column, Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { AutoUpdatesOf } from './auto-updates.tsx';
 import { Runs } from './runs.tsx';
 import { Tasks } from './tasks.tsx';
@@ -82,7 +82,7 @@ export function Overview({
             ]}
           />
         </Section>
-        <VolumesOf services={[service]} />
+        <Volumes volumes={volumesOf([service])} />
       </div>
     </>
   );
@@ -96,33 +96,32 @@ function VolumeState({ volume }: { volume: VolumeInfo }) {
   return volume.usedBy.length > 0 ? <State tone="ok">in use</State> : <State tone="idle">unused</State>;
 }
 
-export function VolumesOf({ services }: { services: readonly ServiceInfo[] }) {
+export const VOLUME_COLUMNS: Column<VolumeInfo>[] = [
+  {
+    title: 'Volume',
+    cell: ({ name, unnamed }) => (
+      <a class="service-text" href={links.volumes({ name })}>
+        {unnamed ? `${unnamed.path} of ${unnamed.task}` : name}
+      </a>
+    ),
+  },
+  {
+    title: 'Host',
+    cell: ({ host, copies }) => linked(host ? [host] : copies.map((copy) => copy.host), links.host),
+  },
+  { title: 'State', cell: (volume) => <VolumeState volume={volume} /> },
+];
+
+export function volumesOf(services: readonly ServiceInfo[]): VolumeInfo[] {
   const names = new Set(services.map(({ name }) => name));
-  const volumes =
-    mesh.value?.volumes.filter((volume) => volume.services.some((name) => names.has(name))) ?? [];
+  return mesh.value?.volumes.filter((volume) => volume.services.some((name) => names.has(name))) ?? [];
+}
+
+function Volumes({ volumes }: { volumes: readonly VolumeInfo[] }) {
   if (volumes.length === 0) return null;
   return (
     <Section title="Volumes" note="Tasks run where their data is">
-      <Table
-        label="Volumes"
-        rows={volumes}
-        keyOf={({ key }) => key}
-        columns={[
-          {
-            title: 'Volume',
-            cell: ({ name, unnamed }) => (
-              <a class="service-text" href={links.volumes({ name })}>
-                {unnamed ? `${unnamed.path} of ${unnamed.task}` : name}
-              </a>
-            ),
-          },
-          {
-            title: 'Host',
-            cell: ({ host, copies }) => linked(host ? [host] : copies.map((copy) => copy.host), links.host),
-          },
-          { title: 'State', cell: (volume) => <VolumeState volume={volume} /> },
-        ]}
-      />
+      <Table label="Volumes" rows={volumes} keyOf={({ name }) => name} columns={VOLUME_COLUMNS} />
     </Section>
   );
 }

@@ -22,10 +22,12 @@ import {
   Table,
 } from '../../parts/index.ts';
 import { tasksByService } from '../../parts/state.tsx';
+import { Risks } from '../map/risks.tsx';
 import { AutoUpdatesOf } from '../service/auto-updates.tsx';
-import { VolumesOf } from '../service/overview.tsx';
+import { volumesOf } from '../service/overview.tsx';
 import { Drills } from '../volumes/drills.tsx';
 import { ComposeFile, Deploys } from './past.tsx';
+import { StackProtection } from './protection.tsx';
 import '../service/service.css';
 import { Tasks } from '../service/tasks.tsx';
 import { TroublesOf, Update } from '../service/troubles.tsx';
@@ -53,7 +55,7 @@ function Stacks({ services }: { services: ServiceInfo[] }) {
   );
   return (
     <Page
-      title="Services"
+      title="Stacks"
       status={services.length > 0 && <span class="muted">{count(services.length, 'service')}</span>}
     >
       {services.length === 0 && (
@@ -83,7 +85,7 @@ function Stacks({ services }: { services: ServiceInfo[] }) {
 
 function Stack({ name, tab, services }: { name: string; tab: string; services: ServiceInfo[] }) {
   const [isRollback, setRollback] = useState(false);
-  const head = { title: name, kind: 'Stack', crumbs: [{ label: 'Services', href: links.stack('') }] };
+  const head = { title: name, kind: 'Stack', crumbs: [{ label: 'Stacks', href: links.stack('') }] };
   if (services.length === 0)
     return (
       <Page {...head}>
@@ -127,6 +129,7 @@ function Stack({ name, tab, services }: { name: string; tab: string; services: S
 }
 
 function Overview({ name, services }: { name: string; services: ServiceInfo[] }) {
+  const volumes = volumesOf(services);
   return (
     <>
       {services.map(({ id }) => (
@@ -141,9 +144,10 @@ function Overview({ name, services }: { name: string; services: ServiceInfo[] })
       </Section>
       <Tasks key={name} services={services} />
       <AutoUpdatesOf services={services} />
-      <VolumesOf services={services} />
+      {volumes.length > 0 && <StackProtection volumes={volumes} />}
       <Backups isShown={({ stack }) => stack === name} />
       <Drills stack={name} />
+      <Risks stack={name} />
     </>
   );
 }

@@ -30,6 +30,9 @@ import { Backups } from './backups.tsx';
 import { Drills } from './drills.tsx';
 import { MoveDialog, MoveNotices } from './move.tsx';
 import { moves } from './moves.ts';
+import { BackupState, type Protection, useProtection } from './protection.tsx';
+import { RecoverButton } from './recover.tsx';
+import { RestoreNotices } from './restore.tsx';
 import { StandbyState, standbysOf, useAsked } from './standby.tsx';
 
 /** A volume without a copy has one row too. */
@@ -76,7 +79,11 @@ const canMove = ({ volume, copy }: Row): boolean =>
 /** Docker names an anonymous volume by 64 digits. */
 const shownName = ({ name, unnamed }: VolumeInfo): string => (unnamed ? name.slice(0, 12) : name);
 
-const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Row>[] => [
+const columnsOf = (
+  hasSizes: boolean,
+  move: (volume: string) => void,
+  protectionOf: (volume: VolumeInfo) => Protection | null,
+): Column<Row>[] => [
   {
     title: 'Volume',
     cell: ({ volume, isFirst }) =>
@@ -94,6 +101,10 @@ const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Ro
     },
   },
   { title: 'State', cell: (row) => <CopyState {...row} /> },
+  {
+    title: 'Backup',
+    cell: ({ volume, isFirst }) => isFirst && <BackupState protection={protectionOf(volume)} />,
+  },
   {
     title: 'Services',
     isMinor: true,
@@ -114,7 +125,7 @@ const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Ro
     title: '',
     isNumber: true,
     cell: (row) =>
-      canMove(row) && (
+      canMove(row) ? (
         <Button
           changes
           aria-label={`Move ${row.volume.name}`}
@@ -123,6 +134,8 @@ const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Ro
         >
           Move
         </Button>
+      ) : (
+        row.isFirst && <RecoverButton volume={row.volume} protection={protectionOf(row.volume)} />
       ),
   },
 ];
@@ -138,6 +151,7 @@ export function Screen({ query }: ScreenProps) {
   const volumes = all.filter((volume) => name === null || volume.name === name);
   const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
   const asked = useAsked(volumes);
+  const protectionOf = useProtection();
   const toMove = all.find((volume) => volume.name === moved);
   const measure = (
     <Button disabled={sizes.isLoading} onClick={() => setMeasuredAt(Date.now())}>
@@ -153,6 +167,7 @@ export function Screen({ query }: ScreenProps) {
     <Page title="Volumes" actions={all.length > 0 && measure}>
       <OnlyNamed name={name} all={links.volumes()} />
       <MoveNotices />
+      <RestoreNotices volumes={volumes} />
       {sizes.error && <Failed error={sizes.error} retry={sizes.reload} />}
       <Section
         title="Data on hosts"
@@ -176,7 +191,7 @@ export function Screen({ query }: ScreenProps) {
           keyOf={({ volume, copy, standby }) =>
             `${volume.name}/${standby ? `standby/${standby.copy?.hostId}` : copy?.hostId}`
           }
-          columns={columnsOf(sizes.data !== undefined, setMoved)}
+          columns={columnsOf(sizes.data !== undefined, setMoved, protectionOf)}
           empty={
             <Empty title={name === null ? 'No service has a volume yet' : 'No volume has this name'}>
               Define a volume in a compose file. Its tasks then stay on the host that has the data.

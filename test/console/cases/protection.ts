@@ -1,0 +1,61 @@
+/** What protects the volumes of a stack, and their buttons once their host is lost. */
+import type { ChildProcess } from 'node:child_process';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createHost, endAgent, inviteOf, on, startAgent } from '../../cli/hosts.ts';
+import { usersFlags } from '../../cli/user-socket.ts';
+import { type Bed, seriousFindings } from '../harness.ts';
+
+const COMPOSE = `
+services:
+  db: { image: x, command: sleep 1000, volumes: ["rows:/data"] }
+  web: { image: x, command: sleep 1000, volumes: ["files:/data"] }
+  cache: { image: x, command: sleep 1000, volumes: ["keys:/data"] }
+volumes:
+  rows: { x-shoal: { copies: 1, failover: auto, after: 1h } }
+  files: { x-shoal: { backup: { to: /mnt/backups, schedule: "0 0 29 2 *", password: pass } } }
+  keys: {}
+secrets: { pass: { content: hush } }
+`;
+
+export function cases(bed: () => Bed): void {
+  let agent: ChildProcess;
+  const row = (name: RegExp) => bed().page.getByRole('row', { name }).waitFor();
+
+  beforeAll(async () => {
+    const fourth = await createHost('h4');
+    agent = await startAgent(fourth, ['--socket', fourth.socket, ...usersFlags(fourth.dir)]);
+    expect(await on(fourth, 'join', await inviteOf(bed().hosts[0]!))).toMatchObject({ code: 0 });
+    for (const host of ['h1', 'h2', 'h3']) await bed().shoal('host', 'pause', host);
+    await bed().deploy('safe', COMPOSE, '--detach');
+    for (const host of ['h1', 'h2', 'h3']) await bed().shoal('host', 'activate', host);
+  });
+  afterAll(() => bed().shoal('stack', 'rm', 'safe'));
+
+  it('shows the standby, the failover and the backup of each volume', async () => {
+    const page = await bed().open('#/volumes');
+    await row(/safe_keys h4 in use no backup safe_cache/);
+    await page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name: 'Stacks' }).click();
+    await page.getByRole('link', { name: 'Open stack safe' }).click();
+    await row(/safe_rows h4 in use h[123]: standby, \d+ s old automatic, not fenced no backup$/);
+    await row(/safe_files h4 in use no standby no backup yet$/);
+    await page.getByRole('region', { name: 'Risks' }).getByText('failover: fenced').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  it('offers a way out for each volume of a lost host', async () => {
+    // On loopback a dead host still refuses connections, so it is lost only once it is removed.
+    await endAgent(agent, 'SIGKILL');
+    await bed().shoal('host', 'rm', '--force', 'h4');
+    const page = await bed().open('#/volumes');
+    const dialog = page.getByRole('dialog');
+    await page.getByRole('button', { name: 'Recover safe_keys' }).click();
+    await dialog.getByText(/shoal volume forget safe_keys --host h4/).waitFor();
+    await bed().open('#/stacks/safe');
+    await page.getByRole('button', { name: 'Restore safe_files' }).click();
+    await dialog.getByText('You lose the writes since').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await dialog.getByRole('button', { name: 'Restore the volume' }).click();
+    // The agents of this test have the process engine.
+    await page.getByText(/The restore of safe_files: .*restic needs Docker/).waitFor();
+  });
+}
