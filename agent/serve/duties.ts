@@ -7,6 +7,7 @@ import type { Parcel } from '../../protocol/control/duties/types/delivery.ts';
 import type { DrillAction } from '../../protocol/control/duties/types/drill.ts';
 import type { CheckAction } from '../../protocol/control/duties/types/image-check.ts';
 import type { ZoneAction } from '../../protocol/control/duties/types/public-dns.ts';
+import type { TrialAction } from '../../protocol/control/duties/types/repository.ts';
 import type { Question } from '../../protocol/control/whatif/trial.ts';
 import { withLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
@@ -42,6 +43,8 @@ const ACTS: Record<string, Act> = {
   'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
   'public-dns': async (member, action: ZoneAction) =>
     (await import('../features/domains/zones/act.ts')).actOnZone(member, action),
+  repository: async (member, action: TrialAction, signal) =>
+    (await import('../data/backups/trial.ts')).actOnTrial(member, action, signal),
   room: async (member, questions: Question[]) => ({
     ok: true,
     result: await askWhatIf(member, questions, { isForAlert: true }),

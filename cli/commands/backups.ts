@@ -1,21 +1,25 @@
-/** `shoal backups [ls|run]`: lists the backups on a schedule, or makes one now. */
+/** `shoal backups [ls|run|set|unset]`: sets up backups on a schedule, lists them, or makes one now. */
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { BackupInfo } from '../../protocol/base/contract/backups.ts';
 import { deletedText, keepText, secondOf } from '../../protocol/base/formats/backups.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
+import { type SetOptions, setBackups, unsetBackups, withSetOptions } from '../backup/set.ts';
 import { type Context, show } from '../context.ts';
+import { badRequest, CommandError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { count, oneLine, type Style, since, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 
 import type { CommandModule } from './command.ts';
 
+const NONE = 'no stack or volume has scheduled backups: set them up with `shoal backups set ADDRESS`';
+
 const stateCell = ({ state }: BackupInfo, { good, bad }: Style): Cell =>
   state === 'new' || state === 'running' ? state : { text: state, paint: state === 'ok' ? good : bad };
 
-const remarksOf = ({ name, error, last, leftOut }: BackupInfo): string[] =>
+const remarksOf = ({ name, error, last, leftOut, isHeld }: BackupInfo): string[] =>
   [
-    ...(error === null ? [] : [`the last attempt failed: ${error}`]),
+    ...(error === null ? [] : [isHeld ? error : `the last attempt failed: ${error}`]),
     ...(last?.warning ? [`old backups were not deleted: ${last.warning}`] : []),
     ...(last?.deleted?.length ? [`the last backup deleted ${deletedText(last.deleted)}`] : []),
     ...leftOut.map((one) => `${one.name} is not included, since ${one.why}`),
@@ -61,7 +65,7 @@ async function list(context: Context, name: string | undefined): Promise<void> {
   const { style } = context;
   if (name === undefined)
     return show(context, await context.call('GET /backups', {}), (all) =>
-      all.length === 0 ? 'no stack or volume has scheduled backups' : overview(all, style),
+      all.length === 0 ? NONE : overview(all, style),
     );
   const envelope = await context.call('GET /backups/:name', { params: { name } });
   show(context, { ...envelope, data: [envelope.data] }, () => details(envelope.data, style));
@@ -70,15 +74,39 @@ async function list(context: Context, name: string | undefined): Promise<void> {
 function madeText(info: BackupInfo): string {
   const { id = '', tookMs = 0, pauseMs = 0, bytes: size = 0, addedBytes = 0 } = info.last ?? {};
   const figures = `${bytes(size)}, ${bytes(addedBytes)} added, in ${span(tookMs)} with a pause of ${(pauseMs / 1000).toFixed(1)} s`;
-  return [`made backup ${id.slice(0, 8)} of ${info.name}: ${figures}`, ...remarksOf(info)].join('\n');
+  const what = info.kind === 'mesh' ? "the mesh's settings, users and secrets" : `${info.name}: ${figures}`;
+  return [`made backup ${id.slice(0, 8)} of ${what}`, ...remarksOf(info)].join('\n');
 }
 
+const backUp = (context: Context, name: string, init: boolean) =>
+  showOperation(context, context.operation('POST /backups/:name/run', { params: { name }, body: { init } }));
+
 async function run(context: Context, name: string, init: boolean): Promise<void> {
-  const lines = context.operation('POST /backups/:name/run', { params: { name }, body: { init } });
-  show(context, await showOperation(context, lines), madeText);
+  show(context, await backUp(context, name, init), madeText);
+}
+
+/** A failure keeps no other backup from being made. The mesh's backup includes its stacks, and comes last. */
+async function runAll(context: Context, init: boolean): Promise<void> {
+  const { data: before } = await context.call('GET /backups', {});
+  if (before.length === 0) throw badRequest(NONE);
+  const own = before.filter(({ isOfMesh }) => !isOfMesh);
+  const failures: CommandError[] = [];
+  for (const { name } of [...own, ...before.filter(({ kind }) => kind === 'mesh')])
+    await backUp(context, name, init).catch((error) => {
+      if (!(error instanceof CommandError) || error.code !== 'NOT_RUNNING') throw error;
+      failures.push(error);
+    });
+  const envelope = await context.call('GET /backups', {});
+  const made = envelope.data.filter(({ last }) => last && !before.some((one) => one.last?.id === last.id));
+  const failure = failures.pop();
+  if (made.length > 0 && !(failure && context.json))
+    show(context, { ...envelope, data: made }, () => made.map(madeText).join('\n'));
+  for (const { message } of failures) context.tell(`shoal: ${message}`);
+  if (failure) throw failure;
 }
 
 export const examples: CommandModule['examples'] = [
+  ['shoal backups set /mnt/backups', 'back up the whole mesh every night, prompting for a password'],
   ['shoal backups ls', 'list the stacks and volumes that have backups, with the age of the last one'],
   ['shoal backups ls shop', 'list the backups of one stack or volume'],
   ['shoal backups run shop', 'make a backup now'],
@@ -94,9 +122,20 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .command('run')
     .description('run a backup now and wait for it, without deleting older backups')
-    .argument('<stack|volume>', 'a stack or volume that has `backup` in its compose file')
+    .argument('[stack|volume]', 'a name from `shoal backups ls` (default: all)')
     .option('--init', 'create the backup repository again if it no longer exists')
-    .action((name: string, { init = false }: { init?: boolean }) =>
-      act((context) => run(context, name, init)),
+    .action((name: string | undefined, { init = false }: { init?: boolean }) =>
+      act((context) => (name === undefined ? runAll(context, init) : run(context, name, init))),
     );
+  withSetOptions(command.command('set'))
+    .description("back up the mesh's settings, and each stack without its own `backup`, to one repository")
+    .argument(
+      '<address>',
+      's3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that all operator hosts share',
+    )
+    .action((to: string, options: SetOptions) => act((context) => setBackups(context, to, options)));
+  command
+    .command('unset')
+    .description('stop the backups that `set` has started, without deleting any')
+    .action(() => act(unsetBackups));
 };

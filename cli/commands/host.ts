@@ -43,7 +43,7 @@ const remove = async (context: Context, [host = '', ...others]: string[], force:
   if (!context.json) tellResults(context, [answer.data]);
   if (secrets.length > 0 && !context.json)
     context.tell(
-      `note: ${removed} had access to ${secrets.join(', ')}: change them if someone else may have access to that host's disk`,
+      `note: ${removed} had access to ${secrets.join(', ')}: change them if someone else may have access to that host's disk. \`shoal doctor\` says how`,
     );
 };
 

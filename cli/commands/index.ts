@@ -131,7 +131,7 @@ export const COMMANDS = {
     load: () => import('./volume.ts'),
   },
   backups: {
-    summary: 'list the scheduled backups, or run one now',
+    summary: 'set up backups, list them, or run one now',
     shown: 'name',
     load: () => import('./backups.ts'),
   },

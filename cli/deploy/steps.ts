@@ -3,8 +3,10 @@
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { lockText } from '../../protocol/base/formats/access.ts';
+import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
 import { isOlder, RELEASE } from '../../protocol/base/formats/releases.ts';
 import { wantedOf } from '../../protocol/base/wait/standing.ts';
+import { watchTrials } from '../backup/trials.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, show } from '../context.ts';
 import { untilLocked } from '../domains/locks.ts';
@@ -116,13 +118,16 @@ async function carryOut(
   const confirm = () =>
     locked.length > 0 ? untilLocked(context, ({ name }) => locked.includes(name)) : EXIT.done;
   if (body.prune && !body.alsoInFile) await tellPruned(context, stack, loaded.inactive);
+  const hasBackup = services.some(({ Labels }) => Labels?.[BACKUP_LABEL]);
+  const untilTried =
+    hasBackup && !options.dryRun && !options.detach ? await watchTrials(context, stack) : () => EXIT.done;
   if (options.replaceCompose) {
     const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
     const code = await replaceCompose(context, request, options.detach ?? false, (results) =>
       resultTable(context, results),
     );
     if (!options.dryRun && !options.detach) await store();
-    return code || (options.dryRun ? EXIT.done : confirm());
+    return code || (options.dryRun ? EXIT.done : (await confirm()) || untilTried());
   }
   if (options.dryRun) return showPlan(context, body);
   const unnamed = options.detach ? null : await listUnnamed(context);
@@ -144,7 +149,7 @@ async function carryOut(
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
-  return (await confirm()) || code;
+  return (await confirm()) || code || untilTried();
 }
 
 /** Deploys what `loadFiles` has read, and returns the exit code. */

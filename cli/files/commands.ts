@@ -2,6 +2,7 @@
 
 import type { StoredFile } from '../../protocol/base/contract/files.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
+import { watchTrials } from '../backup/trials.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { settleAll } from '../commands/update.ts';
 import { type Context, sayJson, show, writeTo } from '../context.ts';
@@ -52,8 +53,10 @@ const set = async (
   if (content.length === 0) throw badRequest(`the content of ${kind} ${given} is empty: ${EMPTY}`);
   const name = standalone ? given : await meantName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
+  const untilTried = kind === 'secret' && !waitOptions.detach ? await watchTrials(context) : () => EXIT.done;
   const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
-  const extra = kind === 'secret' ? unseenBytes(content, (file ?? '-') === '-') : undefined;
+  const isRaw = kind === 'secret' && !envelope.data.isBackupPassword;
+  const extra = isRaw ? unseenBytes(content, (file ?? '-') === '-') : undefined;
   if (extra !== undefined) context.tell(`note: ${name} ${extra}`);
   tellIfDeclared(context, envelope.data);
   tellIfExposed(context, envelope.data);
@@ -65,7 +68,13 @@ const set = async (
         '\n',
       ),
     );
-  return isOver ? EXIT.done : settleAll(context, updated, waitOptions, envelope);
+  const code = isOver ? EXIT.done : await settleAll(context, updated, waitOptions, envelope);
+  const ofBackups = await untilTried();
+  if (ofBackups !== EXIT.done && envelope.data.isBackupPassword)
+    context.tell(
+      'note: a repository keeps its password: set the previous one again, or change it with `restic key passwd`',
+    );
+  return code || ofBackups;
 };
 
 const listFiles = async (context: Context, kind: StoredFile['kind'], none: string): Promise<void> => {

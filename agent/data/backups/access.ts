@@ -16,7 +16,8 @@ export interface Access {
 const PEM = /-----BEGIN [A-Z0-9 ]+-----[\s\S]*?-----END [A-Z0-9 ]+-----/g;
 
 function split(credentials: string | null): { blocks: string[]; lines: string[] } {
-  const text = (credentials ?? '').replaceAll('\r', '');
+  // UTF-16 without a byte order mark arrives with a zero beside each letter.
+  const text = (credentials ?? '').replaceAll('\0', '').replace(/\r\n?/g, '\n');
   const lines = text
     .replace(PEM, '')
     .split('\n')

@@ -4,7 +4,7 @@ import { oneLine } from '../../base/system/error-text.ts';
 
 /** restic's exit codes */
 export const NO_REPOSITORY = 10;
-const LOCKED = 11;
+export const LOCKED = 11;
 const WRONG_PASSWORD = 12;
 
 export class ResticFailed extends Error {

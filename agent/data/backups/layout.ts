@@ -31,13 +31,15 @@ export const savedVolume = z.object({
 const manifest = z.object({
   format: z.literal(1),
   name: z.string(),
-  kind: z.enum(['stack', 'volume']),
+  kind: z.enum(['stack', 'volume', 'mesh']),
   /** the start, in Unix ms */
   at: z.number(),
   volumes: z.array(savedVolume),
   images: z.array(z.object({ ...saved, image: z.string() })),
-  /** the definition of a stack; null for a volume */
+  /** the definition of a stack; null otherwise */
   stack: z.unknown(),
+  /** only for the mesh; `mesh-manifest.ts` reads it */
+  mesh: z.unknown().optional(),
 });
 export type Manifest = z.infer<typeof manifest>;
 
@@ -81,7 +83,8 @@ export async function listSnapshots(
     .flatMap(({ id, hostname, paths, tags }): Snapshot | [] => {
       const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
       const [kind, at, mesh] = [tag('kind'), Number(tag('run')), tag('mesh')];
-      if ((kind !== 'stack' && kind !== 'volume') || !Number.isSafeInteger(at) || !mesh) return [];
+      if ((kind !== 'stack' && kind !== 'volume' && kind !== 'mesh') || !Number.isSafeInteger(at) || !mesh)
+        return [];
       const dataAt = /^\d{1,15}$/.test(tag('data') ?? '') ? Number(tag('data')) : undefined;
       return {
         id,

@@ -1,10 +1,11 @@
 /** The first and the last step of a backup: opens the repository, and writes the manifest and deletes old backups. */
 import { createHash } from 'node:crypto';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
 import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
-import { NO_REPOSITORY, ResticFailed } from './failure.ts';
+import { LOCKED, NO_REPOSITORY, ResticFailed } from './failure.ts';
 import {
   dataAtOf,
   listSnapshots,
@@ -28,7 +29,7 @@ export interface Opened {
 /** Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this backup may run here. */
 export async function openRepository(
   member: BackingUp,
-  { repository, mayInit }: StepOf<'open'>,
+  { repository, mayInit, isTrial }: StepOf<'open'>,
   options: StepOptions,
 ): Promise<Opened> {
   const at = Date.now();
@@ -41,8 +42,22 @@ export async function openRepository(
     if (!mayInit) return { hasRepository: false, at };
     await runRestic(member, repository, ['init'], options);
   }
+  if (isTrial) await writeLock(member, repository, options);
   return { hasRepository: true, at };
 }
+
+/** `cat` locks the repository while it reads. Another restic that is deleting old backups is no fault of the settings. */
+async function writeLock(member: BackingUp, repository: Repository, options: StepOptions): Promise<void> {
+  try {
+    await runRestic(member, repository, ['cat', 'config'], options);
+  } catch (error) {
+    if (!(error instanceof ResticFailed) || error.code !== LOCKED) throw error;
+  }
+}
+
+/** The mesh's backup looks after those of its stacks too. */
+const listFor = (member: BackingUp, { repository, run }: StepOf<'finish'>, options: StepOptions) =>
+  listSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
 async function saveImage(member: BackingUp, request: StepOf<'finish'>, image: string, options: StepOptions) {
   const { engine } = member;
@@ -63,10 +78,10 @@ export async function finishBackup(
   request: StepOf<'finish'>,
   options: StepOptions,
 ): Promise<Omit<BackupResult, 'pauseMs'>> {
-  const { repository, run, volumes, stack } = request;
+  const { repository, run, volumes, stack, mesh } = request;
   const images: Awaited<ReturnType<typeof saveImage>>[] = [];
   for (const image of request.images) images.push(await saveImage(member, request, image, options));
-  const found = await listSnapshots(member, repository, run.name, options);
+  const found = await listFor(member, request, options);
   const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
   if (absent) {
     const advice =
@@ -82,6 +97,7 @@ export async function finishBackup(
     at: run.at,
     volumes,
     stack,
+    mesh,
     images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
   };
   const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
@@ -97,7 +113,10 @@ export async function finishBackup(
   );
   const all = [...found, { ...run, id: last.snapshot, dataAt, paths: [MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
-  const manifests = all.flatMap(({ id, at, dataAt, isManifest }) => (isManifest ? { id, at, dataAt } : []));
+  const ofStacks = all.filter(({ id, name, isManifest }) => isManifest && name !== run.name && gone.has(id));
+  const manifests = all
+    .filter(({ name }) => name === run.name)
+    .flatMap(({ id, at, dataAt, isManifest }) => (isManifest ? { id, at, dataAt } : []));
   return {
     id: last.snapshot,
     bytes: images.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -105,6 +124,7 @@ export async function finishBackup(
     warning,
     backups: manifests.filter(({ id }) => !gone.has(id)),
     deleted: manifests.filter(({ id }) => gone.has(id)),
+    ...(run.kind === 'mesh' && { gone: ofStacks.map(({ id }) => id) }),
   };
 }
 
@@ -114,13 +134,19 @@ export async function finishBackup(
  */
 async function deleteOld(
   member: BackingUp,
-  { repository, run, keep }: StepOf<'finish'>,
+  request: StepOf<'finish'>,
   all: readonly Snapshot[],
   options: StepOptions,
 ): Promise<{ gone: Set<string>; warning: string | null }> {
+  const { repository, run, keep, stacks = [] } = request;
   const gone = new Set<string>();
   const restic = (...args: string[]) => runRestic(member, repository, args, options);
-  const own = all.filter(({ mesh, kind, at }) => mesh === run.mesh && kind === run.kind && at < run.at);
+  const own = [run, ...stacks.map((name) => ({ name, kind: 'stack' }))].flatMap(({ name, kind }) => {
+    const named = all.filter((one) => one.mesh === run.mesh && one.kind === kind && one.name === name);
+    // Snapshots after the newest manifest may belong to a backup that is still running.
+    const newestAt = named.findLast(({ isManifest }) => isManifest)?.at ?? 0;
+    return named.filter(({ at }) => at < Math.min(newestAt, run.at));
+  });
   /** restic before 0.19 ends with 0 although the store has refused to delete. */
   async function forget(ids: string[], ...flags: string[]): Promise<void> {
     if (ids.length === 0) return;
@@ -128,7 +154,7 @@ async function deleteOld(
       () => null,
       (error: Error) => error,
     );
-    const left = (await listSnapshots(member, repository, run.name, options)).map(({ id }) => id);
+    const left = (await listFor(member, request, options)).map(({ id }) => id);
     for (const id of ids) if (!left.includes(id)) gone.add(id);
     if (failure) throw failure;
     if (ids.some((id) => !gone.has(id)))
@@ -139,7 +165,12 @@ async function deleteOld(
   try {
     if (keep && own.length > 0) {
       const rules = Object.entries(keep).flatMap(([rule, count]) => (count ? `--keep-${rule}=${count}` : []));
-      const filter = [`--host=${run.name}`, `--tag=${MANIFEST_TAG},mesh=${run.mesh},kind=${run.kind}`];
+      const kinds = new Set(own.map(({ kind }) => kind));
+      // restic applies the rules to each host name by itself.
+      const filter = [
+        ...[run.name, ...stacks].map((name) => `--host=${name}`),
+        ...[...kinds].map((kind) => `--tag=${MANIFEST_TAG},mesh=${run.mesh},kind=${kind}`),
+      ];
       const groups: { remove: { id: string }[] | null }[] = JSON.parse(
         await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
       );
@@ -148,8 +179,9 @@ async function deleteOld(
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
       await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));
     }
-    const kept = new Set(own.filter(({ id, isManifest }) => isManifest && !gone.has(id)).map(({ at }) => at));
-    const loose = own.filter(({ at, isManifest }) => !isManifest && !kept.has(at)).map(({ id }) => id);
+    const runOf = ({ name, at }: Snapshot): string => `${name} ${at}`;
+    const kept = new Set(own.filter(({ id, isManifest }) => isManifest && !gone.has(id)).map(runOf));
+    const loose = own.filter((one) => !one.isManifest && !kept.has(runOf(one))).map(({ id }) => id);
     if (keep && loose.length > 0) await forget(loose, '--prune');
     else if (gone.size > 0) await restic('prune', AWAIT_LOCK);
     return { gone, warning: null };

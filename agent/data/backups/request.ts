@@ -1,7 +1,7 @@
 /** The requests for the steps of a backup. */
 import { z } from 'zod';
 import { KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
-import { addressFault } from '../../../protocol/base/formats/backups.ts';
+import { addressFault, MAX_KEPT } from '../../../protocol/base/formats/backups.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Log } from '../../base/system/log.ts';
@@ -24,8 +24,22 @@ export const repositoryBody = z.strictObject({
   image: z.string().min(1).optional(),
 });
 
+export const keepBody = z.partialRecord(z.enum(KEEP_RULES), z.int().min(1).max(MAX_KEPT).optional());
+
+export const scheduleBody = z.object({
+  schedule: z.string().max(200).optional(),
+  timezone: z.string().max(100).optional(),
+  keep: keepBody.optional(),
+  exclude: z.array(z.string().max(4_096)).max(100).optional(),
+});
+
 const common = {
-  run: z.object({ name: z.string(), kind: z.enum(['stack', 'volume']), at: z.number(), mesh: z.string() }),
+  run: z.object({
+    name: z.string(),
+    kind: z.enum(['stack', 'volume', 'mesh']),
+    at: z.number(),
+    mesh: z.string(),
+  }),
   repository: repositoryBody,
 };
 
@@ -33,7 +47,7 @@ const volumes = z.array(z.string().refine(isVolumeName, 'this is not a valid vol
 const command = z.string().optional();
 
 export const stepBody = z.discriminatedUnion('step', [
-  z.object({ ...common, step: z.literal('open'), mayInit: z.boolean() }),
+  z.object({ ...common, step: z.literal('open'), mayInit: z.boolean(), isTrial: z.boolean().optional() }),
   z.object({
     ...common,
     step: z.literal('volumes'),
@@ -55,7 +69,10 @@ export const stepBody = z.discriminatedUnion('step', [
     volumes: z.array(savedVolume),
     images: z.array(z.string()),
     stack: z.unknown(),
-    keep: z.partialRecord(z.enum(KEEP_RULES), z.number().optional()).optional(),
+    mesh: z.unknown().optional(),
+    keep: keepBody.optional(),
+    /** the stacks to which `keep` applies too */
+    stacks: z.array(z.string()).optional(),
   }),
 ]);
 

@@ -9,6 +9,7 @@ import { type Report, withOutcome } from '../../between/operations/operation.ts'
 import { stepAt } from '../../between/operations/step.ts';
 import { commandAt } from '../../loop/core.ts';
 import type { Manifest } from '../backups/layout.ts';
+import { expectMayOpen } from '../backups/mesh-settings.ts';
 import type { SavedVolume } from './find.ts';
 import { type Restoring, type Wanted, writeFromBackup } from './write.ts';
 
@@ -54,7 +55,8 @@ export const loadImage = (
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
 
-function writeAt(member: Restoring, host: HostId, body: Wanted, report: Report, signal: AbortSignal) {
+async function writeAt(member: Restoring, host: HostId, body: Wanted, report: Report, signal: AbortSignal) {
+  expectMayOpen(member, body.repository, host);
   const name = 'image' in body.target ? body.target.image : body.target.volume;
   const failure = (on: string, error: unknown) =>
     new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);

@@ -33,6 +33,45 @@ export interface BackupSettings {
   after?: string | undefined;
 }
 
+/** The settings of the mesh's repository, without its password and credentials. */
+export interface MeshBackupSettings {
+  to: string;
+  schedule: string;
+  timezone?: string | undefined;
+  /** absent: no backup is ever forgotten */
+  keep?: Keep | undefined;
+  exclude?: string[] | undefined;
+  image?: string | undefined;
+}
+
+/** A setting that is absent stays as it is. At first, backups are nightly, and 7 daily, 4 weekly and 6 monthly ones are kept. */
+interface MeshBackupRequest {
+  repository: Repository;
+  schedule?: string | undefined;
+  timezone?: string | undefined;
+  /** null: keep all */
+  keep?: Keep | null | undefined;
+  exclude?: string[] | undefined;
+  /** creates the repository again if it is gone */
+  init?: boolean | undefined;
+}
+
+export interface MeshBackupSet {
+  settings: MeshBackupSettings;
+  /** the stacks whose backups go to this repository */
+  stacks: string[];
+  notes: string[];
+}
+
+/** The test of new settings or secrets, in which the hosts of the data open the repository and write a lock. */
+export interface BackupTrial {
+  /** changes with the address, the image and the secrets */
+  id: string;
+  /** waiting: no live host has the data, or a restore has paused the backups */
+  state: 'waiting' | 'running' | 'ok' | 'failed';
+  error: string | null;
+}
+
 export interface ListedBackup {
   id: string;
   /** ISO time of its start */
@@ -59,9 +98,15 @@ interface BackupRun {
 }
 
 export interface BackupInfo {
-  /** name of the stack or volume */
+  /** name of the stack or volume, or `@mesh` for the mesh's settings, users and secrets */
   name: string;
-  kind: 'stack' | 'volume';
+  kind: 'stack' | 'volume' | 'mesh';
+  /** it goes to the mesh's repository */
+  isOfMesh?: true;
+  /** a restore has paused it, as `error` explains */
+  isHeld?: true;
+  /** absent for the mesh's repository, which is tested when it is set, and from older agents */
+  trial?: BackupTrial;
   stack: string | null;
   to: string;
   schedule: string;
@@ -92,7 +137,11 @@ export interface BackupRoutes {
   'GET /backups/:name/foreign': { out: { count: number; at: string | null } };
   /**
    * Makes a backup now, which deletes no old one, after the one that may be running, and ends with its first outcome. A backup that has failed is tried again
-   * afterwards. `init` creates the repository again if it is gone.
+   * afterwards. `init` creates the repository again if it is gone. The name `@mesh` stands for all stacks of the mesh's repository, and then its settings.
    */
   'POST /backups/:name/run': { body: { init?: boolean }; out: OperationLine<BackupInfo> };
+  /** Gives the mesh a repository for its settings and for each stack without a `backup`. Changes nothing unless all live operator hosts can write to it. */
+  'POST /backups': { body: MeshBackupRequest; out: OperationLine<MeshBackupSet> };
+  /** Ends the backups into the mesh's repository, and deletes none. */
+  'DELETE /backups': { out: { to: string } };
 }

@@ -44,4 +44,6 @@ export interface StoredFile {
   services: string[];
   /** removed hosts that could read the content; absent: none */
   exposedTo?: string[];
+  /** a backup repository has this password, so a new value alone would lock shoal out of it */
+  isBackupPassword?: true;
 }

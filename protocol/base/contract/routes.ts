@@ -114,6 +114,8 @@ export const ROUTE_TABLE = {
   'GET /backups/:name': { needs: 'read', kind: 'json' },
   'GET /backups/:name/foreign': { needs: 'admin', kind: 'json' },
   'POST /backups/:name/run': { needs: 'admin', kind: 'operation', inConsole: true },
+  'POST /backups': { needs: 'admin', kind: 'operation' },
+  'DELETE /backups': { needs: 'admin', kind: 'json' },
   'GET /drills': { needs: 'read', kind: 'json', inConsole: true },
 
   // # Configs, secrets and images

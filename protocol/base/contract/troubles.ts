@@ -33,6 +33,7 @@ export type TroubleKind =
   | 'update-stopped'
   | 'rolled-back'
   | 'image-check'
+  | 'backup-unusable'
   | 'backup-late'
   | 'backups-pile-up'
   | 'drill-failed'

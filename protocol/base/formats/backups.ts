@@ -4,6 +4,11 @@ import { KEEP_RULES, type Keep, type ListedBackup } from '../contract/backups.ts
 export const TESTED_RESTIC = '0.18.1';
 export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
 
+/** The name of the backup with the mesh's settings. No stack or volume can have it. */
+export const MESH_BACKUP = '@mesh';
+export const DEFAULT_SCHEDULE = '30 2 * * *';
+export const DEFAULT_KEEP: Keep = { daily: 7, weekly: 4, monthly: 6 };
+
 export const MAX_KEPT = 100_000;
 export const kindOfAddress = (to: string): 's3' | 'sftp' | 'folder' =>
   to.startsWith('s3:') ? 's3' : to.startsWith('sftp:') ? 'sftp' : 'folder';
@@ -24,6 +29,18 @@ export function addressFault(to: string): string | null {
   const kind = kindOfAddress(to);
   return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;
 }
+
+/** Returns the same text for the usual ways to write one address. */
+export const plainAddress = (to: string): string => to.replace(/^s3:https?:\/\//, 's3:').replace(/\/+$/, '');
+
+/** True if the repositories are the same, or one lies in the other. */
+export function addressesOverlap(one: string, other: string): boolean {
+  const [a, b] = [`${plainAddress(one)}/`, `${plainAddress(other)}/`];
+  return a.startsWith(b) || b.startsWith(a);
+}
+
+/** restic ignores a byte order mark, and the space around a password. */
+export const isSamePassword = (one: string, other: string): boolean => one.trim() === other.trim();
 
 export const keepText = (keep: Keep | null): string =>
   keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';

@@ -10,6 +10,7 @@ import { expiry } from './types/expiry.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
 import { publicDns } from './types/public-dns.ts';
+import { repository } from './types/repository.ts';
 import { room } from './types/room.ts';
 
 // biome-ignore format: one line for each duty
@@ -19,6 +20,7 @@ export const DUTIES: AnyDuty[] = [
   room,
   imageCheck,
   imageReturn,
+  repository,
   backup,
   drill,
   drillRemains,

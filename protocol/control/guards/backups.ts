@@ -1,8 +1,8 @@
 /** Finds backups on a schedule that could not work. */
 
-import { type BackupSettings, KEEP_RULES } from '../../base/contract/backups.ts';
+import { type BackupSettings, KEEP_RULES, type MeshBackupSettings } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { addressFault, kindOfAddress } from '../../base/formats/backups.ts';
+import { addressesOverlap, addressFault, kindOfAddress } from '../../base/formats/backups.ts';
 import { FILE_NAME } from '../../base/formats/files.ts';
 import { imageFault } from '../../base/formats/image-name.ts';
 import { BACKUP_LABEL } from '../../base/formats/labels.ts';
@@ -12,6 +12,7 @@ import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
 import { newestOf } from '../../model/objects/files/versions.ts';
+import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../../model/services/backups.ts';
 import { isJob } from '../../model/services/read.ts';
 import { mountedBy, whyLeftOut } from '../../views/backups/contents.ts';
@@ -27,7 +28,7 @@ export function backups(state: State, change: Change): Fault[] {
     if (kinds.get(name) === !isOfStack)
       return `a stack and a volume both have backups named ${name}: rename the volume`;
     kinds.set(name, isOfStack);
-    const why = settingsFault(state, settings) ?? mountFault(spec, settings);
+    const why = settingsFault(state, settings) ?? accessFault(state, settings) ?? mountFault(spec, settings);
     return why && `the backup of ${name}: ${why}`;
   };
   return faultsOfEach(change, ({ spec }) => {
@@ -58,13 +59,19 @@ function secretFault(state: State, spec: ServiceSpec, { files }: Change): string
   return null;
 }
 
-function settingsFault({ calendar }: State, settings: BackupSettings): string | null {
-  const { to, schedule, timezone = 'UTC', credentials, keep, image } = settings;
+export function settingsFault({ calendar }: State, settings: MeshBackupSettings): string | null {
+  const { to, schedule, timezone = 'UTC', keep, image } = settings;
   if (keep && !KEEP_RULES.some((rule) => keep[rule])) return '`keep` has no rule: add one, or remove `keep`';
   if (addressFault(to)) return `to: ${addressFault(to)}`;
+  return calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
+}
+
+function accessFault(state: State, { to, credentials }: BackupSettings): string | null {
   if (kindOfAddress(to) !== 'folder' && credentials === undefined)
     return 'S3 and SFTP need `credentials`: set it to the name of a secret';
-  return calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
+  const ofMesh = meshBackupOf(state);
+  if (!ofMesh || !addressesOverlap(ofMesh.to, to)) return null;
+  return `${ofMesh.to} is the mesh's repository: remove \`backup\` to use that one, or choose a separate address`;
 }
 
 function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null {

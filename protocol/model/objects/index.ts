@@ -15,6 +15,7 @@ import { drillResult } from './types/drill-result.ts';
 import { encryption } from './types/encryption.ts';
 import { madeInvites, removedInvite } from './types/invite.ts';
 import { login } from './types/login.ts';
+import { backupHold, meshBackup, meshBackupKey } from './types/mesh-backup.ts';
 import { meshSetting } from './types/mesh-setting.ts';
 import { mute } from './types/mute.ts';
 import { network } from './types/network.ts';
@@ -51,6 +52,9 @@ export const TYPES: ObjectType[] = [
   alertPause,
   mute,
   backupRequest,
+  backupHold,
+  meshBackup,
+  meshBackupKey,
   drillResult,
   takeover,
   stackDeploys,

@@ -7,7 +7,7 @@ import { integer, list, object, optional, text } from '../../base/wire/shape.ts'
 
 const count = optional(integer(1, MAX_KEPT));
 
-const keepShape = object({
+export const keepShape = object({
   last: count,
   hourly: count,
   daily: count,

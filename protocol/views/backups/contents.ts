@@ -9,12 +9,16 @@ import type { VolumeInfo } from '../../base/contract/volume-info.ts';
 import { kindOfAddress } from '../../base/formats/backups.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import { isOperator } from '../../model/objects/readers.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
 import { namesOfVolumes } from '../../model/volumes/known.ts';
 import { freeSourcesOf, isOfSource, madeOf, sourcesOf, systemPathsOf } from '../../model/volumes/of-slot.ts';
+import { isWorker } from '../../rows/records/member.ts';
 import { volumeInfo } from '../queries/volumes.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
+import { memoryOf } from './standing.ts';
 
 /** Nobody expects these paths in a backup. */
 const WITHOUT_DATA = /^\/(proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(\/|$)|\.sock$/;
@@ -36,6 +40,8 @@ export function whyLeftOut({ spec }: Pick<Service, 'spec'>, source: string): str
   return isGlobal(spec) ? `the global service ${spec.Name} has different data on each host` : null;
 }
 
+export const NO_DATA_YET = 'it has no data yet';
+
 interface Contents extends Pick<BackupInfo, 'leftOut'> {
   volumes: VolumeInfo[];
 }
@@ -54,7 +60,7 @@ export function contentsOf(state: State, plan: BackupPlan): Contents {
         .filter((name) => isOfSource(source, name))
         .map((name) => volumeInfo(state, name))
         .filter(({ copies, lostOn }) => lostOn !== undefined || copies.some(({ isUsed }) => isUsed));
-      if (why !== null || found.length === 0) leftOut.set(source, why ?? 'it has no data yet');
+      if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET);
       else for (const one of found) volumes.set(one.name, one);
     }
   for (const name of only === undefined ? names : []) {
@@ -83,11 +89,12 @@ export interface Part {
 const MAX_EVERY_MS = 120_000;
 
 /** A standby does not suit commands, which must enclose its pause, nor a folder, which its host may lack. `set` names its volumes. */
-function standbyFor(state: State, { settings, members }: BackupPlan, volume: string) {
+function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, volume: string) {
   const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
   const standby = hasCommands || kindOfAddress(settings.to) === 'folder' ? null : standbyOf(state, volume);
   const host = standby?.copies.find(({ stage }) => stage === 'current')?.hostId;
   if (!standby?.settings || host === undefined || standby.settings.everyMs > MAX_EVERY_MS) return null;
+  if (isOfMesh && !isOperator(state, host)) return null;
   return { set: standby.volumes.join(), host, waitMs: lateMs(standby.settings.everyMs) };
 }
 
@@ -102,6 +109,10 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
     if (!copy || lostOn !== undefined) return `${name} is lost, and is waiting for a restore`;
     if (copy.state !== 'alive' && copy.state !== 'suspect')
       return `${name} is on ${copy.host}, whose state is ${copy.state}`;
+    if (plan.isOfMesh && !isOperator(state, copy.hostId))
+      return `${name} is on the worker ${copy.host}, which may not open the mesh's repository: give ${plan.name} its own \`backup\` in its compose file, or move the volume to an operator host`;
+    if (`${plan.settings.to}/`.startsWith(`${name}/`))
+      return `${name} contains the repository itself: exclude it, or choose another folder`;
     const standby = standbyFor(state, plan, name);
     const key = standby ? `${copy.hostId} ${standby.set}` : copy.hostId;
     const part = parts.get(key) ?? { host: copy.hostId, volumes: [], commands: [] };
@@ -121,4 +132,12 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
     }
   }
   return [...parts.values()];
+}
+
+/** Names the volumes that are protected: their backup has succeeded at least once, and nothing keeps it from them now (rule U10). */
+export function savedVolumes(state: State, plan: BackupPlan): string[] {
+  if (!memoryOf(state, plan)?.last || whyHeld(state, plan.settings.to) !== null) return [];
+  const { volumes } = contentsOf(state, plan);
+  const isOnWorker = ({ hostId }: VolumeInfo): boolean => hostId !== null && isWorker(state.table, hostId);
+  return plan.isOfMesh && volumes.some(isOnWorker) ? [] : volumes.map(({ name }) => name);
 }

@@ -3,13 +3,20 @@
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { BackupSettings, Repository } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { MESH_BACKUP } from '../../base/formats/backups.ts';
+import { decodeSecret } from '../../base/formats/secret-text.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { withSlot } from '../../base/formats/templates.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
-import { read } from '../../model/objects/store.ts';
+import { hlcWall, type Millis } from '../../base/time.ts';
+import { isMeshPassword } from '../../model/objects/mesh-backup.ts';
+import { list, read } from '../../model/objects/store.ts';
+import { meshBackup, meshBackupKey, OF_MESH } from '../../model/objects/types/mesh-backup.ts';
 import { secret } from '../../model/objects/types/secret.ts';
+import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
+import { cloneOf } from '../../model/services/options/clone.ts';
 import type { Service } from '../../model/services/read.ts';
 
 export interface BackupPlan {
@@ -17,9 +24,13 @@ export interface BackupPlan {
   name: string;
   /** Another address gives another id, since a success at the former address says nothing about the new one. */
   id: string;
-  kind: 'stack' | 'volume';
+  kind: 'stack' | 'volume' | 'mesh';
   stack: string | null;
-  settings: BackupSettings;
+  /** It goes to the mesh's repository, so it has no members and names no secrets. */
+  isOfMesh: boolean;
+  /** no backup was due before this time */
+  since: Millis;
+  settings: Omit<BackupSettings, 'password'> & { password?: string };
   /** the services whose labels ask for it, each with its own commands */
   members: { service: Service; settings: BackupSettings }[];
 }
@@ -40,18 +51,73 @@ function leaderOf(members: BackupPlan['members']): BackupPlan['members'][number]
   return alike.reduce((most, one) => (one.length > most.length ? one : most))[0]!;
 }
 
-export function backupPlans({ services }: State): BackupPlan[] {
+export const idOfPlan = (kind: BackupPlan['kind'], to: string): string => `${kind} ${hash32(to)}`;
+
+function plansOfLabels({ services }: State): BackupPlan[] {
   const all: BackupPlan['members'] = [];
   for (const service of services.values())
     for (const settings of backupSettingsOf(service.spec)) all.push({ service, settings });
-  return [...Map.groupBy(all, ({ service, settings }) => nameOfPlan(service.spec, settings))]
-    .map(([name, members]): BackupPlan => {
+  return [...Map.groupBy(all, ({ service, settings }) => nameOfPlan(service.spec, settings))].map(
+    ([name, members]): BackupPlan => {
       const { service, settings } = leaderOf(members);
       const kind = settings.volume === undefined ? 'stack' : 'volume';
-      return { name, id: `${kind} ${hash32(settings.to)}`, kind, stack: service.stack, settings, members };
-    })
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
+      const since = Math.min(...members.map((one) => one.service.createdAt));
+      return {
+        name,
+        id: idOfPlan(kind, settings.to),
+        kind,
+        stack: service.stack,
+        isOfMesh: false,
+        since,
+        settings,
+        members,
+      };
+    },
+  );
 }
+
+/** Names the previews and clones. */
+export function temporaryStacks(state: State): Set<string> {
+  const previews = list(state, stackVolumes).flatMap(({ name, value }) => (value?.expiry ? name : []));
+  const clones = [...state.services.values()].filter(({ spec }) => cloneOf(spec) !== undefined);
+  return new Set([...previews, ...clones.flatMap(({ stack }) => stack ?? [])]);
+}
+
+/** The mesh's repository holds the mesh's settings, and each lasting stack without a backup of its own (rule U12). */
+function plansOfMesh(state: State, own: readonly BackupPlan[]): BackupPlan[] {
+  const [held] = list(state, meshBackup);
+  if (!held?.value) return [];
+  const settings = held.value;
+  const setAt = hlcWall(held.stamp);
+  const common = { isOfMesh: true, settings, members: [] };
+  const plans: BackupPlan[] = [
+    {
+      ...common,
+      name: MESH_BACKUP,
+      id: idOfPlan('mesh', settings.to),
+      kind: 'mesh',
+      stack: null,
+      since: setAt,
+    },
+  ];
+  const skipped = new Set([...temporaryStacks(state), ...own.map(({ name }) => name)]);
+  const lasting = [...state.services.values()].filter((one) => !isOneOff(one));
+  for (const [stack, services] of Map.groupBy(lasting, (one) => one.stack)) {
+    if (stack === null || skipped.has(stack)) continue;
+    const since = Math.max(setAt, Math.min(...services.map(({ createdAt }) => createdAt)));
+    plans.push({ ...common, name: stack, id: idOfPlan('stack', settings.to), kind: 'stack', stack, since });
+  }
+  return plans;
+}
+
+export function backupPlans(state: State): BackupPlan[] {
+  const own = plansOfLabels(state);
+  return [...own, ...plansOfMesh(state, own)].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Returns the stacks whose backups go to the mesh's repository. */
+export const stacksOfMesh = (state: State): BackupPlan[] =>
+  backupPlans(state).filter(({ isOfMesh, kind }) => isOfMesh && kind === 'stack');
 
 /** Returns the services whose volumes a backup covers. */
 export const servicesOfPlan = ({ services }: State, { kind, stack, members }: BackupPlan): Service[] =>
@@ -64,22 +130,31 @@ function secretText(state: State, name: string): string {
   const held = read(state, secret, name);
   if (!held)
     throw new Error(`the secret ${name} is missing: create it with \`shoal secret set ${name} FILE\``);
-  try {
-    return decodeURIComponent(
-      Array.from(held.bytes, (byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''),
-    );
-  } catch {
-    throw new Error(`the secret ${name} must be text in UTF-8`);
-  }
+  const text = decodeSecret(held.bytes);
+  if (text === null) throw new Error(`the secret ${name} is not text: save it as UTF-8, and set it again`);
+  return text;
 }
 
 /** Reads the secrets of a plan, which only an operator host can. Returns one line if that fails. */
-export function repositoryOf(state: State, { settings }: BackupPlan): Repository | string {
+export function secretsOfPlan(state: State, { settings }: BackupPlan): Repository | string {
   const { to, image, password, credentials } = settings;
+  if (password === undefined) {
+    const key = read(state, meshBackupKey, OF_MESH);
+    return key?.to === to
+      ? { ...key, image }
+      : `this host lacks the password for ${to}: if that lasts, run \`shoal backups set\` again`;
+  }
   try {
     const access = credentials === undefined ? null : secretText(state, credentials);
     return { to, image, password: secretText(state, password), credentials: access };
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** Like `secretsOfPlan`, but no other backup may use the mesh's password (rule U13). */
+export function repositoryOf(state: State, plan: BackupPlan): Repository | string {
+  const found = secretsOfPlan(state, plan);
+  if (typeof found === 'string' || plan.isOfMesh || !isMeshPassword(state, found.password)) return found;
+  return `the secret ${plan.settings.password} has the password of another repository: choose a new one`;
 }

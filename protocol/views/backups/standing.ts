@@ -4,13 +4,18 @@ import type { State } from '../../base/state.ts';
 import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
 import { flag, integer, list, nullable, object, optional, text } from '../../base/wire/shape.ts';
 import { hostState } from '../../membership/verdict/view.ts';
+import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import { read } from '../../model/objects/store.ts';
+import { backupRequest } from '../../model/objects/types/backup-request.ts';
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
 import type { Calendar, Schedule } from '../../model/services/schedule.ts';
-import { ERROR_LENGTH, readDuty } from '../../rows/records/duty.ts';
-import type { BackupPlan } from './plans.ts';
+import { ERROR_LENGTH, readDuty, type Subject } from '../../rows/records/duty.ts';
+import { type BackupPlan, stacksOfMesh } from './plans.ts';
 
 export const MAX_LISTED = 100;
 export const MAX_DELETED = 20;
+export const MAX_GONE = 2_000;
+export const SHORT_ID = 8;
 const time = integer(0, LAST_DATE_MS);
 const id = text(64);
 const listed = object({ id, at: time, dataAt: optional(time) });
@@ -39,6 +44,8 @@ const shape = object({
   warnings: integer(),
   count: integer(),
   backups: list(listed, MAX_LISTED),
+  /** for the mesh: the short ids of the stacks' backups that it has deleted, which their own lists may still have */
+  gone: optional(list(id, MAX_GONE)),
 });
 export type BackupMemory = ReturnType<typeof shape>;
 
@@ -54,16 +61,32 @@ export const ticksOf = (state: State, plan: BackupPlan): ReturnType<typeof ticks
   ticksAround(state.calendar, scheduleOf(plan), jobTime(state));
 
 /** Returns the time at which the plan existed at the latest. */
-export const firstSeen = ({ members }: BackupPlan): Millis =>
-  Math.min(...members.map(({ service }) => service.updatedAt));
+export const firstSeen = ({ members, isOfMesh, since }: BackupPlan): Millis =>
+  isOfMesh ? since : Math.min(...members.map(({ service }) => service.updatedAt));
 
 /** Ticks up to this time need no backup. A stack that was removed and deployed again makes up for none. */
-export const coveredUntil = (plan: BackupPlan, memory: BackupMemory | null): Millis =>
-  Math.max(
-    memory?.since ?? firstSeen(plan),
-    memory?.last?.at ?? 0,
-    Math.min(...plan.members.map(({ service }) => service.createdAt)),
-  );
+const coveredUntil = (plan: BackupPlan, memory: BackupMemory | null): Millis =>
+  Math.max(memory?.since ?? firstSeen(plan), memory?.last?.at ?? 0, plan.since);
+
+export const memoryOf = ({ table }: State, plan: Subject): BackupMemory | null =>
+  readDuty(table, BACKUPS, plan)?.memory ?? null;
+
+/** `request`: that of an operator, if no try has taken it up yet; `isDue`: a tick lacks its backup */
+export function demandOf(state: State, plan: BackupPlan) {
+  const memory = memoryOf(state, plan);
+  const latest = read(state, backupRequest, plan.name);
+  const request = latest?.plan === plan.id && latest.id !== memory?.asked ? latest : null;
+  return { request, isDue: ticksOf(state, plan).latest > coveredUntil(plan, memory) };
+}
+
+/** The mesh's own snapshot comes last, but a stack that fails or is late does not hold it up (rule U12). */
+export const awaitsStacks = (state: State, { kind }: BackupPlan): boolean =>
+  kind === 'mesh' &&
+  stacksOfMesh(state).some((plan) => {
+    const { error, isRunning, isLate } = backupStanding(state, plan);
+    const { request, isDue } = demandOf(state, plan);
+    return request !== null || (!isLate && (isRunning || (isDue && error === null)));
+  });
 
 const MAX_GRACE_MS = 3_600_000;
 /** The last deadline of each plan, since the calendar may take a millisecond and troubles are listed each second. */
@@ -98,11 +121,14 @@ export interface BackupStanding {
 export function backupStanding(state: State, plan: BackupPlan): BackupStanding {
   const duty = readDuty(state.table, BACKUPS, plan);
   const memory = duty?.memory ?? null;
+  const isOverdue = jobTime(state) > lateAt(state, plan, memory);
+  const isExcused = () =>
+    whyHeld(state, plan.settings.to) !== null || (!duty?.error && awaitsStacks(state, plan));
   return {
     memory,
     error: duty?.error ?? null,
     tries: duty?.tries ?? 0,
     isRunning: duty !== null && memory?.begun === duty.tries && hostState(state, duty.host) === 'alive',
-    isLate: jobTime(state) > lateAt(state, plan, memory),
+    isLate: isOverdue && !isExcused(),
   };
 }

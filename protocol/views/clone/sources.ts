@@ -8,12 +8,13 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
 import { CLONES } from '../../model/services/options/clone.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
 import { bestStandby } from '../../model/volumes/standbys.ts';
 import { contentsOf } from '../backups/contents.ts';
-import { backupPlans } from '../backups/plans.ts';
+import { backupPlans, stacksOfMesh } from '../backups/plans.ts';
 import type { Store } from './stores.ts';
 
 export interface Copy {
@@ -34,13 +35,17 @@ export function whyUnfit(state: State, host: HostId): string | null {
 
 /** Volumes that were on one host stay together, also if that host is gone. */
 function hostForBackup(state: State, stores: readonly Store[], home: HostId | null): HostId | undefined {
-  if (home !== null && whyUnfit(state, home) === null) return home;
+  const stacks = stores.flatMap(({ users }) => users.map(({ stack }) => stack));
+  const isOfMesh = stacksOfMesh(state).some(({ stack }) => stacks.includes(stack));
+  // No worker may open the mesh's repository (rule U13).
+  const isFit = (host: HostId): boolean =>
+    whyUnfit(state, host) === null && (!isOfMesh || isOperator(state, host));
+  if (home !== null && isFit(home)) return home;
   const constraints = stores
     .filter(({ volumes }) => volumes.some(({ name }) => homeOf(state, name) === home))
     .flatMap(({ users }) => users.flatMap((one) => one.constraints));
   return liveHosts(state).find(
-    (host) =>
-      whyUnfit(state, host) === null && unmetConstraint(bareCandidate(state, host), constraints) === null,
+    (host) => isFit(host) && unmetConstraint(bareCandidate(state, host), constraints) === null,
   );
 }
 

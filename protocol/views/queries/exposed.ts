@@ -6,7 +6,9 @@ import { shellWord } from '../../base/text/shell-word.ts';
 import { exposedObjects, exposedTargets, exposedTo } from '../../model/objects/exposed.ts';
 import { versions } from '../../model/objects/files/versions.ts';
 import { dnsZone } from '../../model/objects/types/dns-zone.ts';
+import { meshBackupKey } from '../../model/objects/types/mesh-backup.ts';
 import { readDocument } from '../../network/domains/documents.ts';
+import { isBackupPassword } from './files.ts';
 
 const removed = (hosts: string[]): string =>
   `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
@@ -28,10 +30,16 @@ export const exposureLines = (state: State): string[] => [
     ({ name, hosts }) =>
       `${removed(hosts)} could read the key of the zone ${name}: revoke it, and set a new one with \`shoal domain zone add ${name}\``,
   ),
+  ...exposedObjects(state, meshBackupKey).map(
+    ({ hosts }) =>
+      `${removed(hosts)} could read the password and credentials of the mesh's backups: revoke the credentials, and start a new repository with a new password using \`shoal backups set ADDRESS\`. Keep the old password for the old backups`,
+  ),
 ];
 
 function adviceFor(state: State, kind: FileKind, name: string): string {
   const word = shellWord(name);
+  if (kind === 'secret' && isBackupPassword(state, name))
+    return `the backup password ${name}: first change it in the repository with \`restic key passwd\`, or shoal is locked out, and then run \`shoal secret set ${word}\``;
   if (kind === 'secret') return `the secret ${name}: give it a new value with \`shoal secret set ${word}\``;
   if (kind === 'login')
     return `the login for ${name}: change its password or token, and run \`shoal login ${word}\``;

@@ -6,7 +6,7 @@ import { hlcWall, isoText, LAST_DATE_MS, stampedAt } from '../../base/time.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { exposedTo } from '../../model/objects/exposed.ts';
 import { declaringStack, type Version, versions } from '../../model/objects/files/versions.ts';
-import { backupSecretsOf } from '../../model/services/backups.ts';
+import { backupSecretsOf, backupSettingsOf } from '../../model/services/backups.ts';
 
 /** The newest version of each file of this kind, by name. */
 export function listFiles(state: State, kind: FileKind): StoredFile[] {
@@ -37,7 +37,11 @@ export const fileInfo = (state: State, { id, kind, name, stack, bytes }: Version
     .map((service) => service.name)
     .sort(),
   ...exposure(exposedTo(state, kind, name)),
+  ...(kind === 'secret' && isBackupPassword(state, name) && { isBackupPassword: true }),
 });
+
+export const isBackupPassword = ({ services }: State, name: string): boolean =>
+  [...services.values()].some(({ spec }) => backupSettingsOf(spec).some(({ password }) => password === name));
 
 const exposure = (hosts: string[]): Pick<StoredFile, 'exposedTo'> =>
   hosts.length > 0 ? { exposedTo: hosts } : {};

@@ -6,6 +6,7 @@ import { taskName } from '../../auction/placement/task-name.ts';
 import { isPublic } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, listedAddress, presentHosts } from '../../membership/verdict/view.ts';
+import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -13,7 +14,7 @@ import { isOfSource, sourcesOf, usersOf, writesVolumes } from '../../model/volum
 import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
 import { routedPorts, routesOf } from '../../network/domains/routes.ts';
 import { isEncrypted } from '../../network/overlay/encrypted.ts';
-import { contentsOf } from '../backups/contents.ts';
+import { contentsOf, savedVolumes } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { unfencedVolumes, volumesWithoutFailover } from './failover.ts';
@@ -38,9 +39,7 @@ export const RISKS: Record<string, Kind> = {
   },
   'no-backup': {
     subjects(state, services) {
-      const saved = backupPlans(state).flatMap((plan) =>
-        contentsOf(state, plan).volumes.map(({ name }) => name),
-      );
+      const saved = backupPlans(state).flatMap((plan) => savedVolumes(state, plan));
       const excluded = backupPlans(state).flatMap(({ settings }) => settings.exclude ?? []);
       const isWritten = (name: string) => (service: Service) =>
         services.includes(service) &&
@@ -58,7 +57,13 @@ export const RISKS: Record<string, Kind> = {
         .map(({ name, unnamed }) => unnamed?.task ?? name);
     },
     text: (volumes) => `no backup covers the data of ${volumes}`,
-    fix: 'x-shoal: {backup: {to: REPOSITORY, password: SECRET}}',
+    fix(volumes, state) {
+      const planned = backupPlans(state).flatMap((plan) => contentsOf(state, plan).volumes);
+      if (planned.some(({ name }) => volumes.includes(name))) return 'shoal backups run';
+      return meshBackupOf(state)
+        ? 'x-shoal: {backup: {to: ADDRESS, schedule: "@daily", password: SECRET}}'
+        : 'shoal backups set ADDRESS';
+    },
   },
   'single-task': {
     subjects: (state, services) =>

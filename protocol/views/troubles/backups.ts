@@ -1,8 +1,9 @@
-/** The last good backup of a stack or volume is too old (rule G4), or its repository keeps growing. */
+/** The last good backup of a stack or volume is too old (rule G4), its new settings do not work (rule U10), or its repository keeps growing. */
 
 import { isoText } from '../../base/time.ts';
 import type { BackupPlan } from '../backups/plans.ts';
 import { backupStanding } from '../backups/standing.ts';
+import { trialOf } from '../backups/trial.ts';
 import { type Check, shoal } from './finding.ts';
 
 /** Another backup into the same repository may hold its lock once or twice. */
@@ -20,6 +21,15 @@ export const backupTrouble: Check<BackupPlan> = (state, plan) => {
         : `${plan.name} has no backup yet`,
       cause: error ?? (isRunning ? 'the backup is still running' : null),
       done: memory ? 'shoal keeps trying' : 'no operator host has started it',
+    };
+  const trial = trialOf(state, plan);
+  if (trial.error !== null)
+    return {
+      ...common,
+      kind: 'backup-unusable',
+      text: `${plan.name} cannot be backed up`,
+      cause: trial.error,
+      done: 'shoal keeps trying',
     };
   if (!memory?.last || memory.warnings < WARNINGS) return null;
   return {

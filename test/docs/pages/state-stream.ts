@@ -53,6 +53,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',
+  'backup-unusable': 'The hosts cannot open or write a repository with its new settings or secrets.',
   'backup-late': 'The last good backup of a stack or volume is too old.',
   'backups-pile-up': 'Three backups in a row could not delete the old ones.',
   'drill-failed': 'The last drill of a stack with drills on a schedule has failed.',

@@ -41,7 +41,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
   });
 
   /** A stack with a volume on each host. */
-  function notes(backup: object, keys?: string): Promise<string> {
+  function notes(backup: object, keys?: string, ...flags: string[]): Promise<string> {
     const on = (index: number) => ({
       image: BUSYBOX_IMAGE,
       command: ['sh', '-c', `echo ${index} >/data/note; exec sleep 9999`],
@@ -53,7 +53,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
       ...{ services: { a: on(1), b: on(2) }, volumes: { v1: {}, v2: {} }, secrets: secrets(keys) },
       'x-shoal': { backup: { to: folder, schedule: NEVER, password: 'pass', ...backup } },
     };
-    return scene.deploy(bed, 1, 'notes', JSON.stringify(file));
+    return scene.deploy(bed, 1, 'notes', JSON.stringify(file), ...flags);
   }
   /** Lets the schedule make at least one backup, and then ends it. */
   async function byTheSchedule(backup: object): Promise<BackupInfo> {
@@ -81,7 +81,8 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
   });
 
   it('hold all volumes of a stack with what its commands wrote, and keep only whole backups', async () => {
-    await notes({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
+    const first = notes({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
+    await expect(first).rejects.toThrow(`the folder ${folder} does not exist`);
     await expectFailure(folder);
     mkdirSync(folder);
     for (const _ of [1, 2]) await tell(bed.host(1), 'backups', 'run', 'notes');
@@ -126,17 +127,21 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
   it('fail with one line, and create no repository in place of one that is gone', async () => {
     await notes({ before: { a: 'echo no dump; exit 3' } });
     await expectFailure('the before command exited with code 3: no dump');
-    await notes({ password: 'keys' });
+    await expect(notes({ password: 'keys' })).rejects.toThrow('wrong password');
     await expectFailure('password');
     renameSync(folder, `${folder}.away`);
     mkdirSync(folder);
-    await notes({});
+    await expect(notes({})).rejects.toThrow('--init');
     await expectFailure('--init');
     expect(existsSync(join(folder, 'config'))).toBe(false);
-    await notes({ to: s3.to, credentials: 'keys' }, s3.credentials.replace('only-for', 'wrong-for'));
+    await notes(
+      { to: s3.to, credentials: 'keys' },
+      s3.credentials.replace('only-for', 'wrong-for'),
+      '--detach',
+    );
     await expectFailure('signature');
     await s3.close();
-    await notes({ to: s3.to, credentials: 'keys' }, s3.credentials);
+    await notes({ to: s3.to, credentials: 'keys' }, s3.credentials, '--detach');
     await expectFailure('connection refused');
   });
 
@@ -144,7 +149,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     const [b] = await running(bed, 'notes_b');
     const log = async () => (await bed.docker(2, 'exec', b!.id, 'cat', '/log')).stdout.trim().split('\n');
     const wait = 'echo before >>/log; until [ -e /go ]; do sleep 0.2; done';
-    await notes({ before: { b: wait }, after: { b: 'echo after >>/log' } });
+    await notes({ before: { b: wait }, after: { b: 'echo after >>/log' } }, '-', '--detach');
     const asked = cli('backups', 'run', '--init', 'notes');
     await until('before runs', WAIT_MS, async () => (await log()).includes('before'));
     await bed.stopAgent(1, 'SIGKILL');

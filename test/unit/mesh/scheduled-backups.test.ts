@@ -9,6 +9,7 @@ import { unneededVersions } from '../../../protocol/model/objects/files/needed.t
 import { partsOf } from '../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
+import { exposureLines } from '../../../protocol/views/queries/exposed.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { running, sicken } from '../../../sim/engine/engine.ts';
@@ -58,6 +59,7 @@ function shop(settings: Partial<BackupSettings> = {}) {
     const backups = [{ id: 'a', at: action.at }];
     return { ok: true, result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, backups } };
   };
+  mesh.world.outside.acts['repository'] = () => ({ ok: true, result: { error: null } });
   const state = () => stateOf(alive(mesh)[0]!);
   const plan = () => backupPlans(state())[0]!;
   const info = () => backupInfo(state(), plan());
@@ -71,12 +73,12 @@ function shop(settings: Partial<BackupSettings> = {}) {
       value: { id, plan: plan().id, mayInit: false },
     });
   give(deployOf(db(settings)));
-  until(() => info().volumes.length === 2);
+  until(() => info().volumes.length === 2 && info().trial?.state === 'ok');
   return { mesh, store, state, plan, info, until, give, ask };
 }
 
 describe('backups on a schedule', () => {
-  it('come once for each tick, also after their host has died, and only the first may create the repository', () => {
+  it('come once for each tick, also after their host has died', () => {
     const { mesh, store, info, until } = shop();
     until(() => store.tries.length === 2);
     runFor(mesh, 2_000);
@@ -84,7 +86,6 @@ describe('backups on a schedule', () => {
     until(() => store.tries.length === 4);
     const ticks = store.tries.map(({ action }) => Math.floor(action.at / 20_000));
     expect(ticks.map((tick) => tick - ticks[0]!)).toEqual([0, 1, 2, 3]);
-    expect(store.tries.map(({ action }) => action.mayInit)).toEqual([true, false, false, false]);
     until(() => info().state === 'ok');
   });
 
@@ -187,4 +188,12 @@ it('runs the commands of a backup in a task that has turned unhealthy', () => {
     'unhealthy',
   ]);
   expect(partsOf(state, plan)).toMatchObject([{ commands: [{ before: 'dump' }, { before: 'dump' }] }]);
+});
+
+it('advises to change an exposed backup password in the repository first', () => {
+  const { state, give } = shop();
+  give({ command: 'removeHost', host: 'h3', force: true });
+  expect(exposureLines(state())).toEqual([
+    expect.stringMatching(/restic key passwd.*then run `shoal secret set shop_pass`/),
+  ]);
 });

@@ -1,23 +1,27 @@
-/** Endpoints that list the backups on a schedule, and ask for one now. */
+/** Endpoints that set up and list the backups on a schedule, and ask for one now. */
 
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hint } from '../../../../protocol/base/text/nearest.ts';
+import { meshBackupOf, whyHeld } from '../../../../protocol/model/objects/mesh-backup.ts';
 import { read as readObject } from '../../../../protocol/model/objects/store.ts';
 import { backupRequest } from '../../../../protocol/model/objects/types/backup-request.ts';
 import { contentsOf } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
-import { type BackupPlan, backupPlans } from '../../../../protocol/views/backups/plans.ts';
+import { type BackupPlan, backupPlans, stacksOfMesh } from '../../../../protocol/views/backups/plans.ts';
 import { backupStanding } from '../../../../protocol/views/backups/standing.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
+import { removeMeshBackup } from '../../../data/backups/mesh-settings.ts';
+import type { BackingUp } from '../../../data/backups/request.ts';
+import { beginBackupSet } from '../../../data/backups/set.ts';
 import { foreignBackups, secondOf } from '../../../data/restore/find.ts';
 import type { Restoring } from '../../../data/restore/write.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import type { Answer } from '../../../loop/core.ts';
+import type { Answer, Core } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 250;
@@ -34,11 +38,11 @@ function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan
       'NOT_FOUND',
       `${name} is backed up as part of ${outer.name}: specify ${outer.name} instead`,
     );
+  const advice = meshBackupOf(state)
+    ? 'add `x-shoal: {backup: ...}` to its compose file'
+    : 'set them up with `shoal backups set ADDRESS`';
   const near = hint(name, new Set(plans.map((plan) => plan.name)));
-  throw new ApiError(
-    'NOT_FOUND',
-    `${name} has no scheduled backups${near || ': add `x-shoal: {backup: ...}` to its compose file'}`,
-  );
+  throw new ApiError('NOT_FOUND', `${name} has no scheduled backups${near || `: ${advice}`}`);
 }
 
 export const backups = {
@@ -54,37 +58,66 @@ export const backups = {
     const newest = found.at(-1);
     return { data: { count: found.length, at: newest ? secondOf(newest.at) : null } };
   },
-} satisfies Partial<Handlers<Restoring>>;
+  'DELETE /backups': async (request) => {
+    const settings = read(request, meshBackupOf);
+    if (!settings)
+      throw new ApiError(
+        'NOT_FOUND',
+        "the mesh has no repository; to end a stack's own backups, remove `backup` from its compose file",
+      );
+    await removeMeshBackup(memberOf(request));
+    return { data: { to: settings.to } };
+  },
+} satisfies Partial<Handlers<Restoring & BackingUp>>;
 
-/** Returns the result of the latest request, or a line about its progress. Throws its failure. */
-function outcomeOf(state: State, request: Request, planId: string): BackupInfo | string {
-  const plan = namedPlan(state, request);
-  if (plan.id !== planId)
-    throw new ApiError('CANCELLED', `a deploy has changed the repository of ${plan.name}: try again`);
+export const planBackupSet = (request: Request<BackingUp & Core>) =>
+  beginBackupSet(memberOf(request), request.body);
+
+/** Returns how the latest request stands: a line about its progress, its failure, or its result. */
+function outcomeOf(
+  state: State,
+  { name, id }: BackupPlan,
+): { progress?: string; failure?: string; info?: BackupInfo } {
+  const plan = backupPlans(state).find((one) => one.name === name && one.id === id);
+  if (!plan) throw new ApiError('CANCELLED', `the repository of ${name} was changed meanwhile: try again`);
+  refuseHeld(state, plan);
   const { memory, error, tries, isRunning } = backupStanding(state, plan);
-  if (!memory || memory.asked !== readObject(state, backupRequest, plan.name)?.id)
-    return isRunning ? 'waiting for the running backup' : 'starting';
-  if (memory.begun === null) return backupInfo(state, plan);
-  if (memory.begun === tries) return 'running';
-  throw new ApiError('NOT_RUNNING', `the backup of ${plan.name} failed, and will be tried again: ${error}`);
+  if (!memory || memory.asked !== readObject(state, backupRequest, name)?.id)
+    return { progress: `${name}: ${isRunning ? 'waiting for the running backup' : 'starting'}` };
+  if (memory.begun === null) return { info: backupInfo(state, plan) };
+  if (memory.begun === tries) return { progress: `${name}: running` };
+  return { failure: `the backup of ${name} failed, and will be tried again: ${error}` };
+}
+
+function refuseHeld(state: State, { settings }: BackupPlan): void {
+  const why = whyHeld(state, settings.to);
+  if (why !== null) throw new ApiError('NOT_ALLOWED', why);
 }
 
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
 export function planBackupRun(request: Request): Planned<Answer<BackupInfo>> {
   const { init = false } = readBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
-  const { name, id, settings } = read(request, (state) => namedPlan(state, request));
+  const named = read(request, (state) => namedPlan(state, request));
+  read(request, (state) => refuseHeld(state, named));
+  const plans = named.kind === 'mesh' ? [...read(request, stacksOfMesh), named] : [named];
   return {
-    title: `back up ${name}`,
+    title: `back up ${named.name}`,
     isCancellable: false,
     async run(report, cancelled) {
-      const value = { id: randomBytes(8).toString('hex'), plan: id, mayInit: init };
-      await command(request, { command: 'putObject', type: backupRequest.type, name, value });
-      report({ step: `backing up ${name} to ${settings.to}` });
+      for (const { name, id } of plans) {
+        const value = { id: randomBytes(8).toString('hex'), plan: id, mayInit: init };
+        await command(request, { command: 'putObject', type: backupRequest.type, name, value });
+      }
+      report({ step: `backing up ${plans.map(({ name }) => name).join(', ')} to ${named.settings.to}` });
       for (; ; await delay(LOOK_MS)) {
         cancelled.throwIfAborted();
-        const outcome = read(request, (state) => outcomeOf(state, request, id));
-        if (typeof outcome !== 'string') return { data: outcome };
-        report({ progress: [`${name}: ${outcome}`] });
+        const outcomes = plans.map((plan) => read(request, (state) => outcomeOf(state, plan)));
+        const progress = outcomes.flatMap((one) => one.progress ?? []);
+        const failures = outcomes.flatMap((one) => one.failure ?? []);
+        const data = outcomes.at(-1)?.info;
+        if (progress.length > 0) report({ progress });
+        else if (data && failures.length === 0) return { data };
+        else throw new ApiError('NOT_RUNNING', failures.join('; '));
       }
     },
   };

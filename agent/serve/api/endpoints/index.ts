@@ -15,7 +15,7 @@ import { type Answering, type Handlers, memberOf, ownRoutes, type Request } from
 import { access } from './access.ts';
 import { beginAttach } from './attach.ts';
 import { backup } from './backup.ts';
-import { backups, planBackupRun } from './backups.ts';
+import { backups, planBackupRun, planBackupSet } from './backups.ts';
 import { beginClone, beginDrill, clones } from './clones.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
@@ -109,6 +109,7 @@ export const OPERATED = {
   'POST /run': (request) => beginRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
   'POST /run/:service/resume': (request) =>
     resumeRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
+  'POST /backups': planBackupSet,
   'POST /backups/:name/run': planBackupRun,
   'POST /stacks/:stack/clone': beginClone,
   'POST /stacks/:stack/drill': beginDrill,

@@ -6,6 +6,7 @@ import { kindOfAddress } from '../../../base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { presentHosts } from '../../../membership/verdict/view.ts';
+import { meshBackupOf } from '../../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { mountedBy, whyLeftOut } from '../../../views/backups/contents.ts';
@@ -14,12 +15,13 @@ import type { Deployed } from './addresses.ts';
 
 /** Tells what a new or changed backup lacks. The services are not stored yet. */
 export function backupNotes(state: State, deployed: readonly Deployed[]): string[] {
+  const ending = meshBackupOf(state) ? 'no longer has a backup of its own' : 'is no longer backed up';
   const notes = deployed.flatMap(({ spec, held }) => {
     const names = (one: ServiceSpec) => backupSettingsOf(one).map((settings) => nameOfPlan(one, settings));
     const ended = (held ? names(held.spec) : [])
       .filter((name) => !deployed.some((one) => names(one.spec).includes(name)))
       .filter((name) => isAskedOnlyBy(state, name, deployed))
-      .map((name) => `${name} is no longer backed up; its repository is kept`);
+      .map((name) => `${name} ${ending}; its repository is kept`);
     const isSame = held?.spec.Labels?.[BACKUP_LABEL] === spec.Labels?.[BACKUP_LABEL];
     return [
       ...ended,
@@ -38,7 +40,7 @@ const isAskedOnlyBy = (state: State, name: string, deployed: readonly Deployed[]
     ?.members.every(({ service }) => deployed.some(({ held }) => held === service)) ?? true;
 
 const newNotes = (state: State, name: string, { to, password, volume }: BackupSettings): string[] => [
-  `run \`shoal backups run ${name}\` to test the backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
+  `run \`shoal backups run ${name}\` to make a backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
   ...(kindOfAddress(to) === 'folder'
     ? [
         `the backups of ${name} go to ${to} on the same host as the data: unless that folder is a mounted share, they are lost if that host is lost`,

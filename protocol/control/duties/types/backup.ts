@@ -4,27 +4,28 @@ import { fewOf } from '../../../base/text/few-of.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
-import { read } from '../../../model/objects/store.ts';
-import { backupRequest } from '../../../model/objects/types/backup-request.ts';
+import { whyHeld } from '../../../model/objects/mesh-backup.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import { ERROR_LENGTH, readDuty } from '../../../rows/records/duty.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
 import {
+  awaitsStacks,
   BACKUPS,
   type BackupMemory,
-  coveredUntil,
+  demandOf,
   firstSeen,
   MAX_DELETED,
+  MAX_GONE,
   MAX_LISTED,
-  ticksOf,
+  SHORT_ID,
 } from '../../../views/backups/standing.ts';
+import { trialOf } from '../../../views/backups/trial.ts';
 import type { Duty } from '../duty.ts';
 
 export interface BackupAction {
   name: string;
   /** the start, which also names the run in the repository */
   at: number;
-  mayInit: boolean;
   /** only a backup of the schedule deletes old ones (rule G9) */
   isScheduled: boolean;
 }
@@ -42,9 +43,19 @@ export interface BackupResult {
   backups: Listed[];
   /** absent if the host of the data runs a release before 0.4 */
   deleted?: Listed[];
+  /** for the mesh: the ids of the stacks' backups that it has deleted */
+  gone?: string[];
 }
 
-const NOTHING_YET = { begun: null, asked: null, mayInit: false, last: null, warnings: 0, count: 0 };
+const NOTHING_YET = {
+  begun: null,
+  asked: null,
+  mayInit: false,
+  last: null,
+  warnings: 0,
+  count: 0,
+  gone: undefined,
+};
 
 export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> = {
   ...BACKUPS,
@@ -55,18 +66,19 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
 
   look(state, { subject: plan, memory: held }) {
     const memory = held ?? { ...NOTHING_YET, since: Math.floor(firstSeen(plan)), backups: [] };
-    const request = read(state, backupRequest, plan.name);
-    const isUrgent = request?.plan === plan.id && request.id !== memory.asked;
-    const isDue = ticksOf(state, plan).latest > coveredUntil(plan, memory);
+    const { request, isDue } = demandOf(state, plan);
+    const isUrgent = request !== null;
     if (!isUrgent && !isDue && memory.begun === null) return { memory };
+    if (whyHeld(state, plan.settings.to) !== null || awaitsStacks(state, plan)) return { memory };
+    // Only the trial creates a repository (rule U11).
+    if (trialOf(state, plan).state === 'running') return { memory };
     const at = jobTime(state);
     const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;
     const next = { ...memory, begun, ...(isUrgent && { asked: request.id, mayInit: request.mayInit }) };
-    const how = { mayInit: next.mayInit || !memory.last, isScheduled: isDue && !isUrgent };
-    return { memory: next, isUrgent, action: { name: plan.name, at, ...how } };
+    return { memory: next, isUrgent, action: { name: plan.name, at, isScheduled: isDue && !isUrgent } };
   },
 
-  finish(state, { memory }, { name, at, isScheduled }, { backups, warning, deleted = [], ...figures }) {
+  finish(state, { memory }, { name, at, isScheduled }, { backups, warning, deleted = [], gone, ...figures }) {
     if (!memory) return null;
     const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${secondText(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
@@ -87,6 +99,9 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
       warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,
       count: backups.length,
       backups: backups.slice(-MAX_LISTED).toReversed().map(withMoment),
+      ...(gone && {
+        gone: [...(memory.gone ?? []), ...gone.map((id) => id.slice(0, SHORT_ID))].slice(-MAX_GONE),
+      }),
     };
   },
 };

@@ -35,6 +35,7 @@ export function* restic(
   switch (args[0]) {
     case 'init':
     case 'unlock':
+    case 'cat':
       return [0, ''];
     case 'snapshots':
       return [0, snapshots];

@@ -1,0 +1,89 @@
+/** The operation that gives the mesh a repository. It stores nothing unless the live operator hosts can write there. */
+import { z } from 'zod';
+import type {
+  MeshBackupSet,
+  MeshBackupSettings,
+  Repository,
+} from '../../../protocol/base/contract/backups.ts';
+import { DEFAULT_KEEP, DEFAULT_SCHEDULE, MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import {
+  hasWorked,
+  meshBackupNotes,
+  refuseMeshBackup,
+} from '../../../protocol/control/commands/objects/mesh-backup.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
+import { stacksOfMesh } from '../../../protocol/views/backups/plans.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Planned } from '../../between/operations/registry.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import { orFail } from '../../features/inputs/or-fail.ts';
+import { refuseWorker } from '../../features/inputs/worker.ts';
+import type { Answer, Core } from '../../loop/core.ts';
+import { listSnapshots } from './layout.ts';
+import { storeMeshBackup } from './mesh-settings.ts';
+import { type BackingUp, keepBody, repositoryBody, scheduleBody } from './request.ts';
+import { tryRepository } from './trial.ts';
+
+const setBody = z.strictObject({
+  ...scheduleBody.shape,
+  keep: keepBody.nullish(),
+  repository: repositoryBody,
+  init: z.boolean().default(false),
+});
+
+/** Whoever sets an old repository on new hosts may expect the data to be back. */
+async function foreignNotes(
+  member: BackingUp,
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const newest = (await listSnapshots(member, repository, MESH_BACKUP, { signal })).at(-1);
+  if (!newest || newest.mesh === member.identity.mesh) return [];
+  return [
+    `this repository has backups of another mesh. To bring that mesh back, run \`shoal restore --from ${shellWord(repository.to)}\` now, before a backup of this one becomes the newest`,
+  ];
+}
+
+export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned<Answer<MeshBackupSet>> {
+  const { repository: given, init, keep, schedule, timezone, exclude } = readBody(setBody, body);
+  const { read } = member.loop;
+  refuseWorker(member);
+  // What is not given stays, or new credentials would bring back the default `keep` and delete backups.
+  const held = read(meshBackupOf) ?? { to: given.to, schedule: DEFAULT_SCHEDULE, keep: DEFAULT_KEEP };
+  const repository = { ...given, image: given.image ?? held.image };
+  const settings: MeshBackupSettings = {
+    to: repository.to,
+    schedule: schedule ?? held.schedule,
+    timezone: timezone ?? held.timezone,
+    keep: keep === null ? undefined : (keep ?? held.keep),
+    exclude: exclude ?? held.exclude,
+    image: repository.image,
+  };
+  const check = () => orFail(read((state) => refuseMeshBackup(state, settings, repository)));
+  check();
+  return {
+    title: 'set up the backups of the mesh',
+    isCancellable: true,
+    async run(report, cancelled) {
+      report({ step: `opening ${repository.to}` });
+      const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host))).sort();
+      const mayInit = init || !read((state) => hasWorked(state, repository.to));
+      const trial = { name: MESH_BACKUP, repository, hosts, mayInit, init: '--init' };
+      const foreign = await tryRepository(member, trial, cancelled)
+        .then(() => foreignNotes(member, repository, cancelled))
+        .catch((error) => {
+          cancelled.throwIfAborted();
+          throw new ApiError('NOT_RUNNING', `the backup settings were not changed: ${firstLineOf(error)}`);
+        });
+      check();
+      const stored = await storeMeshBackup(member, settings, repository);
+      const stacks = read(stacksOfMesh).map(({ name }) => name);
+      const notes = [...foreign, ...read((state) => meshBackupNotes(state, repository))];
+      return { ...stored, data: { settings, stacks, notes } };
+    },
+  };
+}

@@ -1,0 +1,82 @@
+/** Tries new backup settings. All backups with one address share this duty, so only one host at a time creates a repository (rules U10, U11). */
+
+import { shorten } from '../../../base/text/shorten.ts';
+import { LEVEL, levelOf } from '../../../membership/verdict/level.ts';
+import { jobTime } from '../../../model/schedules/ticks.ts';
+import { ERROR_LENGTH, type Subject } from '../../../rows/records/duty.ts';
+import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
+import { demandOf } from '../../../views/backups/standing.ts';
+import {
+  hostsToTry,
+  mayCreate,
+  REPOSITORIES,
+  type RepositoryMemory,
+  subjectOf,
+  type Tried,
+  trialOf,
+} from '../../../views/backups/trial.ts';
+import type { Duty } from '../duty.ts';
+
+export interface TrialAction extends Omit<Tried, 'at' | 'error'> {
+  mayInit: boolean;
+}
+
+/** A repository that does not open is a result, since a failed action would hold up the other backups with that address. */
+export interface TrialResult {
+  error: string | null;
+}
+
+const FIRST_PAUSE_MS = 60_000;
+const MAX_PAUSE_MS = 1_800_000;
+const MAX_REMEMBERED_HOSTS = 200;
+
+const retryAt = ({ at, tries }: Tried): number =>
+  at + Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
+
+export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemory, TrialAction, TrialResult> =
+  {
+    ...REPOSITORIES,
+    timeoutMs: 600_000,
+    longestPauseMs: FIRST_PAUSE_MS,
+    subjects(state) {
+      const byAddress = Map.groupBy(backupPlans(state), (plan) => subjectOf(plan).id);
+      return [...byAddress.values()].map((plans) => ({ ...subjectOf(plans[0]!), plans }));
+    },
+    isAble: (state, _subject, host) => levelOf(state, host) >= LEVEL,
+    newNotes: () => null,
+
+    look(state, { subject, memory }) {
+      const trials = subject.plans.map((plan) => ({ plan, ...trialOf(state, plan) }));
+      const fresh = trials.filter((one) => one.state === 'running');
+      const failed = trials.filter(
+        (one) => one.state === 'failed' && one.tried && jobTime(state) >= retryAt(one.tried),
+      );
+      for (const { plan, id, tried } of [...fresh, ...failed]) {
+        const hosts = hostsToTry(state, plan) ?? [];
+        if (hosts.length === 0) continue;
+        const asked = demandOf(state, plan).request?.id ?? null;
+        const mayInit = mayCreate(state, plan, hosts);
+        const action = { name: plan.name, id, hosts, asked, tries: tried?.tries ?? 0, mayInit };
+        // The first turn keeps the duty here, even if a host joins while this one creates the repository.
+        return { memory: memory ?? { worked: [], tried: [] }, action };
+      }
+      return null;
+    },
+
+    finish(state, { subject, memory }, { name, id, hosts, asked, tries }, { error }) {
+      const { worked = [], tried = [] } = memory ?? {};
+      const others = tried.filter(
+        (one) => one.name !== name && subject.plans.some((plan) => plan.name === one.name),
+      );
+      const own = { name, id, hosts, asked, at: jobTime(state) };
+      if (error !== null)
+        return {
+          worked,
+          tried: [...others, { ...own, error: shorten(error, ERROR_LENGTH), tries: tries + 1 }],
+        };
+      return {
+        worked: [...new Set([...worked, ...hosts])].slice(-MAX_REMEMBERED_HOSTS),
+        tried: [...others, { ...own, error, tries: 0 }],
+      };
+    },
+  };

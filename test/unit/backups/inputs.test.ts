@@ -1,0 +1,58 @@
+/** Secrets as people save them, `--keep`, and the exit code after a trial. */
+import { expect, it } from 'vitest';
+import { parseKeep } from '../../../cli/backup/set.ts';
+import { watchTrials } from '../../../cli/backup/trials.ts';
+import type { Context } from '../../../cli/context.ts';
+import { type BackupTrial, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
+import { keepText } from '../../../protocol/base/formats/backups.ts';
+import { decodeSecret } from '../../../protocol/base/formats/secret-text.ts';
+import { hash32 } from '../../../protocol/base/random.ts';
+
+const LETTERS = [...'a% \r\nä€😀'];
+
+it('reads any text in UTF-8 and in both kinds of UTF-16, but none that is cut', () => {
+  for (let seed = 0; seed < 200; seed++) {
+    const text = Array.from(
+      { length: seed % 20 },
+      (_, at) => LETTERS[hash32(`${seed} ${at}`) % LETTERS.length],
+    ).join('');
+    const little = Buffer.from(`\ufeff${text}`, 'utf16le');
+    for (const bytes of [Buffer.from(text), little, Buffer.from(little).swap16()])
+      expect(decodeSecret(bytes)).toBe(text);
+    expect(decodeSecret(little.subarray(0, -1))).toBeNull();
+  }
+});
+
+it('reads the rules of --keep as they are shown, and refuses others', () => {
+  for (let seed = 1; seed < 64; seed++) {
+    const rules = KEEP_RULES.filter((_, at) => seed & (1 << at));
+    const keep = Object.fromEntries(rules.map((rule) => [rule, 1 + (hash32(rule + seed) % 500)]));
+    expect(parseKeep(keepText(keep))).toEqual(keep);
+  }
+  expect(['3', 'daily=7', 'all'].map(parseKeep)).toEqual([{ last: 3 }, { daily: 7 }, 'all']);
+  for (const text of ['', '0', 'days=7', '7d', '1,2', 'daily='])
+    expect(() => parseKeep(text)).toThrow('expected');
+});
+
+it('fails a command only if the settings that it has changed do not work', async () => {
+  async function outcomeOf(...trials: [id: string, state: BackupTrial['state']][]): Promise<string> {
+    const told: string[] = [];
+    async function call() {
+      const [id, state] = trials.shift()!;
+      return {
+        data: [
+          { name: 'shop', stack: 'shop', trial: { id, state, error: state === 'failed' ? 'refused' : null } },
+        ],
+      };
+    }
+    const context = { call, tell: (line: string) => told.push(line) } as unknown as Context;
+    const untilTried = await watchTrials(context, 'shop');
+    return [await untilTried(), ...told].join(' ');
+  }
+  expect(await outcomeOf(['a', 'ok'], ['b', 'running'], ['b', 'failed'])).toMatch(
+    /^1 .*cannot be backed up: refused/,
+  );
+  expect(await outcomeOf(['a', 'failed'], ['b', 'ok'])).toBe('0');
+  expect(await outcomeOf(['a', 'failed'], ['a', 'failed'])).toMatch(/^0 warning/);
+  expect(await outcomeOf(['a', 'ok'], ['b', 'waiting'])).toMatch(/^0 .*not tested/);
+});
