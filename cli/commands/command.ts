@@ -26,7 +26,7 @@ export interface CommandEntry {
   shown?: 'everyday' | 'kind' | 'name';
   /** what the command does; `sameAs(...)` if it is another spelling, which no help lists */
   summary: string;
-  /** the command is for programs only: neither the help nor hints name it */
+  /** neither the help nor hints name the command. The reference describes it if it has a summary. */
   isHidden?: boolean;
   /** the command changes this machine: -H is refused, and SHOAL_HOST is ignored */
   isHere?: boolean;

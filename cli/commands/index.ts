@@ -130,10 +130,26 @@ export const COMMANDS = {
     shown: 'kind',
     load: () => import('./volume.ts'),
   },
+  failover: {
+    summary: 'start a stack on its standby copies, or keep or undo that',
+    shown: 'name',
+    load: () => import('./failover.ts'),
+  },
   backups: {
     summary: 'set up backups, list them, or run one now',
     shown: 'name',
     load: () => import('./backups.ts'),
+  },
+  backup: {
+    summary: "save the mesh's configuration to a file",
+    isHidden: true,
+    whenUnheard: 141,
+    load: () => import('./backup.ts'),
+  },
+  restore: {
+    summary: "restore the mesh's configuration from a backup file",
+    shown: 'name',
+    load: () => import('./restore.ts'),
   },
   clone: { summary: 'start an isolated copy of a stack with its data', load: () => import('./clone.ts') },
   drill: { summary: 'test that a stack can be recovered from its backups', load: () => import('./drill.ts') },
@@ -216,19 +232,12 @@ export const COMMANDS = {
     shown: 'name',
     load: () => import('./doctor.ts'),
   },
-  backup: {
+  agent: {
     heading: 'This host and this program:',
-    summary: "save the mesh's configuration to a file",
-    shown: 'name',
-    whenUnheard: 141,
-    load: () => import('./backup.ts'),
+    summary: 'run the agent of this host',
+    isHere: true,
+    load: () => import('./agent.ts'),
   },
-  restore: {
-    summary: "restore the mesh's configuration from a backup file",
-    shown: 'name',
-    load: () => import('./restore.ts'),
-  },
-  agent: { summary: 'run the agent of this host', isHere: true, load: () => import('./agent.ts') },
   uninstall: {
     summary: 'remove shoal from this host',
     isHere: true,

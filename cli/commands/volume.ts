@@ -4,13 +4,13 @@ import type { Envelope, VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isFolder } from '../../protocol/base/formats/folder.ts';
 import { isSetAside } from '../../protocol/base/formats/standby.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
-import { copyText, pauseWarning, standbyLines } from '../../protocol/base/words/volume-info.ts';
+import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';
 import { tellResults } from '../deploy/results.ts';
 import { CommandError, EXIT } from '../failure.ts';
-import { confirm } from '../output/confirm.ts';
+import { ask, confirm } from '../output/confirm.ts';
 import { since, span, tree } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../recover/volume.ts';
@@ -202,7 +202,20 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
   if (!context.json) tellResults(context, [answer.data]);
 };
 
-const revert = async (context: Context, volume: string): Promise<void> => {
+const agreesToRevert = async (context: Context, volume: string): Promise<boolean> => {
+  const { aside } = (await context.call('GET /volumes/:volume', { params: { volume } })).data;
+  // The agent explains why any other volume cannot be reverted to.
+  if (!aside) return true;
+  const what = `takes ${aside.of} back to ${secondText(aside.at)}, with the volumes that were set aside with it`;
+  return ask(context, what, `This ${what}. The later writes are set aside. Continue?`);
+};
+
+const revert = async (context: Context, volume: string, isSure: boolean): Promise<number> => {
+  // Scripts have no terminal, and need no --yes.
+  if (!isSure && context.io.stdin?.isTTY && !(await agreesToRevert(context, volume))) {
+    context.tell('nothing was changed');
+    return EXIT.failed;
+  }
   const answer = await context.call('POST /volumes/:volume/revert', { params: { volume } });
   show(
     context,
@@ -211,12 +224,13 @@ const revert = async (context: Context, volume: string): Promise<void> => {
       `tasks that use ${volumes.join(', ')} start on ${host}, with the data that was set aside`,
   );
   if (!context.json) tellResults(context, [answer.data]);
+  return EXIT.done;
 };
 
 export const examples: CommandModule['examples'] = [
   ['shoal volume ls', 'list volumes, and the hosts that have their data'],
   ['shoal volume rm shop_data', 'delete the data of a removed service'],
-  ['shoal volume use shop_data h2', 'use the copy on h2, or fail over to the standby there'],
+  ['shoal volume use shop_data h2', 'use the copy on h2'],
   [
     'shoal volume backup shop_data | gzip > data.tgz',
     'save the files of a volume; its tasks pause for a moment',
@@ -227,8 +241,8 @@ export const examples: CommandModule['examples'] = [
   ['shoal volume forget shop_data --host h4', 'start with an empty volume, because h4 is permanently lost'],
 ];
 
-const onVolume = (command: Command, name: string, summary: string): Command =>
-  command.command(name).description(summary).argument('<volume>', 'name of the volume');
+const onVolume = (command: Command, name: string, summary: string, { hidden = false } = {}): Command =>
+  command.command(name, { hidden }).description(summary).argument('<volume>', 'name of the volume');
 
 const defineDeletion = (command: Command, act: Act): void => {
   command
@@ -284,21 +298,24 @@ export const define: CommandModule['define'] = (command, act) => {
   );
   defineDeletion(command, act);
   defineSaving(command, act);
-  onVolume(command, 'use', 'choose which copy of a volume to use, or fail over to a standby copy')
+  onVolume(command, 'use', 'choose which copy of a volume to use')
     .argument('<host>', 'host that has the copy')
     .action((volume: string, host: string) => act((context) => use(context, volume, host)));
   onVolume(
     command,
     'accept',
     'clear the alert about a failover or a set-aside volume, or accept the new folder of a bind mount; this deletes nothing',
+    { hidden: true },
   )
     .option('--host <host>', 'for a bind mount: only on this host')
     .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));
-  onVolume(
-    command,
-    'revert',
-    'go back to the data of a set-aside volume, and set the current data aside',
-  ).action((volume: string) => act((context) => revert(context, volume)));
+  onVolume(command, 'revert', 'go back to the data of a set-aside volume, and set the current data aside', {
+    hidden: true,
+  })
+    .option('--yes', 'do not ask')
+    .action((volume: string, { yes = false }: { yes?: boolean }) =>
+      act((context) => revert(context, volume, yes)),
+    );
   onVolume(
     command,
     'forget',

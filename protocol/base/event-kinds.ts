@@ -284,12 +284,12 @@ export const EVENT_KINDS = {
     words: (it) => `${it.host} will keep a standby copy of volume ${it.detail}`,
   },
   'volume.taken-over': {
-    when: '`shoal volume use` or `failover` has failed a volume over to a standby copy. `cause` says which writes are lost.',
+    when: '`shoal failover` or the setting `failover` has failed a volume over to a standby copy. `cause` says which writes are lost.',
     words: (it) =>
       `volume ${it.detail} fails over${it.from ? ` from ${it.from}` : ''} to the standby copy on ${it.host}`,
   },
   'volume.reverted': {
-    when: '`shoal volume revert` has put a set-aside volume back in use. `cause` shows that volume.',
+    when: '`shoal failover --undo` or `shoal volume revert` has put a set-aside volume back in use. `cause` shows that volume.',
     words: (it) => `volume ${it.detail} reverts to the data that ${it.host} had set aside`,
   },
   'backup.deleted': {

@@ -139,8 +139,10 @@ type Order =
   | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
-  /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself */
-  | { command: 'takeOver'; volume: string; host: string; isAuto?: boolean }
+  /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself; `isForced`: even if the owner may still write */
+  | { command: 'takeOver'; volume: string; host: string; isAuto?: boolean; isForced?: boolean }
+  | { command: 'keepFailover'; stack: string }
+  | { command: 'undoFailover'; stack: string; isForced: boolean }
   /** `volume`: one that was taken over or set aside */
   | { command: 'acceptTakeover' | 'revertVolume'; volume: string }
   /** a restore on this host has put the former files of `of` into this volume */

@@ -53,7 +53,7 @@ const standbysIn = (mesh: Mesh): { volume: string; keeper: string }[] =>
     [...engine.standbys.keys()].map((volume) => ({ volume, keeper: name })),
   );
 
-/** Switches off or cuts off the host that writes a volume with a standby. An operator may take over meanwhile, on any host. */
+/** Switches off or cuts off the host that writes a volume with a standby. An operator may take over meanwhile, on any host, and half of the time by force. */
 export const loseOwner: Action = {
   draw: (mesh, random) => {
     const standbys = standbysIn(mesh);
@@ -71,7 +71,7 @@ export const loseOwner: Action = {
           { afterMs: 0, what: 'partition', args: { groups: [[host], others] } },
           { afterMs: backMs, what: 'partition', args: {} },
         ];
-    const command = { command: 'takeOver', volume, host: keeper } as const;
+    const command = { command: 'takeOver', volume, host: keeper, isForced: backMs % 2 === 0 } as const;
     const args = { host: pick(random, reachable(mesh)).name, command };
     const takeover = { afterMs: wait(random, 3_000, 20_000), what: 'lose-owner', args };
     return [...(owner ? loss : []), ...(chance(random, 0.6) ? [takeover] : [])];

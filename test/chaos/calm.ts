@@ -12,7 +12,7 @@ const LONGEST_MS = 300_000;
 
 /** The commands that a person runs when shoal names them. Others only read, or give up data that could be kept. */
 const ADVICE =
-  /`shoal ((?:rollback|restart|start|drill|update --force|backups run|volume (?:use|accept)) [^`A-Z]+)`/g;
+  /`shoal ((?:rollback|restart|start|drill|update --force|backups run|volume (?:use|accept)) [^`A-Z]+|failover \w+(?: --keep)?)`/g;
 
 /** Lists the advice in the troubles of which an alert has come, and in the commands that have failed since `since`. */
 function adviceOf({ look, alerts, commands }: History, since: number): string[] {
@@ -22,15 +22,19 @@ function adviceOf({ look, alerts, commands }: History, since: number): string[] 
   const failed = commands.filter(({ at, code }) => at > since && code !== 0 && look?.servesSince === null);
   const texts = [...failed.map(({ output }) => output), ...told.map(({ text }) => text)];
   // A loss is accepted only once an alert has named it, since its trouble then ends.
+  const isTold = ({ text }: { text: string }): boolean =>
+    alerts.some((alert) => alert.text.startsWith(text.split(';')[0] ?? ''));
   const isKnown = (words: string): boolean =>
-    !words.startsWith('volume accept') || alerts.some(({ text }) => text.includes(`${words}\``));
-  return texts.flatMap((text) => [...text.matchAll(ADVICE)].map(([, words = '']) => words)).filter(isKnown);
+    !/--keep$|^volume accept/.test(words) ||
+    (look?.troubles ?? []).filter(({ text }) => text.includes(words)).every(isTold);
+  const advised = texts.flatMap((text) => [...text.matchAll(ADVICE)].map(([, words = '']) => words));
+  return advised.filter(isKnown).map((words) => (words.startsWith('failover') ? `${words} --yes` : words));
 }
 
 /** Returns the facts that a piece of advice may change. */
 function claimsOf(words: string): Record<string, null> {
   const stack = /production|staging/.exec(words)?.[0];
-  const kinds = { rollback: ['release', 'token'], start: ['runs'], volume: ['home'] }[
+  const kinds = { rollback: ['release', 'token'], start: ['runs'], volume: ['home'], failover: ['home'] }[
     words.split(' ')[0] ?? ''
   ];
   return Object.fromEntries((kinds ?? []).map((kind) => [`${kind}:${stack}`, null]));
@@ -85,7 +89,9 @@ export async function calm(calming: Calm, roundAt: number): Promise<Breach[]> {
     await releaseAgain(calming, done);
     const words = adviceOf(history, roundAt).find((one) => !done.has(one));
     if (words === undefined) continue;
-    done.add(words);
+    // A previous primary that returns with later writes opens the incident again.
+    if (!words.includes('--keep') || done.has(`${words} once`)) done.add(words);
+    done.add(`${words} once`);
     await operator.shoal(words, { claims: claimsOf(words) });
     changedAt = Date.now();
   }

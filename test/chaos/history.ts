@@ -136,10 +136,22 @@ export const orderText = ({ item, client, way, stack, at }: Order): string =>
   `order ${item}, sent at ${clockOf(at)} from ${client} to the ${way} of ${stack}`;
 
 /** Returns the spans of writes that alerts have named as lost for a volume. */
-export function toldSpans({ alerts }: History, volume: string): Span[] {
+export function toldSpans({ alerts, commands }: History, volume: string): Span[] {
   const time = (text: string): number => Date.parse(text.replace(' ', 'T').replace(' UTC', 'Z'));
+  const stack = volume.replace(/_.*/, '');
+  // An undo and a keep name their loss themselves, and no alert follows them.
+  const answers = commands.filter(({ line }) => line.startsWith(`shoal failover ${stack} `));
+  const undone = answers.flatMap(({ line, end, output, code }) => {
+    const since = /loses the writes since (\d[^U]+UTC)/.exec(output)?.[1];
+    if (since) return { at: time(since), end };
+    // An undo that was cut short may have acted without its answer.
+    return line.includes('--undo') && code === null ? { at: 0, end } : [];
+  });
   return alerts
-    .filter(({ subject }) => subject.startsWith(volume))
-    .flatMap(({ text }) => [...text.matchAll(/the writes from (\d[^U]+UTC) to (\d[^U]+UTC)/g)])
-    .map(([, from = '', to = '']) => ({ at: time(from), end: time(to) }));
+    .filter(({ subject }) => subject === stack || subject.startsWith(volume))
+    .map(({ text }) => text)
+    .concat(answers.map(({ output }) => output))
+    .flatMap((text) => [...text.matchAll(/the writes from (\d[^U]+UTC) to (\d[^U]+UTC)/g)])
+    .map(([, from = '', to = '']) => ({ at: time(from), end: time(to) }))
+    .concat(undone);
 }

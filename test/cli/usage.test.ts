@@ -125,7 +125,7 @@ describe('help', () => {
   it('with --all lists every command that is no other spelling', async () => {
     const { code, out } = await shoal(['help', '--all']);
     const wanted = Object.keys(COMMANDS).filter(
-      (name) => !name.startsWith('__') && !OTHER_SPELLINGS.includes(name),
+      (name) => !name.startsWith('__') && name !== 'backup' && !OTHER_SPELLINGS.includes(name),
     );
     expect([code, namesIn(out)]).toEqual([0, wanted]);
     expect(out.split('\n').filter(({ length }) => length > 80)).toEqual([]);

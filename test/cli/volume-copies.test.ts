@@ -34,7 +34,7 @@ async function lose(host: Host, stack: string): Promise<string> {
   await shoal('scale', `${stack}_db=0`);
   rmSync(volumeFolder(host, `${stack}_data`), { recursive: true });
   await shoal('scale', '-d', `${stack}_db=1`);
-  await expect.poll(() => shoal('ps', `${stack}_db`), POLL).toContain('shoal volume use');
+  await expect.poll(() => shoal('ps', `${stack}_db`), POLL).toMatch(/shoal (volume use|failover)/);
   return shoal('ps', `${stack}_db`);
 }
 
@@ -106,10 +106,25 @@ it('a standby that is asked for is listed with its age, is not deleted, and take
   expect(await shoal('volume', 'use', 'pg_data', 'second')).toMatch(/^exit 1.*shoal volume move/);
 });
 
+it.each([
+  ['pg --yes --force', /^exit 1.*first is alive.*shoal volume move/],
+  ['pg --to first', /^exit 1.*first has no standby copy/],
+  ['pg --to third', /^exit 1.*third/],
+  ['pg --keep', /^exit 1.*nothing to keep/],
+  ['pg --undo', /^exit 1.*nothing to undo/],
+  ['pg --delete', /^exit 2.*add --keep/],
+  ['pg --keep --undo', /^exit 2/],
+  ['pq', /^exit 1.*stack.*pq/],
+])('`failover %s` is refused while all is well', async (words, answer) => {
+  expect(await shoal('failover', ...words.split(' '))).toMatch(answer);
+});
+
 it('the standby of a volume that its owner has lost is kept, and takes over', async () => {
-  expect(await lose(first, 'pg')).toContain('shoal volume use pg_data second');
+  expect(await lose(first, 'pg')).toContain('`shoal failover pg`');
   expect(await shoal('volume', 'rm', 'pg_data')).toMatch(/^exit 1.*last copy/);
-  expect(await shoal('volume', 'use', 'pg_data', 'second')).toMatch(/^exit 0/);
-  await expect.poll(() => shoal('ps', 'pg_db'), POLL).toMatch(/second +running/);
+  expect(await shoal('failover', 'pg')).toMatch(/^exit 2.*pg fails over to second, and loses .*add --yes/);
+  expect(await shoal('failover', 'pg', '--yes')).toMatch(/^exit 0.*pg runs with its data on second/s);
+  expect(await shoal('ps', 'pg_db')).toMatch(/second +running/);
+  expect(await shoal('failover', 'pg', '--keep')).toMatch(/^exit 0: pg keeps its present data/);
   expect(readFileSync(join(volumeFolder(second, 'pg_data'), 'rows'), 'utf8')).toBe('copied');
 });

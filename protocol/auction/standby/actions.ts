@@ -7,7 +7,7 @@ import { slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
-import { asideName, noteAside, recordedTakeovers } from '../../model/volumes/aside.ts';
+import { allAside, asideName, noteAside, recordedTakeovers } from '../../model/volumes/aside.ts';
 import {
   homeOf,
   isSuperseded,
@@ -46,18 +46,22 @@ export function beginAction(state: State, action: StandbyAction): void {
   emit(state, { kind: 'duty', type: 'standby', action, timeoutMs: TIMEOUT_MS, token });
 }
 
+/** Names the data by the time up to which it was in use. An action that comes again after a crash gets the same name. */
+function nameForFormerData(state: State, volume: string): string {
+  const { takeover: stamp, at } = formerData(state, volume);
+  const isSame = (other: Aside | undefined): boolean =>
+    other?.takeover === stamp && other?.kind !== 'restore';
+  if (stamp === undefined) return asideName(state, volume, at, isSame);
+  const begun = allAside(state).find((one) => one.of === volume && one.host === state.self && isSame(one));
+  // An install notes its name only afterwards, so that name must not depend on what this agent remembers.
+  const time = at === 0 || mustInstall(state, volume) ? hlcWall(stamp) : at;
+  return begun?.name ?? asideName(state, volume, time, isSame);
+}
+
 /** Returns the action that is due for a volume on this host. */
 export function actionFor(state: State, volume: string): StandbyAction | null {
   const takeover = lastTakeover(state, volume);
-  const aside = (): string => {
-    const { takeover: stamp, at } = formerData(state, volume);
-    return asideName(
-      state,
-      volume,
-      stamp === undefined ? at : hlcWall(stamp),
-      (other) => other?.takeover === stamp && other?.kind !== 'restore',
-    );
-  };
+  const aside = (): string => nameForFormerData(state, volume);
   if (mustInstall(state, volume)) {
     const { awaitsLease, fromAside } = latestHome(state.table, volume) ?? {};
     if (awaitsLease && !hasFirstLease(state, volume)) return null;
@@ -111,7 +115,9 @@ function formerData(state: State, of: string, writtenAt = 0): Aside {
   const taken = recordedTakeovers(state)
     .filter(({ volume, fromId, stamp }) => volume === of && fromId === state.self && stamp > since)
     .toSorted((a, b) => b.stamp - a.stamp)[0];
-  if (!taken && formerOwner(state, of) !== state.self)
+  // A former owner that takes over again has set its data aside long ago, and that volume must keep its description.
+  const isDealtWith = ownCopy(state, of)?.gone === true && mustInstall(state, of);
+  if (isDealtWith || (!taken && formerOwner(state, of) !== state.self))
     return {
       of,
       kind: 'copy',

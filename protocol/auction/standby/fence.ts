@@ -2,18 +2,20 @@
  * Freezes the tasks of a volume with `failover: fenced` while this host has no lease on it (rule F8).
  * This needs no write, so it also works on a read-only host.
  */
+
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, type State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
-import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { hostName, hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
+import { failoverCommand } from '../../model/volumes/failover-name.ts';
 import { homeOf, homeSince, isSuperseded } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { planOf, standbyRow } from '../../model/volumes/standbys.ts';
+import { isLostHost, planOf, standbyRow } from '../../model/volumes/standbys.ts';
 import { mustInstall } from '../../model/volumes/takeover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
@@ -93,8 +95,8 @@ export function whyNoLease(state: State, volumes: readonly string[]): string | n
   const volume = volumes.find((one) => !hasLease(state, one));
   if (volume === undefined) return null;
   const heirs = heirsOf(state, volume).map((host) => hostName(state, host));
-  const use = `\`shoal volume use ${volume} ${hostWord(state, state.self)}\``;
-  return `${hostName(state, state.self)} has fenced ${volume}, since it can reach neither a majority of the hosts nor ${heirs.join(' and ')}, which may take over: if the other hosts are off, ${use} resumes its tasks`;
+  const use = `\`${failoverCommand(state, volume)} --force\``;
+  return `${hostName(state, state.self)} has fenced ${volume}, since it can reach neither a majority of the hosts nor ${heirs.join(' and ')}, which may take over: wait for them. Only if you know that they are off, resume its tasks with ${use}`;
 }
 
 export const whyFrozen = (state: State, container: ObservedContainer): string =>
@@ -111,11 +113,11 @@ export function choiceWarning(state: State, volume: string, host: HostId): strin
   ];
 }
 
-/** True if this host is an heir of a failed owner, or has taken the volume over and waits for its first lease. */
+/** True if this host is an heir of a lost owner, or has taken the volume over and waits for its first lease. */
 function wantsFirstLease(state: State, volume: string): boolean {
   const isHeir = planOf(state, volume)?.fence?.heirs.includes(state.self);
   const owner = homeOf(state, volume) ?? state.self;
-  if (isHeir && hostState(state, owner) === 'failed') return true;
+  if (isHeir && isLostHost(state, owner)) return true;
   return mustInstall(state, volume) && Boolean(latestHome(state.table, volume)?.awaitsLease);
 }
 

@@ -119,8 +119,10 @@ export function grantLease(
 export function onGranted(state: State, from: HostId, granted: Granted): void {
   const { leases } = state.standbys;
   if (granted.token > leases.askedAt) return;
+  const isOwnMatter = (volume: string): boolean =>
+    standbyRow(state, volume, state.self) !== undefined || homeOf(state, volume) === state.self;
   for (const kind of ['owned', 'clear'] as const)
-    for (const volume of granted[kind].filter((one) => standbyRow(state, one, state.self))) {
+    for (const volume of granted[kind].filter(isOwnMatter)) {
       const answers = leases[kind].get(volume) ?? new Map<HostId, Millis>();
       leases[kind].set(volume, answers.set(from, Math.max(granted.token, answers.get(from) ?? NEVER)));
     }

@@ -5,22 +5,33 @@ import { failure } from '../../base/failures/errors.ts';
 import { failoverOf } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
+import { levelOf } from '../../membership/verdict/level.ts';
 import { hostBody, hostName, hostState, hostWord, liveHosts } from '../../membership/verdict/view.ts';
 import { findHost, isFailure } from '../../model/services/find.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { forgetAdvice, isOut } from '../../model/volumes/advice.ts';
 import { recordTakeover } from '../../model/volumes/aside.ts';
+import { failoverCommand, failoverNameOf } from '../../model/volumes/failover-name.ts';
+import { heirsAtHome, isFencedAgainst, whyFenceFails } from '../../model/volumes/fenced.ts';
 import { homeOf, isCreated, lastTakeover, writeHome } from '../../model/volumes/home.ts';
-import { lossText, planOf, standbysOf } from '../../model/volumes/standbys.ts';
+import { isLostHost, lossText, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeTakeover } from '../../model/volumes/takeover.ts';
 import { databasesOf } from '../../model/volumes/unnamed.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { claimStatus } from '../claims/status.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
+import { isClear } from './lease.ts';
 import { planRepeats } from './repeat-jobs.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
 import { mergeSets, setsInSamePause } from './together.ts';
+
+/** The level of 0.5, from which on a keeper takes the order to take over. */
+const MIN_KEEPER_LEVEL = 10;
 
 /** True if `shoal volume use` with this host means its standby. */
 export const hasStandby = (state: State, volume: string, host: HostId): boolean =>
@@ -28,7 +39,7 @@ export const hasStandby = (state: State, volume: string, host: HostId): boolean 
 
 export function takeOver(
   state: State,
-  { volume, host: name, isAuto = false }: Extract<Command, { command: 'takeOver' }>,
+  { volume, host: name, isAuto = false, isForced = false }: Extract<Command, { command: 'takeOver' }>,
 ): { notes: string[] } | Failure {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
@@ -36,6 +47,8 @@ export function takeOver(
   const refusal = refuseTakeover(state, setOf(state, volume), volume, host);
   if (refusal) return refusal;
   const set = takenWith(state, volume, host);
+  const unsafe = isAuto || isForced ? null : refuseUnsafe(state, set, volume, host);
+  if (unsafe) return unsafe;
   const away = [...set.volumes, ...set.fixed].filter((one) => homeOf(state, one) !== host);
   const taken = away.filter((one) => hasStandby(state, one, host));
   const standbys = taken.flatMap((one) => standbysOf(state, one).filter((held) => held.host === host));
@@ -46,7 +59,7 @@ export function takeOver(
     state,
     host,
     taken.map((one) => {
-      const awaitsLease = isAuto && planOf(state, one)?.fence?.heirs.includes(host);
+      const awaitsLease = isAuto ? heirsAtHome(state, one).includes(host) : doesFenceHold(state, one, host);
       return { volume: one, ...spanOf(state, one, host), how: awaitsLease ? { awaitsLease } : {} };
     }),
   );
@@ -97,7 +110,15 @@ export function takeOverAndTell(
     const fromId = homeOf(state, volume) ?? '';
     writeTakeover(state, volume, host, how);
     const span = { since: Math.max(0, Math.floor(since)), until: Math.ceil(until) };
-    return { volume, stamp: lastTakeover(state, volume), from: hostName(state, fromId), fromId, ...span };
+    const about = { stack: failoverNameOf(state, volume), isUndo: how?.fromAside !== undefined };
+    return {
+      volume,
+      stamp: lastTakeover(state, volume),
+      from: hostName(state, fromId),
+      fromId,
+      ...span,
+      ...about,
+    };
   });
   const isWayBack = all.some(({ how }) => how?.fromAside);
   planRepeats(state, taken, isWayBack);
@@ -105,8 +126,9 @@ export function takeOverAndTell(
     recordTakeover(state, {
       ...one,
       to: hostName(state, host),
-      isLossAccepted: false,
-      isDataAccepted: false,
+      // Whoever goes back has chosen that loss. An owner that is away may still add to it.
+      isLossAccepted: one.isUndo,
+      isDataAccepted: one.isUndo && liveHosts(state).includes(one.fromId),
     });
 }
 
@@ -115,7 +137,67 @@ const fateOfFormer = (state: State, owner: HostId): string =>
     ? `${hostName(state, owner)} stops its tasks, and sets its data aside`
     : `if tasks are still running on ${hostName(state, owner)}, they keep writing until it learns of the failover; it then stops them, and sets its data aside`;
 
-function refuseTakeover(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
+export const STILL_LEASED = 'may not have paused its tasks yet';
+
+export const doesFenceHold = (state: State, volume: string, host: HostId): boolean =>
+  isFencedAgainst(state, volume, host) && whyFenceFails(state, volume, host) === null;
+
+/**
+ * True if only the keeper may write this takeover, once the lease of the lost owner has expired (rule D29). A keeper of the previous
+ * release takes no such order, but it too installs nothing before its first lease.
+ */
+export const isForKeeper = (state: State, volume: string, host: HostId): boolean =>
+  doesFenceHold(state, volume, host) &&
+  isLostHost(state, homeOf(state, volume) ?? host) &&
+  levelOf(state, host) >= MIN_KEEPER_LEVEL;
+
+export const forcedText = (state: State, why: string, host: HostId): string =>
+  `${why}. If both hosts accept writes, ${hostName(state, host)} wins, and the writes of the other host are set aside`;
+
+/** True if the task has a container on this host. One that fails its health check may still take writes. */
+const hasContainerOn = (state: State, slot: Slot, host: HostId): boolean =>
+  entriesOf(state.table, 'claim', slot).some((entry) => {
+    const { run, container, finished } = entry.body;
+    const runs = run >= RUN.started && container !== null && !finished;
+    return entry.row.origin === host && runs && claimStatus(state, entry).counts;
+  });
+
+/** Returns why a takeover of the set by this host needs `--force`, or null (rule D30). */
+export function dangerOf(state: State, set: VolumeSet, host: HostId): string | null {
+  const volumes = set.volumes.filter((volume) => hasStandby(state, volume, host));
+  const [why] = volumes.flatMap((volume) => whyFenceFails(state, volume, host) ?? []);
+  if (why !== undefined) return forcedText(state, why, host);
+  const [volume = ''] = volumes;
+  const owner = homeOf(state, volume);
+  if (owner === null || !liveHosts(state).includes(owner)) return null;
+  const writer = set.users.find(({ slot, names }) => names.length > 0 && hasContainerOn(state, slot, owner));
+  if (!writer) return null;
+  return `${writer.service.name} still runs on ${hostName(state, owner)} and may accept writes, which a failover loses: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`;
+}
+
+function refuseUnsafe(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
+  const danger = dangerOf(state, set, host);
+  if (danger !== null)
+    return failure(
+      'BUSY',
+      `${danger}. Only \`${failoverCommand(state, volume)}\` with --force takes that risk`,
+    );
+  const fenced = set.volumes.filter((one) => hasStandby(state, one, host) && isForKeeper(state, one, host));
+  if (fenced.every((one) => host === state.self && isClear(state, one))) return null;
+  const owner = hostName(state, homeOf(state, volume) ?? host);
+  return failure('BUSY', `${owner} ${STILL_LEASED}: try again in a moment`);
+}
+
+/** True if the owner is alive and all tasks of the set are healthy there. For a stopped service it is enough that the data is there. */
+export function isWellAtHome(state: State, set: VolumeSet, volume: string): boolean {
+  const owner = sourceOf(state, volume)?.host;
+  if (owner === undefined || !liveHosts(state).includes(owner)) return false;
+  const isMissing = hostBody(state, owner)?.missingVolumes?.some((one) => set.volumes.includes(one));
+  const tasks = set.users.filter(({ service }) => !service.schedule);
+  return tasks.every(({ service, slot }) => (isAtStop(service) ? !isMissing : isWellOn(state, slot, owner)));
+}
+
+export function refuseTakeover(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
   const target = hostName(state, host);
   if (!hasStandby(state, volume, host))
     return failure('NOT_FOUND', `${target} has no standby copy of ${volume}`);
@@ -124,15 +206,8 @@ function refuseTakeover(state: State, set: VolumeSet, volume: string, host: Host
       'UNREACHABLE',
       `${target}, which has the standby copy of ${volume}, is ${hostState(state, host)}`,
     );
-  const owner = sourceOf(state, volume)?.host;
-  const tasks = set.users.filter(({ service }) => !service.schedule);
-  const isWell = (host: HostId): boolean =>
-    tasks.every(({ service, slot }) =>
-      isAtStop(service)
-        ? !hostBody(state, host)?.missingVolumes?.some((one) => set.volumes.includes(one))
-        : isWellOn(state, slot, host),
-    );
-  if (owner && liveHosts(state).includes(owner) && isWell(owner))
+  const owner = homeOf(state, volume);
+  if (owner && isWellAtHome(state, set, volume))
     return failure(
       'BUSY',
       `${hostName(state, owner)} is alive and has ${volume}, so a failover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,

@@ -10,6 +10,7 @@ import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
 import type { NetworkRoutes } from './encryption.ts';
 import type { Failure } from './errors.ts';
+import type { FailoverRoutes } from './failovers.ts';
 import type { FileInput, StoredFile } from './files.ts';
 import type { HistoryRoutes } from './history.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
@@ -86,6 +87,7 @@ export interface Routes
     UserRoutes,
     BackupRoutes,
     CloneRoutes,
+    FailoverRoutes,
     HistoryRoutes,
     LocalFileRoutes,
     TagRoutes,

@@ -1,4 +1,5 @@
 /** Troubles: what is wrong in the mesh now. */
+import type { FailoverAction } from './failovers.ts';
 
 export type TroubleKind =
   | 'host-failed'
@@ -53,7 +54,10 @@ export interface Trouble {
   kind: TroubleKind;
   /** critical: something does not serve, or a host is lost; warning: the applications still serve */
   severity: 'critical' | 'warning';
-  subject: { type: 'host' | 'service' | 'domain' | 'target' | 'backup' | 'drill' | 'volume'; name: string };
+  subject: {
+    type: 'host' | 'service' | 'domain' | 'target' | 'backup' | 'drill' | 'volume' | 'stack';
+    name: string;
+  };
   /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
   text: string;
   /** null: not known */
@@ -62,6 +66,8 @@ export interface Trouble {
   done: string | null;
   /** the command that tells more, quoted for a shell */
   command: string;
+  /** what `POST /failovers/:stack` can do about it */
+  failover?: { stack: string; actions: FailoverAction[] };
   /** Unix ms until which no target is told; absent: it is not muted */
   mutedUntil?: number;
 }

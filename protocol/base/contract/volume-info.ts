@@ -54,6 +54,8 @@ export interface VolumeInfo {
     isUsed: boolean;
     /** only for a copy that tasks do not use: it lacks all writes since this ISO time */
     unusedSince?: string;
+    /** only for the copy of a previous primary: it alone has the writes that the failover has lost */
+    hasLostWrites?: true;
     /** its host has just answered that the volume is not there */
     isMissing?: boolean;
     /** null: not measured */

@@ -49,6 +49,11 @@ const ASIDE = {
   restore: (of: string) => `${of} before the restore of`,
 };
 
+function unusedText({ hasLostWrites, unusedSince }: VolumeCopy): string {
+  if (hasLostWrites) return 'previous primary, with the writes that the failover lost';
+  return unusedSince ? `other copy, without the writes since ${secondText(unusedSince)}` : 'other copy';
+}
+
 /**
  * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
  * alive.
@@ -63,9 +68,7 @@ export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
         ? 'set aside'
         : '',
     copy.isMissing ? 'missing on its host' : '',
-    copy.isUsed
-      ? ''
-      : `other copy${copy.unusedSince ? `, without the writes since ${secondText(copy.unusedSince)}` : ''}`,
+    copy.isUsed ? '' : unusedText(copy),
     volume.usedBy.length > 0 || unnamed?.isFormer || aside
       ? ''
       : volume.services.length > 0

@@ -54,6 +54,7 @@ import { deployRecorder, storeStackFile } from './services/stack-records.ts';
 import { rollbackStack } from './services/stack-rollback.ts';
 import { startServices, stopServices } from './services/stop.ts';
 import { rollbackService, scaleService, updateService } from './services/update.ts';
+import { keepFailover, undoFailover } from './volumes/after-failover.ts';
 import { acceptTakeover, revertTo } from './volumes/aside.ts';
 import { moveVolumes } from './volumes/move.ts';
 import { loseVolume, restoreSuccessions } from './volumes/restore.ts';
@@ -223,7 +224,10 @@ function execute(state: State, command: Decision): unknown | Failure {
 }
 
 type Of<Name extends Command['command']> = Command & { command: Name };
-type OnVolume = Extract<Command, { volume: string } | { command: 'moveVolumes' }>;
+type OnVolume = Extract<
+  Command,
+  { volume: string } | { command: 'moveVolumes' | 'keepFailover' | 'undoFailover' }
+>;
 type OnServices = Of<
   | 'deploy'
   | 'scale'
@@ -276,6 +280,10 @@ function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
       return useVolume(state, command);
     case 'takeOver':
       return takeOver(state, command);
+    case 'keepFailover':
+      return keepFailover(state, command.stack);
+    case 'undoFailover':
+      return undoFailover(state, command.stack, command.isForced);
     case 'acceptTakeover':
       return acceptTakeover(state, command.volume);
     case 'revertVolume':

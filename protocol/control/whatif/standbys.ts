@@ -10,8 +10,10 @@ import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { hostName, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
+import { failoverCommand } from '../../model/volumes/failover-name.ts';
+import { whyFenceFails } from '../../model/volumes/fenced.ts';
 import { homeOf } from '../../model/volumes/home.ts';
 import { bestStandby, isLostHost, planOf, volumeToTakeOver } from '../../model/volumes/standbys.ts';
 import { spanText } from '../../rows/trust/certificate.ts';
@@ -35,6 +37,8 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
   const { settings } = set;
   const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
   if (why !== null) return `${copy}, but failover would not be possible: ${why}`;
+  if (whyFenceFails(trial, volume, best.host) !== null)
+    return `${copy}, but \`${failoverCommand(trial, volume)}\` would need --force, since the primary might still be writing`;
   const isAuto =
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&
@@ -43,7 +47,7 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
     2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
     ? `${copy}, and failover would happen after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`
-    : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would fail over to it`;
+    : `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it`;
 }
 
 /** Says which volumes of the lost hosts would come back from another moment than the rest of their stack, and which tasks would be frozen. */
@@ -57,7 +61,7 @@ export function standbyNotes(trial: State, lose: readonly HostId[]): string[] {
     const isUnheard = planOf(trial, volume)?.fence?.heirs.some((host) => !live.includes(host));
     return isUnheard && !isLost(volume) && 2 * live.length <= presentHosts(trial).length;
   });
-  const until = 'until a host returns or you resume them with `shoal volume use`';
+  const until = 'until a host returns or you resume them with `shoal failover STACK --force`';
   return frozen.length > 0
     ? [...moments, `the tasks that use ${frozen.join(', ')} would be paused ${until}`]
     : moments;

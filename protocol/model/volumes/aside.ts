@@ -13,7 +13,7 @@ import { volumeId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { list, put } from '../objects/store.ts';
 import { type Takeover, takeover } from '../objects/types/takeover.ts';
-import { homeOf, ownCopy } from './home.ts';
+import { homeOf, isSuperseded, ownCopy } from './home.ts';
 import { copyHostnames } from './hostnames.ts';
 
 /** Leaves room for the end of a set-aside name. */
@@ -65,7 +65,7 @@ export function asideOf(state: State, name: string): SetAside | null {
 export const allAside = (state: State): SetAside[] =>
   idsOf(state.table, 'copy').flatMap((name) => asideOf(state, name) ?? []);
 
-export const nameOfTakeover = ({ volume, stamp }: Pick<Takeover, 'volume' | 'stamp'>): string =>
+const nameOfTakeover = ({ volume, stamp }: Pick<Takeover, 'volume' | 'stamp'>): string =>
   `${stamp}-${hash32(volume).toString(36)}`;
 
 export const recordTakeover = (state: State, one: Takeover): unknown =>
@@ -77,8 +77,8 @@ export const recordedTakeovers = (state: State): Takeover[] =>
 /** A takeover, with the former owner's data once that is set aside. */
 export type Taken = Takeover & { aside: SetAside | undefined };
 
-/** Lists the takeovers that no person has dealt with. An older version records none, so its takeover counts once the data is set aside. */
-export function openTakeovers(state: State): Taken[] {
+/** Lists all takeovers. An older version records none, so its takeover counts once the data is set aside. */
+export function allTakeovers(state: State): Taken[] {
   const all = new Map<string, Taken>(
     recordedTakeovers(state).map((one) => [nameOfTakeover(one), { ...one, aside: undefined }]),
   );
@@ -94,10 +94,25 @@ export function openTakeovers(state: State): Taken[] {
       to: 'another host',
       since: null,
       until: null,
+      stack: undefined,
+      isUndo: undefined,
     };
     all.set(name, { ...bare, isLossAccepted: false, isDataAccepted: false, ...all.get(name), aside });
   }
-  return [...all.values()].filter((one) =>
-    one.aside ? !one.aside.isGone && !one.isDataAccepted : !one.isLossAccepted,
-  );
+  return [...all.values()];
 }
+
+/** True until a person has accepted the loss, and again if the former owner returns with later writes than were told (rule D28). */
+export function isOpenTakeover({ aside, until, isLossAccepted, isDataAccepted }: Taken): boolean {
+  if (!aside) return !isLossAccepted;
+  if (aside.isGone || isDataAccepted) return false;
+  const toldUntil = Math.ceil((until ?? 0) / 1_000) * 1_000;
+  return !isLossAccepted || aside.at > toldUntil;
+}
+
+export const openTakeovers = (state: State): Taken[] => allTakeovers(state).filter(isOpenTakeover);
+
+/** True for a former owner that has not set its data aside yet. */
+export const hasLostWrites = (state: State, volume: string, host: HostId): boolean =>
+  isSuperseded(state, volume, host) &&
+  recordedTakeovers(state).some((one) => one.volume === volume && one.fromId === host);

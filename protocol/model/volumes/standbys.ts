@@ -1,15 +1,18 @@
 /** Reads from the rows which hosts have standby copies of a volume, and what a takeover would give up. */
+
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { hostName, hostState, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { Standby, StandbyBody, StandbyPlan } from '../../rows/records/standby.ts';
 import { entriesOf, ownerBody } from '../../rows/records/table.ts';
 import { volumeId } from '../../rows/records/volume.ts';
 import { spanText } from '../../rows/trust/certificate.ts';
 import { slotsWith } from '../services/groups.ts';
+import { failoverCommand } from './failover-name.ts';
+import { whyFenceFails } from './fenced.ts';
 import { homeOf } from './home.ts';
 import { volumesOf } from './of-slot.ts';
 
@@ -46,13 +49,14 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
 }
 
-/** Returns the standby that a takeover should use: the youngest one on a live host, and if possible on one that can start the tasks. */
+/** Returns the standby that a takeover should use: the youngest one on a live host, and if possible on one that can start the tasks under the fence. */
 export function bestStandby(state: State, volume: string): KnownStandby | null {
   const home = homeOf(state, volume);
   const live = standbysOf(state, volume).filter(
     ({ host }) => host !== home && liveHosts(state).includes(host),
   );
-  return live.find(({ host, fault }) => !isDrained(state, host) && !fault) ?? live[0] ?? null;
+  const fit = live.filter(({ host, fault }) => !isDrained(state, host) && !fault);
+  return fit.find(({ host }) => whyFenceFails(state, volume, host) === null) ?? fit[0] ?? live[0] ?? null;
 }
 
 /** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
@@ -72,12 +76,26 @@ export function lossText(state: State, volume: string, lostMs: Millis): string {
   return `at most the last ${span} of writes${before}`;
 }
 
-/** Names the command that takes over, and what it gives up. Null: no live host has a standby. */
+/** Matches the reasons of a keeper that only has to wait. They are texts in its row, and the same in all versions. */
+const ONLY_WAITS = / yet$|is checking the images$/;
+
+/** True if this standby will take over by itself. */
+export const isTakeoverDue = ({ waits }: KnownStandby): boolean => ONLY_WAITS.test(waits ?? '');
+
+/** Names the command that takes over, and what it gives up, unless that would break a fence (rule D30). Null: no live host has a standby. */
 export function takeoverAdvice(state: State, volume: string): string | null {
   const best = bestStandby(state, volume);
   if (!best) return null;
-  const command = `\`shoal volume use ${volume} ${hostWord(state, best.host)}\``;
-  const fault = best.fault && best.fault !== best.waits ? `; but ${best.fault}` : '';
-  const auto = best.waits === null ? '' : `; the automatic failover is waiting, since ${best.waits}`;
-  return `${command} fails over to a standby copy, and loses ${lossText(state, volume, best.lostMs)}${fault}${auto}`;
+  const keeper = hostName(state, best.host);
+  const unsafe = whyFenceFails(state, volume, best.host);
+  if (unsafe !== null) return `${keeper} has a standby copy, but ${unsafe}`;
+  const command = `\`${failoverCommand(state, volume)}\``;
+  const loses = `loses ${lossText(state, volume, best.lostMs)}`;
+  if (isTakeoverDue(best))
+    return `${keeper} will take over by itself, but ${best.waits}: wait, or run ${command}; either way that ${loses}`;
+  // One of two hosts is never a majority, so it never takes over by itself.
+  const waits = presentHosts(state).length < 3 ? null : best.waits;
+  const fault = best.fault && best.fault !== waits ? `; but ${best.fault}` : '';
+  const auto = waits === null ? '' : `; the automatic failover is waiting, since ${waits}`;
+  return `${command} fails over to the standby copy on ${keeper}, and ${loses}${fault}${auto}`;
 }

@@ -56,6 +56,7 @@ function concerns(
       return backupPlans(state).some((plan) => plan.name === name && plan.stack === stack);
     case 'volume':
       return usersOf(state, name).some((service) => service.stack === stack);
+    case 'stack':
     case 'drill':
       return name === stack;
     default:

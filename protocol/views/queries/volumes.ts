@@ -10,7 +10,7 @@ import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { asideOf } from '../../model/volumes/aside.ts';
+import { asideOf, hasLostWrites } from '../../model/volumes/aside.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
@@ -85,6 +85,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       ...(!isEverywhere &&
         home !== null &&
         host !== home && { unusedSince: isoText(Math.max(since, homeSince(state, name))) }),
+      ...(hasLostWrites(state, name, host) && { hasLostWrites: true as const }),
       bytes: null,
     })),
     ...(standby && { standby: describeStandby(standby) }),

@@ -2,6 +2,7 @@
 
 import { hasLease } from '../../auction/standby/lease.ts';
 import { askedVolumes } from '../../auction/standby/sets.ts';
+import { failoverNameOfService } from '../../model/volumes/failover-name.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 
@@ -15,5 +16,6 @@ export const frozen: Check<ServiceReport> = (state, { service, info, tasks }) =>
     cause: taskText(task),
     done: 'shoal resumes it once its host can reach the standby hosts or a majority of the hosts again',
     command: shoal('host', 'ls'),
+    failover: { stack: failoverNameOfService(service), actions: ['start'] },
   };
 };

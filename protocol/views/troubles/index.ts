@@ -10,7 +10,7 @@ import { mutesOf } from '../../model/objects/mutes.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import { isAtStop } from '../../model/services/read.ts';
-import { nameOfTakeover, openTakeovers } from '../../model/volumes/aside.ts';
+import { openFailovers } from '../../model/volumes/failovers.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { zonesOf } from '../../network/domains/zones/zone.ts';
 import { backupPlans } from '../backups/plans.ts';
@@ -153,8 +153,8 @@ export function listTroubles(
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
     ),
-    ...openTakeovers(state).flatMap((one) =>
-      find(OF_TAKEOVERS, one, nameOfTakeover(one), { type: 'volume', name: one.volume }),
+    ...openFailovers(state).flatMap((one) =>
+      find(OF_TAKEOVERS, one, one.id, { type: 'stack', name: one.stack }),
     ),
     ...scheduledDrills(state).flatMap((one) =>
       find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),

@@ -1,30 +1,34 @@
-/** A takeover has given up writes, and no person has dealt with that (rule F10). */
+/** The failover of a stack has given up writes, and no person has dealt with that (rules F10, D27). */
 
-import { secondText } from '../../base/words/volume-info.ts';
-import type { Taken } from '../../model/volumes/aside.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { type Failover, isUndoable, lostWritesText } from '../../model/volumes/failovers.ts';
+import { jobsAfterTakeovers } from '../queries/failover.ts';
 import { type Check, shoal } from './finding.ts';
 
-/** The span is rounded outwards, to whole seconds. */
-const spanText = (since: number | null, until: number): string =>
-  `the writes from ${since === null ? 'its last standby copy' : secondText(since)} to ${secondText(until + 999)}`;
+const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);
 
-export const takenOver: Check<Taken> = (_, { volume, from, to, since, until, aside }) => {
-  if (!aside)
-    return {
-      kind: 'taken-over',
-      severity: 'warning',
-      text: `${volume} has failed over from ${from} to ${to}, and is missing ${spanText(since, until ?? 0)}`,
-      cause: `those writes are only on ${from}, as are any later ones if that host kept running`,
-      done: `shoal sets the data of ${from} aside when that host is back; \`${shoal('volume', 'accept', volume)}\` clears this alert`,
-      command: shoal('volume', 'ls'),
-    };
-  const verb = (word: string): string => `\`${shoal('volume', word, aside.name)}\``;
+export const takenOver: Check<Failover> = (state, { stack, from, takeovers }) => {
+  const asides = takeovers.flatMap(({ aside }) => aside?.name ?? []);
+  const isBack = asides.length > 0;
+  const canUndo = takeovers.some((one) => one.aside && isUndoable(state, one));
+  const hosts = listed(takeovers.map(({ to }) => to));
+  const volumes = listed(takeovers.map(({ volume }) => volume));
+  const where = isBack
+    ? `${from} keeps those writes in ${listed(asides)}`
+    : `those writes to ${volumes} are only on ${from}, as are any later ones if that host kept running`;
+  const jobs = jobsAfterTakeovers(state, takeovers);
+  const ways = [
+    `\`${shoal('failover', stack, '--keep')}\` accepts the loss`,
+    canUndo ? `\`${shoal('failover', stack, '--undo')}\` goes back to the data of ${from}` : [],
+    isBack ? [] : `shoal sets the data of ${from} aside when that host is back`,
+  ];
   return {
-    kind: 'set-aside',
-    severity: 'warning',
-    text: `${volume} is missing ${spanText(since, Math.max(aside.at, since ?? 0))}, which are kept in the volume ${aside.name}`,
-    cause: `it has failed over from ${from} to ${to}`,
-    done: `shoal keeps that volume: ${verb('revert')} goes back to it, and ${verb('accept')} or ${verb('rm')} clears this alert`,
+    kind: isBack ? 'set-aside' : 'taken-over',
+    severity: jobs.failures.length > 0 ? 'critical' : 'warning',
+    text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${lostWritesText(takeovers)}`,
+    cause: [...jobs.failures, where].join('; '),
+    done: [...ways.flat(), ...jobs.notes].join('; '),
     command: shoal('volume', 'ls'),
+    failover: { stack, actions: canUndo ? ['keep', 'undo'] : ['keep'] },
   };
 };

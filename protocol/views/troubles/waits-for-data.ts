@@ -1,11 +1,15 @@
 /** A task cannot run, since the host with its data is away or the data is lost. */
 
 import { awaitedDatabase } from '../../auction/placement/unnamed-home.ts';
+import type { Trouble } from '../../base/contract/troubles.ts';
 import { slotOf } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { failoverNameOf } from '../../model/volumes/failover-name.ts';
+import { whyFenceFails } from '../../model/volumes/fenced.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
-import { bestStandby, volumeToTakeOver } from '../../model/volumes/standbys.ts';
+import { bestStandby, isTakeoverDue, volumeToTakeOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
@@ -25,7 +29,6 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
   const slot = slotOf(service.id, first.slot);
   const isAway = homesElsewhere(state, service, slot, '').some((home) => !liveHosts(state).includes(home));
   const volume = isAway ? volumeToTakeOver(state, slot) : undefined;
-  const standby = volume && bestStandby(state, volume);
   return {
     kind: 'waits-for-data',
     severity: severityOf(info),
@@ -35,9 +38,19 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
         : `${waiting.length} tasks of ${info.name} are waiting for their data`,
     cause: taskText(first),
     done: 'shoal does not start it on another host, where its volume would be empty',
-    command:
-      volume && standby
-        ? shoal('volume', 'use', volume, hostName(state, standby.host))
-        : shoal('why', info.name),
+    command: shoal('why', info.name),
+    ...(volume !== undefined && adviceOnStandby(state, volume)),
   };
 };
+
+/** The advice is a failover only if that breaks no fence, and none comes by itself (rule D30). */
+function adviceOnStandby(state: State, volume: string): Partial<Trouble> {
+  const standby = bestStandby(state, volume);
+  if (!standby) return {};
+  const stack = failoverNameOf(state, volume);
+  const failover: Trouble['failover'] = { stack, actions: ['start'] };
+  if (whyFenceFails(state, volume, standby.host) !== null) return { failover, command: shoal('host', 'ls') };
+  if (isTakeoverDue(standby))
+    return { failover, done: `shoal will fail over to ${hostName(state, standby.host)} by itself` };
+  return { failover, command: shoal('failover', stack) };
+}

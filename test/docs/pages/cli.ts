@@ -101,6 +101,9 @@ function spellingTable(head: string[], spellings: readonly Spelling[]): string {
 export async function cli(): Promise<Blocks> {
   const program = new Command();
   addGlobals(program, {});
+  const described = Object.entries<CommandEntry>(COMMANDS).filter(
+    ([, { summary }]) => summary !== '' && taughtIn(summary) === undefined,
+  );
   return [
     '# Commands',
     '`shoal` talks to the agent of one host, and any host of the mesh will do. `shoal COMMAND --help` prints what this page says, and `shoal help --all` lists every command.',
@@ -111,7 +114,7 @@ export async function cli(): Promise<Blocks> {
     '## Global options',
     'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) has the documents and the exit codes.',
     table(['option', 'meaning'], optionRows(program)),
-    ...(await Promise.all(TAUGHT.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
+    ...(await Promise.all(described.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
     '## Other spellings',
     'The help and the manual teach one spelling for each task. The spellings on the left work too, so you can keep your scripts and your habits from Docker.',
     spellingTable(['other spelling', 'the same as'], await allSpellings()),

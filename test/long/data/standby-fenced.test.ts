@@ -37,7 +37,7 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     const isAutomatic = async (): Promise<boolean> => {
       const { data } = await api(bed.host(owner)).call('POST /whatif', { body: { lose: [`h${owner}`] } });
       const why = data.cases[0]?.tasks[0]?.why ?? '';
-      return why.includes(`h${keeper}`) && !why.includes('shoal volume use');
+      return why.includes(`h${keeper}`) && why.includes('failover would happen');
     };
     await expect.poll(isAutomatic, WAIT).toBe(true);
     return owner;
@@ -63,7 +63,7 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     await bed.startAgent(owner);
     await expect.poll(() => troublesAt(bed.host(owner), 'frozen'), WAIT).toHaveLength(1);
     expect(await stateOn(owner)).toBe(before.replace('running', 'paused'));
-    await tell(bed.host(owner), 'volume', 'use', VOLUME, `h${owner}`);
+    await tell(bed.host(owner), 'failover', 'pg', '--force', '--yes');
     await load.more().finally(load.stop);
     expect(await stateOn(owner)).toBe(before);
     await pg().check(load.rows);
@@ -115,13 +115,9 @@ describe.skipIf(!available().ok)('PostgreSQL with failover: fenced', () => {
     await tell(bed.host(1), 'volume', 'revert', aside);
     await expect.poll(() => pg().place(), WAIT).toBe(host);
     await pg().check(rows);
-    const { name } = await until('the present data is set aside', HEAL_MS, async () =>
+    await until('the present data is set aside', HEAL_MS, async () =>
       (await volumesAt(bed.host(1))).find((one) => one.aside?.kind === 'owner' && one.name !== aside),
     );
-    const alerts = async () =>
-      (await troublesAt(bed.host(1), 'set-aside')).filter(({ text }) => text.includes(name));
-    await expect.poll(alerts, WAIT).toHaveLength(1);
-    await tell(bed.host(1), 'volume', 'accept', name);
-    expect(await alerts()).toEqual([]);
+    expect(await troublesAt(bed.host(1), 'set-aside')).toEqual([]);
   });
 });

@@ -99,7 +99,7 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     await untilCopied(bed, owner, 0);
     await bed.kill(owner);
     const advice = async () => (await troublesAt(bed.host(keeper), 'waits-for-data'))[0]?.command;
-    const takeover = `shoal volume use ${VOLUME} h${keeper}`;
+    const takeover = 'shoal failover pg';
     await expect.poll(advice, POLL).toBe(takeover);
     await sh(keeper, 'docker volume rm shoal-mirrors');
     await expect.poll(advice, POLL).not.toBe(takeover);

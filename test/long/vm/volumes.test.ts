@@ -192,7 +192,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
   async function takeOver(keeper: number): Promise<void> {
     const troubles = async () => JSON.parse((await bed.shoal(keeper, 'alerts', '--json')).stdout).data;
     await poll(troubles).toContainEqual(
-      expect.objectContaining({ kind: 'waits-for-data', command: `shoal volume use ${VOLUME} h${keeper}` }),
+      expect.objectContaining({ kind: 'waits-for-data', command: 'shoal failover pg' }),
     );
     await poll(() => copiedAt(keeper)).toBeGreaterThan(0);
     const rows = rowsUpTo(load!.rows, await copiedAt(keeper));

@@ -110,6 +110,6 @@ it('a volume that is gone is not filled while it has a standby copy', () => {
   deploy(mesh, hostOf(mesh, 1), withStandbys('db', ['data'], { copies: 1, everyMs: 2_000 }));
   runUntilTrue(mesh, 20_000, () => bestStandby(stateOf(hostOf(mesh, 1)), 'data') !== null);
   expect(planned(mesh, [], { data: 'h1' })[0]).toMatch(
-    /may not need to be restored: `shoal volume use data h\d` fails over/,
+    /may not need to be restored: `shoal failover \w+` fails over/,
   );
 });

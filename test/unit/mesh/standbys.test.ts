@@ -111,7 +111,7 @@ describe('a standby', () => {
     takeAway(owner.engine, running(owner.engine)[0]!.name);
     owner.engine.volumes.delete('data');
     runFor(mesh, 20_000);
-    expect(ps(keeper)).toContain(`\`shoal volume use data ${keeper.name}\` fails over`);
+    expect(ps(keeper)).toContain(`\`shoal failover db\` fails over to the standby copy on ${keeper.name}`);
     const last = keeper.engine.standbys.get('data')!.writes;
     // The simulated disk keeps the writes of the missing volume under another name, as an unmounted one does.
     owner.engine.writes.set('unmounted', writesIn(owner.engine, 'data')).delete('data');
@@ -151,11 +151,11 @@ describe('a takeover by command', () => {
     runFor(mesh, 30_000);
     expect(ps(other)).toMatch(
       new RegExp(
-        `^waiting for ${owner.name}, which has its data: \`shoal volume use data ${keeper.name}\` .* the last \\d s of writes`,
+        `^waiting for ${owner.name}, which has its data: \`shoal failover db\` .* the last \\d s of writes`,
       ),
     );
     expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: owner.name })).toContain(
-      'volume use',
+      'shoal failover db',
     );
     expect(refusalOf(mesh, other, takeOver(other))).toBe(`${other.name} has no standby copy of data`);
     commandOk(mesh, other, takeOver(keeper));
@@ -224,7 +224,7 @@ describe('a takeover by command', () => {
     cutPower(keepers[0]!);
     commandOk(mesh, other, takeOver(keepers[0]!));
     runFor(mesh, 10_000);
-    expect(ps(other)).toContain(`shoal volume use data ${keepers[1]!.name}`);
+    expect(ps(other)).toContain(`the standby copy on ${keepers[1]!.name}`);
     commandOk(mesh, other, takeOver(keepers[1]!));
     runsOn(mesh, keepers[1]!);
   });

@@ -20,22 +20,7 @@ import {
 import { cutBothWays, cutOneWay } from '../../../sim/network/paths.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
-import { AUTO, asideOn, database, FENCED, story, taskAt, troublesAt, writerNames, writers } from './story.ts';
-
-/** Lets the time pass, and returns the writers in their order. Fails if there are two, or if a container writes again after another host has. */
-function watch(mesh: Mesh, ms: number, seen: string[] = []): string[] {
-  for (let passed = 0; passed < ms; passed += 50) {
-    runFor(mesh, 50);
-    const [now, ...more] = writers(mesh);
-    if (more.length > 0) throw new Error(`${writerNames(mesh).join(' and ')} write at ${mesh.world.now}`);
-    const data = now ? `${now.name} ${now.engine.volumes.get('data')}` : 'nobody';
-    if (data === seen.at(-1)) continue;
-    const last = seen.findLast((one) => one !== 'nobody');
-    if (now && data !== last && seen.includes(data)) throw new Error(`${data} writes again after ${last}`);
-    seen.push(data);
-  }
-  return seen.map((one) => one.split(' ')[0]!);
-}
+import { AUTO, asideOn, database, FENCED, story, taskAt, troublesAt, watch, writers } from './story.ts';
 
 const restart = (host: Host): void => {
   killAgent(host);
@@ -51,7 +36,7 @@ describe('an owner that is cut off', () => {
     expect(taskAt(owner)).toMatchObject({
       state: 'pending',
       message: expect.stringMatching(
-        `^is paused: ${owner.name} has fenced data, .*shoal volume use data ${owner.name}`,
+        `^is paused: ${owner.name} has fenced data, .*shoal failover db --force`,
       ),
     });
     expect(troublesAt(owner, 'frozen')).toMatchObject([{ severity: 'critical' }]);

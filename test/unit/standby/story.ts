@@ -39,3 +39,18 @@ export const taskAt = (host: Host) => tasksOf(stateOf(host), [...stateOf(host).s
 
 export const troublesAt = (host: Host, ...kinds: Trouble['kind'][]): Trouble[] =>
   listTroubles(stateOf(host)).filter(({ kind }) => kinds.includes(kind));
+
+/** Lets the time pass, and returns the writers in their order. Fails if there are two, or if a container writes again after another host has. */
+export function watch(mesh: Mesh, ms: number, seen: string[] = []): string[] {
+  for (let passed = 0; passed < ms; passed += 50) {
+    runFor(mesh, 50);
+    const [now, ...more] = writers(mesh);
+    if (more.length > 0) throw new Error(`${writerNames(mesh).join(' and ')} write at ${mesh.world.now}`);
+    const data = now ? `${now.name} ${now.engine.volumes.get('data')}` : 'nobody';
+    if (data === seen.at(-1)) continue;
+    const last = seen.findLast((one) => one !== 'nobody');
+    if (now && data !== last && seen.includes(data)) throw new Error(`${data} writes again after ${last}`);
+    seen.push(data);
+  }
+  return seen.map((one) => one.split(' ')[0]!);
+}

@@ -16,8 +16,7 @@ import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 import { AUTO, asideOn, FENCED, story, troublesAt, writerNames } from './story.ts';
 
-const told = (host: Host) =>
-  troublesAt(host, 'taken-over', 'set-aside').filter(({ subject }) => subject.name === 'data');
+const told = (host: Host) => troublesAt(host, 'taken-over', 'set-aside');
 const spanIn = (text = ''): number[] => (text.match(/\d{4}-\S+ \S+ UTC/g) ?? []).map(Date.parse);
 
 function partitioned(given: typeof AUTO) {
@@ -40,7 +39,7 @@ it.each([
   expect(first).toMatchObject([{ kind: 'taken-over', text: expect.stringContaining(`from ${owner.name}`) }]);
   expect(spanIn(first[0]?.text)[1]! - cutAt).toBeLessThan(10_000);
   expect(told(other)).toMatchObject([
-    { key: first[0]?.key, kind: 'set-aside', text: expect.stringContaining(aside) },
+    { key: first[0]?.key, kind: 'set-aside', cause: expect.stringContaining(aside) },
   ]);
   const [since = 0, until = 0] = spanIn(told(other)[0]?.text);
   expect(Math.abs(copiedAt - since)).toBeLessThan(3_000);
@@ -60,14 +59,18 @@ it('an alert tells of writes that the former owner finds only after it has named
   noteAside(stateOf(owner), aside, { ...first, at: first.at + 5_000 });
   runFor(mesh, 15_000);
   const items = mesh.world.outside.received.flatMap(({ message }) => message.items);
-  const ends = items.filter(({ text }) => text.includes(aside)).map(({ text }) => spanIn(text)[1]!);
+  const ends = items
+    .filter(({ text }) => text.includes('has failed over'))
+    .map(({ text }) => spanIn(text)[1]!);
   expect(ends.at(-1)).toBeGreaterThanOrEqual(first.at + 5_000);
 });
 
 it('the trouble ends when a person accepts or deletes the data', () => {
   const { mesh, other, owner, aside } = partitioned(AUTO);
   commandOk(mesh, other, { command: 'acceptTakeover', volume: aside });
-  expect(troublesAt(other, 'set-aside').map(({ subject }) => subject.name)).toEqual(['logs']);
+  expect(troublesAt(other, 'set-aside')).toMatchObject([
+    { cause: expect.stringMatching(/ in logs-aside-[\d-]+$/) },
+  ]);
   commandOk(mesh, owner, { command: 'volumeGone', volume: asideOn(owner)[1]! });
   runFor(mesh, 2_000);
   expect(troublesAt(other, 'set-aside', 'taken-over')).toEqual([]);
@@ -91,7 +94,7 @@ it('one command goes back to all volumes of the former owner, and sets the prese
   expect(hasAll(writesIn(owner.engine, 'data'), former)).toBe(true);
   expect(owner.engine.volumes.has(aside)).toBe(false);
   expect(hasAll(writesIn(keeper.engine, asideOn(keeper)[0]!), present)).toBe(true);
-  expect(told(other)).toMatchObject([{ text: expect.stringContaining(asideOn(keeper)[0]!) }]);
+  expect(told(other)).toEqual([]);
 });
 
 it('a keeper looks at its images before it takes over, and at once when it has lost a standby', () => {

@@ -89,7 +89,7 @@ it('tells how a standby would take over, and promises none that is lost too', ()
   const copy = `${waits}; its standby on ${keeper.name} is`;
   expect(whyOf(owner, [owner], times)).toBe(`${copy} 40 s old, and failover would happen after 2m`);
   expect(whyOf(owner, [owner, other])).toBe(
-    `${copy} at most 15 s old, and \`shoal volume use data ${keeper.name}\` would fail over to it`,
+    `${copy} at most 15 s old, and \`shoal failover db\` would fail over to it`,
   );
   expect(whyOf(owner, [owner, keeper], times)).toBe(waits);
   expect(whyOf(owner, [owner], new Map([[keeper.id, new Map()]]))).toBe(waits);

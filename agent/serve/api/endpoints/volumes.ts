@@ -16,12 +16,12 @@ import { isTakingOver } from '../../../../protocol/model/volumes/takeover.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
-import { peerOf } from '../../../between/calls/reach.ts';
 import { type Listing, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
 import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
+import { takeOverByHand } from '../../../data/standby/take-over.ts';
 import { acceptFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
@@ -30,6 +30,7 @@ import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { failovers } from './failovers.ts';
 
 export type Parts = Keeping & Listing;
 
@@ -41,6 +42,7 @@ const useBody = hostBody.extend({ isShared: z.boolean().optional() });
 const nameIn = (request: Request): string => request.params['volume'] ?? '';
 
 export const volumes = {
+  ...failovers,
   'GET /volumes': async (request) => ({ data: await asFound(request, read(request, listVolumes)) }),
   'GET /volumes/:volume': async (request) => {
     const [volume] = await asFound(request, [knownVolume(request)]);
@@ -127,14 +129,9 @@ const keeperText = (request: Request, volume: string): string =>
   });
 
 async function takeOver(request: Request<Parts>, volume: string, host: HostId): ReturnType<typeof decide> {
-  // The records may still list a standby that was deleted from its disk a moment ago.
-  const member = memberOf(request);
-  if ((await askStandbys(member)).get(host)?.has(volume) === false)
-    throw new ApiError(
-      'NOT_FOUND',
-      `the standby copy of ${volume} is missing from the disk of ${peerOf(member, host).name}: wait for the primary host to come back, or restore a backup`,
-    );
-  const answer = await command<{ notes: string[] }>(request, { command: 'takeOver', volume, host });
+  refuseWorker(memberOf(request));
+  const { name: caller, user } = request.caller;
+  const answer = await takeOverByHand(memberOf(request), { command: 'takeOver', volume, host, caller, user });
   return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };
 }
 

@@ -3,6 +3,7 @@ import './trouble.css';
 import type { Trouble } from '../../../../protocol/base/contract/troubles.ts';
 import { links } from '../frame/links.ts';
 import { Command, Sentence } from './command.tsx';
+import { FailoverButton } from './failover.tsx';
 import { Notice } from './state.tsx';
 
 const LINKS: Record<Trouble['subject']['type'], (name: string) => string> = {
@@ -11,6 +12,7 @@ const LINKS: Record<Trouble['subject']['type'], (name: string) => string> = {
   domain: (name) => links.domains({ name }),
   target: () => links.alerts(),
   backup: () => links.volumes(),
+  stack: links.stack,
   drill: links.stack,
   volume: () => links.volumes(),
 };
@@ -19,13 +21,15 @@ const LINKS: Record<Trouble['subject']['type'], (name: string) => string> = {
 export function screenOf({ subject: { type, name }, command }: Trouble): string | undefined {
   const [, verb, ...words] = command.split(' ');
   if (verb === 'logs') return links.logs({ of: words.at(-1) });
+  // The alerts have the buttons that keep or undo a failover.
+  if (type === 'stack') return links.alerts();
   if (verb === 'volume') return links.volumes();
   const tab = type === 'service' && { why: 'placement', top: 'usage', history: 'versions' }[verb ?? ''];
   return tab ? links.service(name, tab) : LINKS[type]?.(name);
 }
 
 export function TroubleNotice({ trouble }: { trouble: Trouble }) {
-  const { severity, text, cause, done, command, mutedUntil } = trouble;
+  const { severity, text, cause, done, command, mutedUntil, failover } = trouble;
   return (
     <Notice tone={severity === 'critical' ? 'bad' : 'warn'}>
       <div class="trouble-notice">
@@ -42,6 +46,13 @@ export function TroubleNotice({ trouble }: { trouble: Trouble }) {
               ),
           )}
         </div>
+        {failover && (
+          <div class="row">
+            {failover.actions.map((action) => (
+              <FailoverButton key={action} stack={failover.stack} action={action} />
+            ))}
+          </div>
+        )}
         <Command words={command} />
       </div>
     </Notice>

@@ -9,6 +9,7 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
+import { failoverCommand } from '../../../model/volumes/failover-name.ts';
 import { homeOf } from '../../../model/volumes/home.ts';
 import { planOf } from '../../../model/volumes/standbys.ts';
 
@@ -37,7 +38,7 @@ function notesOf(state: State, set: VolumeSet): string[] {
   const isFew = presentHosts(state).length < 3;
   const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
   const failover = `\`failover: ${failoverOf(settings)}\``;
-  const manual = `you can only fail over manually with \`shoal volume use\`${settings.isFenced ? ', and fencing is off' : ''}`;
+  const manual = `you can only fail over manually with \`${failoverCommand(state, first)}\`${settings.isFenced ? ', and fencing is off' : ''}`;
   return [
     whyTooFew(state, set, settings, owner, keepers),
     fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,

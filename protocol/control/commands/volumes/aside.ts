@@ -2,10 +2,11 @@
 
 import { whyNoRoom } from '../../../auction/placement/volume-users.ts';
 import { setOf } from '../../../auction/standby/sets.ts';
-import { takeOverAndTell } from '../../../auction/standby/take-over.ts';
+import { doesFenceHold, takeOverAndTell } from '../../../auction/standby/take-over.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
+import { hlcWall } from '../../../base/time.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hostName, hostState, hostWord } from '../../../membership/verdict/view.ts';
@@ -16,7 +17,9 @@ import {
   openTakeovers,
   recordTakeover,
   type SetAside,
+  type Taken,
 } from '../../../model/volumes/aside.ts';
+import { whyFenceFails } from '../../../model/volumes/fenced.ts';
 import { homeOf, isCreated, isSuperseded } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
@@ -24,6 +27,11 @@ import { standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstall } from '../../../model/volumes/takeover.ts';
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
+
+export function closeTakeovers(state: State, open: readonly Taken[]): void {
+  for (const { aside, ...one } of open)
+    recordTakeover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
+}
 
 /** `name`: a volume that was taken over, or the set-aside volume of its former owner. */
 export function acceptTakeover(state: State, name: string): { notes: string[] } | Failure {
@@ -33,12 +41,11 @@ export function acceptTakeover(state: State, name: string): { notes: string[] } 
       'NOT_FOUND',
       `${name} has no failover to accept: \`shoal alerts\` lists the failovers that are not accepted yet`,
     );
-  for (const { aside, ...one } of open)
-    recordTakeover(state, { ...one, isLossAccepted: true, isDataAccepted: !!aside });
+  closeTakeovers(state, open);
   const notes = open.map(({ aside, from }) =>
     aside
       ? `${aside.name} uses disk space on ${from} until \`shoal volume rm ${aside.name}\` deletes it`
-      : `if ${from} returns, its data is set aside, and you get an alert`,
+      : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
   );
   return { notes };
 }
@@ -51,7 +58,11 @@ const asideWith = (state: State, first: SetAside): SetAside[] =>
         (one) => !one.isGone && one.takeover === first.takeover && one.host === first.host,
       );
 
-function whyNoWayBack(state: State, all: readonly SetAside[], { name, of, host }: SetAside): string | null {
+export function whyNoWayBack(
+  state: State,
+  all: readonly SetAside[],
+  { name, of, host }: SetAside,
+): string | null {
   const there = hostName(state, host);
   if (hostState(state, host) !== 'alive') return `${there}, which has ${name}, is ${hostState(state, host)}`;
   const [user] = usersOf(state, name);
@@ -90,7 +101,25 @@ export function revertTo(
   const all = asideWith(state, first);
   const [why] = all.flatMap((one) => whyNoWayBack(state, all, one) ?? []);
   if (why !== undefined) return failure('BUSY', why);
-  const { host } = first;
+  const notes = [
+    `the data with the writes since ${secondText(first.at)} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+  ];
+  const volumes = all.map(({ of }) => of).sort();
+  return goBackTo(state, all, false) ?? { volumes, host: hostName(state, first.host), notes };
+}
+
+/** Takes over with set-aside volumes of one host, and closes the takeovers that they come from. The fence holds here too (rule D31). */
+export function goBackTo(state: State, all: readonly SetAside[], isForced: boolean): Failure | null {
+  const { host } = all[0]!;
+  if (all.some((one) => one.host !== host))
+    return failure(
+      'BUSY',
+      `${all.map(({ name }) => name).join(', ')} are on different hosts: move them to one host first`,
+    );
+  const [unsafe] = all.flatMap(({ of }) => whyFenceFails(state, of, host) ?? []);
+  if (unsafe !== undefined && !isForced) return failure('BUSY', `${unsafe}: try again when it is back`);
+  const undone = openTakeovers(state).filter(({ aside }) => all.some(({ name }) => name === aside?.name));
+  closeTakeovers(state, undone);
   for (const { name: fromAside, of } of all) {
     const from = hostName(state, homeOf(state, of) ?? host);
     // Hosts look at the takeovers of those volumes that have such a row.
@@ -108,15 +137,12 @@ export function revertTo(
   takeOverAndTell(
     state,
     host,
-    all.map(({ name: fromAside, of, at }) => ({
+    all.map(({ name: fromAside, of, at, takeover }) => ({
       volume: of,
-      since: at,
+      since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),
       until: state.wall,
-      how: { fromAside },
+      how: doesFenceHold(state, of, host) ? { fromAside, awaitsLease: true } : { fromAside },
     })),
   );
-  const notes = [
-    `the data with the writes since ${secondText(first.at)} is now set aside as a separate volume, which \`shoal alerts\` shows`,
-  ];
-  return { volumes: all.map(({ of }) => of).sort(), host: hostName(state, host), notes };
+  return null;
 }

@@ -146,7 +146,8 @@ function followUp(look: Look, incident: Incident): void {
     const isOther = trouble.kind !== member.kind && !isEffect(trouble) && trouble.kind !== 'host-silent';
     const isAgain = sightings.wasGone.delete(calmKey) && isNewEachTime(trouble);
     // A former owner corrects the span once it has looked at its files. No calm may hide given-up writes.
-    const isOtherLoss = trouble.kind === 'set-aside' && line(trouble.text) !== member.text;
+    const isOtherLoss =
+      ['taken-over', 'set-aside'].includes(trouble.kind) && line(trouble.text) !== member.text;
     if (!isGraver && !isOtherLoss && (incident.isFlapping || !(isOther || isAgain))) continue;
     // The severity never falls, or each rise would be told again.
     Object.assign(member, memberOf(look, trouble, true), !isGraver && { severity: member.severity });

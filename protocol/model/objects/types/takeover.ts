@@ -1,5 +1,5 @@
 /** One takeover of a volume, and the writes that it gave up. It stays, so that nothing is told twice (rule F10). */
-import { flag, integer, nullable, object, text } from '../../../base/wire/shape.ts';
+import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { moment } from './shapes.ts';
 
@@ -16,6 +16,10 @@ const shape = object({
   /** a person has accepted the loss, or also that the former owner's data stays unused */
   isLossAccepted: flag,
   isDataAccepted: flag,
+  /** the name that `shoal failover` takes, also once the services are removed */
+  stack: optional(text(300)),
+  /** it went back to data that was set aside */
+  isUndo: optional(flag),
 });
 export type Takeover = ReturnType<typeof shape>;
 

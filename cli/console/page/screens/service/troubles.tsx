@@ -1,15 +1,19 @@
 /** What is wrong with some services now, and the updates that are under way. */
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { Trouble } from '../../../../../protocol/base/contract/troubles.ts';
 import { trialText } from '../../../../words/trial.ts';
 import { mesh } from '../../connection/index.ts';
 import { Bar, Section, State, TroubleNotice } from '../../parts/index.ts';
 
 export function TroublesOf({ services }: { services: readonly ServiceInfo[] }) {
   const names = new Set(services.map(({ name }) => name));
+  const stacks = new Set(services.map(({ stack, name }) => stack ?? name));
+  const isOwn = ({ type, name }: Trouble['subject']): boolean =>
+    type === 'stack' ? stacks.has(name) : type === 'service' && names.has(name);
   // `Update` tells of an update that has stopped.
   const troubles = mesh.value?.troubles.filter(
-    ({ kind, subject }) => kind !== 'update-stopped' && subject.type === 'service' && names.has(subject.name),
+    ({ kind, subject }) => kind !== 'update-stopped' && isOwn(subject),
   );
   const trials = services.flatMap(({ name, update, trialEndsAt }) =>
     trialEndsAt && !update ? { service: name, endsAt: trialEndsAt } : [],

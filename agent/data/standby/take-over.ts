@@ -1,0 +1,80 @@
+/** Carries out a takeover by hand. That of a fenced volume goes to its keeper, which alone knows when no lease can run any more (rule D29). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { GRANT_MS } from '../../../protocol/auction/standby/lease.ts';
+import { isForKeeper, STILL_LEASED } from '../../../protocol/auction/standby/take-over.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { lossText, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { order } from '../../between/calls/order.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import { volumeName } from '../volumes/call-volumes.ts';
+import { askStandbys } from './ask.ts';
+import type { Keeping } from './open.ts';
+
+const RETRY_MS = 500;
+const MAX_TRIES = (GRANT_MS + 10_000) / RETRY_MS;
+
+type TakeOver = Extract<Command, { command: 'takeOver' }> & { host: HostId };
+
+export const takeOverCall = order(
+  'takeOver',
+  object({ volume: volumeName, caller: nullable(text(300)) }),
+  (member: Keeping, { volume, caller }) =>
+    commandAt(member, { command: 'takeOver', volume, host: member.identity.host, caller }),
+);
+
+/** Asks the keeper until the volume is its own. Returns false if the owner still has a lease after that should have expired. */
+async function askKeeper(member: Keeping, { volume, host, caller, user }: TakeOver): Promise<boolean> {
+  // An automatic takeover may come first.
+  const isTaken = (): boolean => member.loop.read((state) => homeOf(state, volume) === host);
+  let isGiven = false;
+  for (let tries = 0; tries < MAX_TRIES && !isTaken(); tries++) {
+    try {
+      if (!isGiven)
+        await takeOverCall.give(
+          member,
+          host,
+          { volume, caller: user?.name ?? caller ?? null },
+          `the failover of ${volume}`,
+        );
+      isGiven = true;
+    } catch (error) {
+      const isEarly = error instanceof ApiError && error.failure.message.includes(STILL_LEASED);
+      if (!isEarly && !isTaken()) throw error;
+    }
+    if (!isTaken()) await sleep(RETRY_MS);
+  }
+  return isGiven || isTaken();
+}
+
+/** Even a forced takeover waits for a fence that can hold. */
+export async function takeOverByHand(
+  member: Keeping,
+  wanted: TakeOver,
+): Promise<Answer<{ notes: string[] }>> {
+  const { volume, host, isForced } = wanted;
+  const keeper = peerOf(member, host).name;
+  // The records may still list a standby that was deleted from its disk a moment ago.
+  if ((await askStandbys(member)).get(host)?.has(volume) === false)
+    throw new ApiError(
+      'NOT_FOUND',
+      `the standby copy of ${volume} is missing from the disk of ${keeper}: wait for the primary host to come back, or restore a backup`,
+    );
+  if (!member.loop.read((state) => isForKeeper(state, volume, host))) return commandAt(member, wanted);
+  const loss = member.loop.read((state) =>
+    lossText(state, volume, standbysOf(state, volume).find((one) => one.host === host)?.lostMs ?? 0),
+  );
+  if (await askKeeper(member, wanted))
+    return {
+      data: { notes: [`${volume} fails over to the standby copy on ${keeper}, which loses ${loss}`] },
+    };
+  if (isForced) return commandAt(member, wanted);
+  throw new ApiError(
+    'BUSY',
+    `${volume} has not failed over, since other hosts may still reach its primary: \`shoal doctor\` checks the network`,
+  );
+}

@@ -1,0 +1,83 @@
+/** Endpoints that fail a stack over, and keep or undo that. */
+import { z } from 'zod';
+import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
+import { planKeep, planUndo } from '../../../../protocol/control/commands/volumes/after-failover.ts';
+import { planFailover } from '../../../../protocol/control/commands/volumes/failover.ts';
+import { homeOf } from '../../../../protocol/model/volumes/home.ts';
+import { failoverProgress } from '../../../../protocol/views/queries/failover.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import type { Keeping } from '../../../data/standby/open.ts';
+import { takeOverByHand } from '../../../data/standby/take-over.ts';
+import { askVolumes } from '../../../data/volumes/call-volumes.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
+import { refuseWorker } from '../../../features/inputs/worker.ts';
+import type { Answer } from '../../../loop/core.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+const LOOK_MS = 5_000;
+const wish = { action: z.enum(['start', 'keep', 'undo']).optional(), to: z.string().min(1).optional() };
+const planQuery = z.object(wish);
+const failoverBody = z.strictObject({ ...wish, force: z.boolean().optional() });
+const stackIn = (request: Request): string => request.params['stack'] ?? '';
+
+export const failovers = {
+  'GET /failovers/:stack': async (request) => ({
+    data: read(request, (state) => failoverProgress(state, stackIn(request))),
+  }),
+  'GET /failovers/:stack/plan': async (request) => {
+    const { action, to } = readBody(planQuery, Object.fromEntries(request.query));
+    const stack = stackIn(request);
+    if (action === 'keep') return { data: orFail(read(request, (state) => planKeep(state, stack))) };
+    if (action === 'undo') return { data: orFail(read(request, (state) => planUndo(state, stack))).plan };
+    return { data: orFail(read(request, (state) => planFailover(state, stack, to))).plan };
+  },
+  'POST /failovers/:stack': async (request) => {
+    const { action, to, force = false } = readBody(failoverBody, request.body);
+    refuseWorker(memberOf(request));
+    if (action === 'keep') return command(request, { command: 'keepFailover', stack: stackIn(request) });
+    return action === 'undo' ? undo(request, force) : start(request, to, force);
+  },
+} satisfies Partial<Handlers<Keeping>>;
+
+/** If this breaks off, the same request takes the remaining volumes over. */
+async function start(
+  request: Request<Keeping>,
+  to: string | undefined,
+  isForced: boolean,
+): Promise<Answer<FailoverPlan>> {
+  const { plan, steps } = orFail(read(request, (state) => planFailover(state, stackIn(request), to)));
+  if (plan.danger !== null && !isForced)
+    throw new ApiError('BUSY', `this failover needs --force: ${plan.danger}`);
+  const { name: caller, user } = request.caller;
+  let last = {};
+  for (const { volume, host, isResume } of steps) {
+    // The takeover of one set takes the others of its pause along.
+    const isThere = read(request, (state) => homeOf(state, volume) === host);
+    if (isResume) last = await command(request, { command: 'useVolume', volume, host, isThere });
+    else if (!isThere)
+      last = await takeOverByHand(memberOf(request), {
+        command: 'takeOver',
+        volume,
+        host,
+        isForced,
+        caller,
+        user,
+      });
+  }
+  return { ...last, data: plan };
+}
+
+async function undo(request: Request<Keeping>, isForced: boolean): Promise<Answer<FailoverPlan>> {
+  const stack = stackIn(request);
+  const { asides } = orFail(read(request, (state) => planUndo(state, stack)));
+  const names = asides.map(({ name }) => name);
+  const [asked] = await askVolumes(memberOf(request), [asides[0]!.host], LOOK_MS, names, {
+    isMeasured: false,
+  });
+  if (!asked || !('answer' in asked))
+    throw new ApiError('UNREACHABLE', `the host of ${names[0]} does not answer: try again when it is back`);
+  const missing = names.find((name) => !asked.answer.some((found) => found.name === name));
+  if (missing) throw new ApiError('NOT_FOUND', `${missing} is missing on its host: is its disk mounted?`);
+  return command(request, { command: 'undoFailover', stack, isForced });
+}

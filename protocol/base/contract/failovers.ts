@@ -1,0 +1,39 @@
+/** The failover of a whole stack, and the two decisions that can follow it. */
+
+export interface FailoverRoutes {
+  /** Tells what a stack still waits for after a failover or an undo. `notes` are about its jobs. */
+  'GET /failovers/:stack': { out: FailoverProgress };
+  /** Tells what `POST /failovers/:stack` would do and what it would cost, and changes nothing. */
+  'GET /failovers/:stack/plan': { query: { action?: FailoverAction; to?: string }; out: FailoverPlan };
+  /**
+   * Fails a stack over to its standby copies, or keeps or undoes its failover. Deletes nothing. `:stack` may also be a service without a stack.
+   * A failover of fenced volumes first waits up to 30 s until their primary can write no more.
+   */
+  'POST /failovers/:stack': {
+    body: { action?: FailoverAction; to?: string; force?: boolean };
+    out: FailoverPlan;
+  };
+}
+
+/** `start` is the default. */
+export type FailoverAction = 'start' | 'keep' | 'undo';
+
+export interface FailoverPlan {
+  /** what happens, and which writes that loses */
+  cost: string;
+  /** why this needs `force`, and what can happen then; null: it does not */
+  danger: string | null;
+  /** the volumes whose data changes, with the names of the hosts that then have it */
+  volumes: { name: string; host: string }[];
+  /** for `keep`: the volumes that failovers have set aside, as far as their hosts are alive */
+  setAside: string[];
+  notes: string[];
+}
+
+export interface FailoverProgress {
+  /** null: all tasks run on the present data */
+  waitsFor: string | null;
+  /** a job that had to run again has failed, so waiting does not help */
+  hasFailed: boolean;
+  notes: string[];
+}

@@ -1,0 +1,124 @@
+/** Keeps or undoes the failover of a stack (rules D28, D31). */
+import { forcedText } from '../../../auction/standby/take-over.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { FailoverPlan } from '../../../base/contract/failovers.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { State } from '../../../base/state.ts';
+import { hlcWall } from '../../../base/time.ts';
+import { secondText } from '../../../base/words/volume-info.ts';
+import { hostName, hostState } from '../../../membership/verdict/view.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import {
+  allAside,
+  allTakeovers,
+  isOpenTakeover,
+  type SetAside,
+  type Taken,
+} from '../../../model/volumes/aside.ts';
+import { isUndoable, lostWritesText, stackOfTakeover } from '../../../model/volumes/failovers.ts';
+import { whyFenceFails } from '../../../model/volumes/fenced.ts';
+import { lastTakeover } from '../../../model/volumes/home.ts';
+import { closeTakeovers, goBackTo, whyNoWayBack } from './aside.ts';
+import { refuseStack } from './failover.ts';
+
+/** Takeovers from one host are one failover if they date its loss within this time. */
+const SAME_LOSS_MS = 60_000;
+
+/** The newest comes first. */
+const takeoversOf = (state: State, stack: string): Taken[] =>
+  allTakeovers(state)
+    .filter((one) => stackOfTakeover(state, one) === stack)
+    .sort((a, b) => b.stamp - a.stamp);
+
+/** Leaves out the files that a restore has replaced, and a standby from after the last takeover, which may be a last copy (rule F6). */
+function leftBehind(state: State, takeovers: Taken[]): SetAside[] {
+  return allAside(state).filter(({ of, kind, at, isGone }) => {
+    if (isGone || kind === 'restore' || !takeovers.some(({ volume }) => volume === of)) return false;
+    return kind === 'owner' || at <= hlcWall(lastTakeover(state, of));
+  });
+}
+
+export function planKeep(state: State, stack: string): FailoverPlan | Failure {
+  const all = takeoversOf(state, stack);
+  if (all.length === 0) return refuseStack(state, stack, 'has not failed over, so there is nothing to keep');
+  const open = all.filter(isOpenTakeover);
+  const asides = leftBehind(state, all);
+  const reached = asides.filter(({ host }) => hostState(state, host) === 'alive');
+  const notes = [
+    ...open.flatMap(({ aside, from }) =>
+      aside ? [] : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
+    ),
+    ...asides.flatMap((one) =>
+      reached.includes(one) ? [] : `${one.name} stays on ${hostName(state, one.host)}, which does not answer`,
+    ),
+  ];
+  return {
+    cost: `${stack} keeps its present data${open.length > 0 ? `, without ${lostWritesText(open)}` : ''}`,
+    danger: null,
+    volumes: [],
+    setAside: reached.map(({ name }) => name).sort(),
+    notes: [...new Set(notes)],
+  };
+}
+
+export function keepFailover(state: State, stack: string): FailoverPlan | Failure {
+  const plan = planKeep(state, stack);
+  if (!isFailure(plan)) closeTakeovers(state, takeoversOf(state, stack).filter(isOpenTakeover));
+  return plan;
+}
+
+/** Returns the former data of the newest open failover, or else of the last one, which was kept. */
+function formerData(state: State, stack: string): SetAside[] | Failure {
+  const all = takeoversOf(state, stack);
+  const undoable = all.filter((one) => isUndoable(state, one));
+  const last = undoable.find(isOpenTakeover) ?? all[0];
+  if (!last) return refuseStack(state, stack, 'has not failed over, so there is nothing to undo');
+  if (!undoable.includes(last))
+    return failure(
+      'NOT_FOUND',
+      `the last failover of ${stack} is already undone: \`shoal volume ls\` lists the data that was set aside`,
+    );
+  const together = undoable
+    .filter(({ fromId }) => fromId === last.fromId)
+    .filter((one) => isOpenTakeover(one) || Math.abs((one.until ?? 0) - (last.until ?? 0)) < SAME_LOSS_MS);
+  const gone = together.find(({ aside }) => aside?.isGone);
+  if (gone)
+    return failure(
+      'NOT_FOUND',
+      `${last.from} no longer has its data of ${gone.volume}: \`shoal backups\` shows whether there is a backup`,
+    );
+  const asides = together.flatMap(({ aside }) => aside ?? []);
+  if (asides.length < together.length) {
+    const why =
+      hostState(state, last.fromId) === 'alive'
+        ? 'has not set it aside yet: try again in a moment'
+        : 'does not answer: try again when it is back';
+    return failure('BUSY', `an undo needs the data on ${last.from}, which ${why}`);
+  }
+  const [why] = asides.flatMap((one) => whyNoWayBack(state, asides, one) ?? []);
+  return why === undefined ? asides : failure('BUSY', why);
+}
+
+export function planUndo(state: State, stack: string): { plan: FailoverPlan; asides: SetAside[] } | Failure {
+  const asides = formerData(state, stack);
+  if (isFailure(asides)) return asides;
+  const { host } = asides[0]!;
+  const there = hostName(state, host);
+  const names = asides.map(({ of }) => of).sort();
+  const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
+  const [why] = names.flatMap((volume) => whyFenceFails(state, volume, host) ?? []);
+  const plan = {
+    cost: `${stack} goes back to its data on ${there}, and loses the writes since ${secondText(since)}, in ${names.join(', ')}`,
+    danger: why === undefined ? null : forcedText(state, why, host),
+    volumes: names.map((name) => ({ name, host: there })),
+    setAside: [],
+    notes: ['the present data is set aside, and nothing is deleted'],
+  };
+  return { plan, asides };
+}
+
+export function undoFailover(state: State, stack: string, isForced: boolean): FailoverPlan | Failure {
+  const planned = planUndo(state, stack);
+  if (isFailure(planned)) return planned;
+  return goBackTo(state, planned.asides, isForced) ?? planned.plan;
+}

@@ -1,0 +1,156 @@
+/** Plans the failover of a stack: which standbys take over, which paused owners resume, and what that costs (rules D29, D30). */
+
+import { volumesWithStandby } from '../../../auction/standby/info.ts';
+import { hasLease } from '../../../auction/standby/lease.ts';
+import { setsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
+import { dangerOf, hasStandby, isWellAtHome, refuseTakeover } from '../../../auction/standby/take-over.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { FailoverPlan } from '../../../base/contract/failovers.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { isSetAside } from '../../../base/formats/standby.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { State } from '../../../base/state.ts';
+import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
+import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
+import { failoverNameOf, failoverNameOfService } from '../../../model/volumes/failover-name.ts';
+import { heirsAtHome, isFencedAgainst, seesMajority } from '../../../model/volumes/fenced.ts';
+import { homeOf } from '../../../model/volumes/home.ts';
+import { namesOfVolumes } from '../../../model/volumes/known.ts';
+import { bestStandby, lossText, standbysOf } from '../../../model/volumes/standbys.ts';
+
+/** What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its owner, and lifts its fence. */
+interface FailoverStep {
+  volume: string;
+  volumes: string[];
+  host: HostId;
+  isResume: boolean;
+  danger: string | null;
+}
+
+const distinct = (texts: string[]): string[] => [...new Set(texts)];
+
+/** A volume that was added lately may have no standby yet, so it cannot stand for its set. */
+const mainVolume = (state: State, { volumes }: VolumeSet): string =>
+  volumes.find((volume) => standbysOf(state, volume).length > 0) ?? volumes[0] ?? '';
+
+const isOwnerAway = (state: State, volume: string): boolean =>
+  !liveHosts(state).includes(homeOf(state, volume) ?? state.self);
+
+/** Only the owner knows its lease. The other hosts of its side go by the hosts that they reach. */
+function isPaused(state: State, volume: string): boolean {
+  if (homeOf(state, volume) === state.self) return !hasLease(state, volume);
+  const isHeirAway = heirsAtHome(state, volume).some((host) => !liveHosts(state).includes(host));
+  return isHeirAway && !isOwnerAway(state, volume) && !seesMajority(state);
+}
+
+/** `wanted`: the host that the operator has named. `chosen`: the host of an earlier set, since a stack should stay together. */
+function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId): FailoverStep | Failure {
+  const { volumes } = set;
+  const volume = mainVolume(state, set);
+  const owner = homeOf(state, volume) ?? state.self;
+  if (isPaused(state, volume) && (wanted ?? owner) === owner) {
+    const heirs = heirsAtHome(state, volume).map((host) => hostName(state, host));
+    const danger = `if ${heirs.join(' or ')} is only disconnected and takes over, both hosts accept writes, and those on ${hostName(state, owner)} are set aside when the hosts reconnect`;
+    return { volume, volumes, host: owner, isResume: true, danger };
+  }
+  const isChosenFit = chosen !== undefined && refuseTakeover(state, set, volume, chosen) === null;
+  const host = wanted ?? (isChosenFit ? chosen : bestStandby(state, volume)?.host);
+  if (host === undefined)
+    return failure(
+      'UNREACHABLE',
+      `no host that answers has a standby copy of ${volume}: wait for ${hostName(state, owner)}, or look for a backup with \`shoal backups\``,
+    );
+  const refusal = refuseTakeover(state, set, volume, host);
+  return refusal ?? { volume, volumes, host, isResume: false, danger: dangerOf(state, set, host) };
+}
+
+/** Chooses the sets whose owner is away or paused. Only if there are none, it chooses those whose tasks fail on a live owner. */
+function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
+  const stuck = sets.filter((set) => {
+    const volume = mainVolume(state, set);
+    return isOwnerAway(state, volume) || isPaused(state, volume);
+  });
+  if (stuck.length > 0) return stuck;
+  const failing = sets.filter((set) => !isWellAtHome(state, set, mainVolume(state, set)));
+  return failing.length > 0 ? failing : sets;
+}
+
+function costOf(state: State, stack: string, steps: FailoverStep[]): string {
+  const hostsOf = (some: FailoverStep[]) =>
+    distinct(some.map(({ host }) => hostName(state, host))).join(' and ');
+  const taken = steps.filter(({ isResume }) => !isResume);
+  const resumed = steps.filter(({ isResume }) => isResume);
+  const copies = taken.flatMap(({ volumes, host }) =>
+    volumes.flatMap((volume) => standbysOf(state, volume).filter((one) => one.host === host)),
+  );
+  const parts = resumed.length > 0 ? [`${stack} resumes on ${hostsOf(resumed)} without fencing`] : [];
+  if (taken[0]) {
+    const loss = lossText(state, taken[0].volume, Math.max(...copies.map(({ lostMs }) => lostMs)));
+    const volumes = taken.flatMap((step) => step.volumes).join(', ');
+    parts.push(`${stack} fails over to ${hostsOf(taken)}, and loses ${loss}, in ${volumes}`);
+  }
+  return parts.join('; ');
+}
+
+function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
+  const taken = steps.filter(({ isResume }) => !isResume);
+  if (taken.length === 0) return [];
+  const notes = taken.flatMap(({ volume, host, danger }) => {
+    const owner = hostName(state, homeOf(state, volume) ?? host);
+    const faults = standbysOf(state, volume).flatMap((one) => (one.host === host && one.fault) || []);
+    if (danger !== null || !isOwnerAway(state, volume)) return faults;
+    const fate = isFencedAgainst(state, volume, host)
+      ? `shoal first waits until ${owner} can write no more`
+      : `make sure that ${owner} is off: if it is only disconnected, it keeps writing until it learns of the failover`;
+    return [...faults, fate];
+  });
+  const others = namesOfVolumes(state)
+    .filter((volume) => failoverNameOf(state, volume) === stack && !isSetAside(volume))
+    .filter(
+      (volume) => homeOf(state, volume) !== null && !taken.some(({ volumes }) => volumes.includes(volume)),
+    );
+  const left = others.filter((volume) => isOwnerAway(state, volume));
+  const current = others.filter((volume) => !left.includes(volume));
+  if (left.length > 0) notes.push(`the tasks that use ${left.join(', ')} go on waiting for their data`);
+  if (current.length > 0)
+    notes.push(`the data in ${current.join(', ')} does not go back in time, so it may not match the rest`);
+  return notes;
+}
+
+/** A set that cannot fail over does not hold the others back, unless the operator has named a host without its standby. */
+export function planFailover(
+  state: State,
+  stack: string,
+  to?: string,
+): { plan: FailoverPlan; steps: FailoverStep[] } | Failure {
+  const wanted = to === undefined ? undefined : findHost(state, to);
+  if (isFailure(wanted)) return wanted;
+  const copied = volumesWithStandby(state).filter((volume) => failoverNameOf(state, volume) === stack);
+  if (copied.length === 0)
+    return refuseStack(state, stack, 'has no standby copies: `shoal backups` shows whether it has a backup');
+  const steps: FailoverStep[] = [];
+  const refusals: Failure[] = [];
+  for (const set of setsInNeed(state, setsOf(state, copied))) {
+    const step = stepFor(state, set, wanted, steps[0]?.host);
+    if (!isFailure(step)) steps.push(step);
+    else if (wanted !== undefined && !hasStandby(state, mainVolume(state, set), wanted)) return step;
+    else refusals.push(step);
+  }
+  if (steps.length === 0) return refusals[0]!;
+  const plan = {
+    cost: costOf(state, stack, steps),
+    danger: distinct(steps.flatMap(({ danger }) => danger ?? [])).join('; ') || null,
+    volumes: steps.flatMap(({ volumes, host }) =>
+      volumes.map((name) => ({ name, host: hostName(state, host) })),
+    ),
+    setAside: [],
+    notes: distinct([...refusals.map(({ message }) => message), ...notesOf(state, stack, steps)]),
+  };
+  return { plan, steps };
+}
+
+/** Says that a stack `lacks` something, or that there is no such stack. */
+export function refuseStack(state: State, stack: string, lacks: string): Failure {
+  const names = distinct([...state.services.values()].map(failoverNameOfService));
+  return names.includes(stack) ? failure('NOT_FOUND', `${stack} ${lacks}`) : notFound('stack', stack, names);
+}

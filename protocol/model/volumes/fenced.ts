@@ -1,0 +1,45 @@
+/** Tells whether the fence of a volume would keep its owner from writing beside a host that takes over by hand (rules D29, D30). */
+import { FENCED_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { hasTooOldHost } from '../../membership/verdict/level.ts';
+import { hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { ownerBody } from '../../rows/records/table.ts';
+import { volumeId } from '../../rows/records/volume.ts';
+import { homeOf } from './home.ts';
+import { usersOf } from './of-slot.ts';
+
+/** Returns the hosts for which the volume's owner has promised to pause. */
+export function heirsAtHome(state: State, volume: string): HostId[] {
+  const owner = homeOf(state, volume) ?? '';
+  const heirs = ownerBody(state.table, 'standby', volumeId(volume), owner, owner)?.plan?.fence?.heirs ?? [];
+  return heirs.filter((host) => !isRemovedHost(state.table, host));
+}
+
+export const seesMajority = (state: State): boolean =>
+  2 * liveHosts(state).length > presentHosts(state).length;
+
+/** True if the volume has a fence against this host, or is to get one: a new owner names its heirs only after a while. */
+export function isFencedAgainst(state: State, volume: string, host: HostId): boolean {
+  if ((homeOf(state, volume) ?? host) === host) return false;
+  if (heirsAtHome(state, volume).length > 0) return true;
+  if (presentHosts(state).length < 3 || hasTooOldHost(state)) return false;
+  const isAsked = usersOf(state, volume).some(({ spec }) => spec.Labels?.[FENCED_LABEL] !== undefined);
+  return isAsked && state.gossip.members.get(host)?.role === 'operator';
+}
+
+/** Returns why the owner of a fenced volume may go on writing if this host takes over. Null: it cannot, or there is no fence. */
+export function whyFenceFails(state: State, volume: string, host: HostId): string | null {
+  const owner = homeOf(state, volume);
+  if (owner === null || !isFencedAgainst(state, volume, host)) return null;
+  const mayWrite = `${hostName(state, owner)} may still be writing, since`;
+  if (!seesMajority(state))
+    return `${mayWrite} ${hostName(state, state.self)} cannot reach a majority of the hosts`;
+  // A live owner learns of the takeover, and stops.
+  if (liveHosts(state).includes(owner)) return null;
+  const isLost = ['failed', 'left'].includes(hostState(state, owner)) || isRemovedHost(state.table, owner);
+  if (!isLost) return `${mayWrite} its agent does not answer, and nothing else pauses its tasks`;
+  if (heirsAtHome(state, volume).includes(host)) return null;
+  return `${mayWrite} it has not confirmed that it will pause its tasks for ${hostName(state, host)}`;
+}

@@ -1,0 +1,57 @@
+/** Tells how far a stack has come after a failover or an undo. */
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { FailoverProgress } from '../../base/contract/failovers.ts';
+import { slotOf } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
+import { allTakeovers, type Taken } from '../../model/volumes/aside.ts';
+import { failoverNameOfService } from '../../model/volumes/failover-name.ts';
+import { oldestData, stackOfTakeover } from '../../model/volumes/failovers.ts';
+import { homesElsewhere, lastTakeover } from '../../model/volumes/home.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
+import { mustInstall } from '../../model/volumes/takeover.ts';
+import { jobsAfterLoss } from './lost-jobs.ts';
+import { tasksOf } from './tasks.ts';
+
+/** Words what has become of the jobs whose work these takeovers may have lost. */
+export function jobsAfterTakeovers(state: State, takeovers: readonly Taken[]) {
+  const { repeating, repeated, failed, named } = jobsAfterLoss(state, {
+    volumes: takeovers.map(({ volume }) => volume),
+    since: oldestData(takeovers),
+    stamp: Math.min(...takeovers.map(({ stamp }) => stamp)),
+  });
+  const running = repeating.map((job) => `${job} is running again`);
+  return {
+    running,
+    failures: failed.map(
+      ({ job, why, command }) => `${job} had to run again, and has failed (\`${command}\` retries): ${why}`,
+    ),
+    notes: [...running, ...repeated.map((job) => `${job} has run again`), ...named.map(({ text }) => text)],
+  };
+}
+
+/** Describes the tasks of a service that do not run yet, or still run on the former data. */
+function lateTasks(state: State, service: Service): string[] {
+  if (service.schedule || isAtStop(service) || isOneOff(service) || isGlobal(service.spec)) return [];
+  return tasksOf(state, service).flatMap(({ name, slot, hostId, host, state: is, message }) => {
+    if (is === 'finished' || is === 'stopped') return [];
+    if (is !== 'running') return `${name} is ${is}${message === null ? '' : `: ${message}`}`;
+    const homes = homesElsewhere(state, service, slotOf(service.id, slot), hostId ?? '');
+    return homes.length > 0 ? `${name} still runs on ${host}` : [];
+  });
+}
+
+export function failoverProgress(state: State, stack: string): FailoverProgress {
+  const takeovers = allTakeovers(state).filter(
+    (one) => stackOfTakeover(state, one) === stack && one.stamp === lastTakeover(state, one.volume),
+  );
+  const jobs =
+    takeovers.length > 0 ? jobsAfterTakeovers(state, takeovers) : { running: [], failures: [], notes: [] };
+  const services = [...state.services.values()].filter((one) => failoverNameOfService(one) === stack);
+  const tasks = services.flatMap((service) => lateTasks(state, service));
+  const volumes = takeovers
+    .filter(({ volume }) => mustInstall(state, volume, latestHome(state.table, volume)?.host ?? ''))
+    .map(({ volume }) => `the data of ${volume} is not in place yet`);
+  const [waitsFor = null] = [...jobs.failures, ...tasks, ...volumes, ...jobs.running];
+  return { waitsFor, hasFailed: jobs.failures.length > 0, notes: jobs.notes };
+}

@@ -1,0 +1,248 @@
+/** A failover by hand honours the fence, and a stack's failover is one incident that is kept or undone (rules D27 to D31). */
+import { describe, expect, it } from 'vitest';
+import { STILL_LEASED } from '../../../protocol/auction/standby/take-over.ts';
+import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { copyText } from '../../../protocol/base/words/volume-info.ts';
+import { planKeep, planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
+import { isFailure } from '../../../protocol/model/services/find.ts';
+import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { failoverProgress } from '../../../protocol/views/queries/failover.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { running, sicken } from '../../../sim/engine/engine.ts';
+import { hasAll, writesIn } from '../../../sim/engine/writes.ts';
+import { boot, cutPower, type Host, killAgent } from '../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  heal,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  split,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+import { AUTO, asideOn, FENCED, story, taskAt, troublesAt, watch, writerNames } from './story.ts';
+
+/** No failover comes by itself within a test. */
+const PATIENT = { ...FENCED, afterMs: 3_600_000 };
+const takeOver = ({ name }: Host, isForced = false): Command => ({
+  command: 'takeOver',
+  volume: 'data',
+  host: name,
+  isForced,
+});
+const undo = (stack: string): Command => ({ command: 'undoFailover', stack, isForced: false });
+const incidentsAt = (host: Host) => troublesAt(host, 'taken-over', 'set-aside');
+
+function refusalOf(mesh: Mesh, host: Host, what: Command): string | undefined {
+  const answer = command(mesh, host, what);
+  runUntilTrue(mesh, 10_000, () => Boolean(answer.result));
+  return answer.result?.ok === false ? answer.result.failure.message : undefined;
+}
+
+describe('a failover by hand', () => {
+  it('is neither advised nor taken by a keeper that is cut off, unless it is forced', () => {
+    const { mesh, owner, keeper, other } = story(3, FENCED);
+    split(mesh, [keeper], [owner, other]);
+    runFor(mesh, 40_000);
+    const told = JSON.stringify(statusOf(stateOf(keeper)).troubles);
+    expect(told).toContain(`${owner.name} may still be writing`);
+    expect(told).not.toMatch(/shoal (failover|volume use)/);
+    expect(refusalOf(mesh, keeper, takeOver(keeper))).toMatch(`${keeper.name} wins`);
+    expect(watch(mesh, 10_000)).toEqual([owner.name]);
+    commandOk(mesh, keeper, takeOver(keeper, true));
+    runUntilTrue(mesh, 10_000, () => writerNames(mesh).length === 2);
+    heal(mesh);
+    runFor(mesh, 30_000);
+    expect(writerNames(mesh)).toEqual([keeper.name]);
+  });
+
+  it('is written by the keeper, and only once the lease has expired', () => {
+    const { mesh, owner, keeper, other } = story(3, PATIENT);
+    split(mesh, [owner], [keeper, other]);
+    runFor(mesh, 8_000);
+    expect(taskAt(other)?.message).toMatch(/will take over by itself.*wait, or run `shoal failover db`/);
+    expect(refusalOf(mesh, keeper, takeOver(keeper))).toContain(STILL_LEASED);
+    runFor(mesh, 15_000);
+    expect(refusalOf(mesh, other, takeOver(keeper))).toContain(STILL_LEASED);
+    expect(planFailover(stateOf(owner), 'db')).toMatchObject({
+      steps: [{ isResume: true, danger: expect.stringContaining('both hosts accept writes') }],
+    });
+    commandOk(mesh, keeper, takeOver(keeper));
+    expect(watch(mesh, 10_000).at(-1)).toBe(keeper.name);
+  });
+
+  it('needs no force after the lost owner was removed', () => {
+    const { mesh, owner, keeper } = story(3, PATIENT);
+    cutPower(owner);
+    runFor(mesh, 20_000);
+    commandOk(mesh, keeper, { command: 'removeHost', host: owner.name, force: true });
+    runFor(mesh, 10_000);
+    commandOk(mesh, keeper, takeOver(keeper));
+    expect(watch(mesh, 10_000).at(-1)).toBe(keeper.name);
+  });
+
+  it.each([
+    ['a fenced volume', PATIENT, expect.stringContaining('its agent does not answer')],
+    ['no other volume', AUTO, undefined],
+  ])('needs force for %s while only the agent of the owner is down', (_, given, refusal) => {
+    const { mesh, owner, keeper } = story(3, given);
+    killAgent(owner);
+    runFor(mesh, 30_000);
+    expect(refusalOf(mesh, keeper, takeOver(keeper))).toEqual(refusal);
+  });
+
+  it('needs force while an unhealthy task runs on a live owner', () => {
+    const { mesh, owner, keeper } = story(3, AUTO);
+    sicken(owner.engine, running(owner.engine)[0]!.name);
+    runFor(mesh, 3_000);
+    expect(refusalOf(mesh, keeper, takeOver(keeper))).toMatch(/may accept writes.*shoal volume move/);
+    expect(refusalOf(mesh, keeper, takeOver(keeper, true))).toBeUndefined();
+  });
+
+  it('needs no force on two hosts, where no automatic one is promised', () => {
+    const { mesh, owner, keeper } = story(2, FENCED);
+    cutPower(owner);
+    runFor(mesh, 40_000);
+    const [trouble] = troublesAt(keeper, 'waits-for-data');
+    expect(trouble?.command).toBe('shoal failover db');
+    expect(JSON.stringify(trouble)).not.toMatch(/automatic|by itself/);
+    commandOk(mesh, keeper, takeOver(keeper));
+    expect(watch(mesh, 10_000).at(-1)).toBe(keeper.name);
+  });
+});
+
+/** Lists all partitions of so many hosts. Each digit is the side of one host, and the owner comes first. */
+function partitionsOf(hosts: number): string[] {
+  if (hosts === 1) return ['0'];
+  return partitionsOf(hosts - 1).flatMap((sides) =>
+    Array.from({ length: new Set(sides).size + 1 }, (_, side) => `${sides}${side}`),
+  );
+}
+
+/** The 52 partitions of five hosts take a minute, so they run only with `SHOAL_TEST_MESH_SIZES=5`. */
+const SIZES = (process.env['SHOAL_TEST_MESH_SIZES'] ?? '3,4').split(',').map(Number);
+
+it.each(SIZES.flatMap(partitionsOf))(
+  'sides %s: failovers by hand on every host give no second writer',
+  (sides) => {
+    const { mesh, owner, keepers, others } = story(sides.length, {
+      ...PATIENT,
+      copies: sides.length > 3 ? 2 : 1,
+    });
+    const hosts = [owner, ...keepers, ...others];
+    const groups = [...Map.groupBy(hosts, (_, at) => sides[at]).values()];
+    const seen: string[] = [];
+    split(mesh, ...groups);
+    for (let round = 0; round < 12; round++) {
+      for (const host of hosts) for (const keeper of keepers) command(mesh, host, takeOver(keeper));
+      watch(mesh, 3_000, seen);
+    }
+    heal(mesh);
+    watch(mesh, 15_000, seen);
+    runUntilTrue(mesh, 60_000, () => writerNames(mesh).length === 1);
+    const majority = groups.find(({ length }) => 2 * length > hosts.length) ?? [];
+    const heirs = majority.includes(owner) ? [] : keepers.filter((one) => majority.includes(one));
+    expect((heirs.length > 0 ? heirs : [owner]).map(({ name }) => name)).toContain(writerNames(mesh)[0]);
+  },
+);
+
+describe('the failover of a stack', () => {
+  /** Fails two services with three volumes over. Their settings differ, so each has a takeover of its own. */
+  function failedOver(given: GivenStandby, lose: (mesh: Mesh, owner: Host) => void) {
+    const mesh = readyMesh(3);
+    const [owner, keeper, other] = mesh.hosts as [Host, Host, Host];
+    const value = { kind: 'webhook', url: 'https://ops.test' };
+    commandOk(mesh, other, { command: 'putObject', type: 'target', name: 'ops', value });
+    for (const constraint of ['node.hostname==h1', 'node.hostname!=h3']) {
+      const services = [
+        withStandbys('shop_db', ['data', 'logs'], given),
+        withStandbys('shop_web', ['uploads'], { ...given, everyMs: 3_000 }),
+      ];
+      for (const { TaskTemplate } of services) TaskTemplate.Placement = { Constraints: [constraint] };
+      commandOk(mesh, owner, { command: 'deploy', stack: 'shop', services });
+      runFor(mesh, 15_000);
+    }
+    lose(mesh, owner);
+    runFor(mesh, 30_000);
+    const planned = planFailover(stateOf(other), 'shop');
+    if (isFailure(planned)) throw new Error(planned.message);
+    expect(planned.plan.cost).toMatch(/^shop fails over to h2, and loses .* in data, logs, uploads$/);
+    for (const { volume, host } of planned.steps)
+      commandOk(mesh, keeper, { command: 'takeOver', volume, host });
+    runFor(mesh, 30_000);
+    const alerts = () =>
+      mesh.world.outside.received
+        .flatMap(({ message }) => message.items)
+        .filter(({ text }) => text.includes('has failed over'));
+    return { mesh, owner, keeper, other, alerts };
+  }
+  const powerCut = (_: Mesh, owner: Host) => cutPower(owner);
+
+  it('is one incident with one alert, which the return of the owner updates', () => {
+    const { mesh, owner, other, alerts } = failedOver(PATIENT, powerCut);
+    const before = statusOf(stateOf(other), 'shop').troubles.filter(({ failover }) => failover);
+    expect(before).toMatchObject([{ kind: 'taken-over', failover: { stack: 'shop', actions: ['keep'] } }]);
+    expect(alerts()).toHaveLength(1);
+    const info = volumeInfo(stateOf(other), 'data');
+    expect(copyText(info, info.copies.find(({ isUsed }) => !isUsed)!)).toContain(
+      'with the writes that the failover lost',
+    );
+    expect(refusalOf(mesh, other, undo('shop'))).toContain('an undo needs the data on h1');
+    boot(owner);
+    runFor(mesh, 30_000);
+    expect(incidentsAt(other)).toMatchObject([
+      { key: before[0]?.key, failover: { actions: ['keep', 'undo'] } },
+    ]);
+    expect(alerts()).toHaveLength(2);
+    const [name = ''] = asideOn(owner);
+    const time = volumeInfo(stateOf(other), name).aside?.at.slice(11, 19).replaceAll(':', '');
+    expect(name.slice(-6)).toBe(time);
+  });
+
+  it('stays closed if it was kept and the owner has no later writes', () => {
+    const { mesh, owner, other } = failedOver(PATIENT, powerCut);
+    commandOk(mesh, other, { command: 'keepFailover', stack: 'shop' });
+    boot(owner);
+    runFor(mesh, 30_000);
+    expect([incidentsAt(other), asideOn(owner).length]).toEqual([[], 3]);
+    expect(planKeep(stateOf(other), 'shop')).toMatchObject({ setAside: asideOn(owner) });
+  });
+
+  it('opens again if the owner has written on', () => {
+    const { mesh, other } = failedOver({ copies: 1, everyMs: 2_000 }, (mesh, owner) =>
+      split(mesh, [owner], mesh.hosts.slice(1)),
+    );
+    commandOk(mesh, other, { command: 'keepFailover', stack: 'shop' });
+    expect(incidentsAt(other)).toEqual([]);
+    heal(mesh);
+    runFor(mesh, 30_000);
+    expect(incidentsAt(other)).toHaveLength(1);
+  });
+
+  it('is undone once, with all its volumes, and not beside a primary that is cut off from it', () => {
+    const { mesh, owner, keeper, other } = failedOver(PATIENT, powerCut);
+    const former = writesIn(owner.engine, 'uploads');
+    boot(owner);
+    runFor(mesh, 30_000);
+    split(mesh, [owner], [keeper, other]);
+    runFor(mesh, 10_000);
+    expect(planUndo(stateOf(owner), 'shop')).toMatchObject({
+      plan: { danger: expect.stringContaining('h1 wins') },
+    });
+    expect(refusalOf(mesh, owner, undo('shop'))).toContain('h2 may still be writing');
+    heal(mesh);
+    runFor(mesh, 20_000);
+    commandOk(mesh, other, undo('shop'));
+    expect(failoverProgress(stateOf(other), 'shop').waitsFor).not.toBeNull();
+    expect(watch(mesh, 40_000).at(-1)).toBe(owner.name);
+    expect(failoverProgress(stateOf(other), 'shop').waitsFor).toBeNull();
+    expect(hasAll(writesIn(owner.engine, 'uploads'), former)).toBe(true);
+    expect([incidentsAt(other), asideOn(keeper).length]).toEqual([[], 3]);
+    expect(refusalOf(mesh, other, undo('shop'))).toContain('already undone');
+  });
+});
