@@ -1,9 +1,11 @@
 /** What protects the volumes of a stack, and their buttons once their host is lost. */
 import type { ChildProcess } from 'node:child_process';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { createHost, endAgent, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
-import { type Bed, seriousFindings } from '../harness.ts';
+import { type Bed, newTab, seriousFindings, visit } from '../harness.ts';
 
 const COMPOSE = `
 services:
@@ -16,6 +18,48 @@ volumes:
   keys: {}
 secrets: { pass: { content: hush } }
 `;
+
+const AT = '2026-03-01T03:00:00Z';
+const OF_STACK: BackupInfo = {
+  name: 'safe',
+  kind: 'stack',
+  isOfMesh: true,
+  stack: 'safe',
+  to: '/mnt/mesh',
+  schedule: '@daily',
+  timezone: 'UTC',
+  keep: null,
+  volumes: ['safe_keys'],
+  leftOut: [],
+  state: 'ok',
+  error: null,
+  next: null,
+  last: { id: 'a', at: AT, tookMs: 1, pauseMs: 1, bytes: 1, addedBytes: 1, warning: null },
+  count: 1,
+  backups: [],
+};
+const OF_MESH: BackupInfo = {
+  ...OF_STACK,
+  name: '@mesh',
+  kind: 'mesh',
+  stack: null,
+  volumes: [],
+  isHeld: true,
+};
+
+/** Answers the requests that need restic, which the process engine cannot run. */
+const playRestic = (page: Page) =>
+  page.routeWebSocket(/socket/, (tab) => {
+    const server = tab.connectToServer();
+    tab.onMessage((message) => {
+      const { id, route } = JSON.parse(String(message));
+      const answer = (type: string, value?: object) => tab.send(JSON.stringify({ type, id, value }));
+      if (route === 'GET /backups') return answer('end', { data: [OF_STACK, OF_MESH] });
+      if (route !== 'POST /volumes/:volume/restore') return server.send(message);
+      answer('line', { result: { data: { host: 'h1', at: AT, notes: [] } } });
+      answer('end');
+    });
+  });
 
 export function cases(bed: () => Bed): void {
   let agent: ChildProcess;
@@ -57,5 +101,22 @@ export function cases(bed: () => Bed): void {
     await dialog.getByRole('button', { name: 'Restore the volume' }).click();
     // The agents of this test have the process engine.
     await page.getByText(/The restore of safe_files: .*restic needs Docker/).waitFor();
+    await bed().open('#/volumes');
+    await bed().open('#/secrets');
+    await row(/safe_pass.*restic key passwd/);
+  });
+
+  it("shows the mesh's repository, and the result of a restore", async () => {
+    const page = await newTab(bed().browser);
+    onTestFinished(() => page.close());
+    await playRestic(page);
+    await visit(page, bed().console.url);
+    await page.getByRole('link', { name: 'safe', exact: true }).click();
+    await page.getByRole('row', { name: /^safe stack ok .*the mesh's repository/ }).waitFor();
+    await page.getByRole('row', { name: /^@mesh settings, users and secrets paused/ }).waitFor();
+    await page.getByRole('button', { name: 'Restore safe_keys' }).click();
+    await page.getByText('You lose the writes since 2026-03-01 03:00:00 UTC.').waitFor();
+    await page.getByRole('button', { name: 'Restore the volume' }).click();
+    await page.getByText('Restored safe_keys on h1, as it was at 2026-03-01 03:00:00 UTC.').waitFor();
   });
 }

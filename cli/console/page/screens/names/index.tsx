@@ -47,11 +47,14 @@ const SIZE: Column<StoredFile> = {
   cell: (file) => bytes(file.bytes),
 };
 
+const NEW_PASSWORD =
+  'first change it in the backup repository with "restic key passwd", and then set the new value';
+
 const EXPOSED: Column<StoredFile> = {
   title: 'Exposed',
-  cell: ({ exposedTo }) =>
+  cell: ({ exposedTo, isBackupPassword }) =>
     exposedTo && (
-      <State tone="bad">{`${exposedTo.join(', ')} could read the value before being removed from the mesh: set a new value`}</State>
+      <State tone="bad">{`${exposedTo.join(', ')} could read the value before being removed from the mesh: ${isBackupPassword ? NEW_PASSWORD : 'set a new value'}`}</State>
     ),
 };
 

@@ -35,8 +35,8 @@ const TONES: Record<BackupInfo['state'], Tone> = {
 const begin = (name: string): Promise<void> =>
   untilFirstStep((listener) => stream('POST /backups/:name/run', { params: { name }, body: {} }, listener));
 
-const remarksOf = ({ error, last, leftOut }: BackupInfo): string[] => [
-  ...(error === null ? [] : [`The last attempt failed: ${error}`]),
+const remarksOf = ({ error, last, leftOut, isHeld }: BackupInfo): string[] => [
+  ...(error === null ? [] : [isHeld ? error : `The last attempt failed: ${error}`]),
   ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
   ...(last?.deleted?.length ? [`The last backup has deleted ${deletedText(last.deleted)}`] : []),
   ...leftOut.map(({ name, why }) => `${name} is skipped, since ${why}`),
@@ -48,7 +48,7 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
     cell: ({ name, kind }) => (
       <>
         {kind === 'stack' ? <a href={links.stack(name)}>{name}</a> : <strong>{name}</strong>}{' '}
-        <span class="muted">{kind}</span>
+        <span class="muted">{kind === 'mesh' ? 'settings, users and secrets' : kind}</span>
       </>
     ),
   },
@@ -56,7 +56,7 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
     title: 'State',
     cell: (one) => (
       <>
-        <State tone={TONES[one.state]}>{one.state}</State>
+        {one.isHeld ? <State tone="warn">paused</State> : <State tone={TONES[one.state]}>{one.state}</State>}
         {remarksOf(one).map((text) => (
           <p key={text} class="muted">
             <Sentence text={text} />
@@ -72,7 +72,16 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
   { title: 'Size', isNumber: true, isMinor: true, cell: ({ last }) => last && bytes(last.bytes) },
   { title: 'Kept', isNumber: true, isMinor: true, cell: ({ count }) => count },
   { title: 'Next', isMinor: true, cell: ({ next }) => next && new Date(next).toLocaleString() },
-  { title: 'To', isMinor: true, cell: ({ to }) => <code>{to}</code> },
+  {
+    title: 'To',
+    isMinor: true,
+    cell: ({ to, isOfMesh }) => (
+      <>
+        <code>{to}</code>
+        {isOfMesh && <p class="muted">the mesh's repository</p>}
+      </>
+    ),
+  },
   {
     title: '',
     isNumber: true,
@@ -92,7 +101,9 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
 export function Backups({ isShown }: { isShown: (backup: BackupInfo) => boolean }) {
   const [asked, setAsked] = useState<string | null>(null);
   const { data = [] } = useCall('GET /backups', {}, [Math.floor(now.value / REFRESH_MS), asked]);
-  const rows = data.filter(isShown);
+  const usesMesh = data.some((one) => isShown(one) && one.isOfMesh);
+  const rows = data.filter((one) => isShown(one) || (usesMesh && one.kind === 'mesh'));
+  const isMeshAsked = rows.some(({ name, kind }) => name === asked && kind === 'mesh');
   if (rows.length === 0) return null;
   return (
     <Section title="Backups">
@@ -105,7 +116,10 @@ export function Backups({ isShown }: { isShown: (backup: BackupInfo) => boolean 
           run={() => begin(asked)}
           onClose={() => setAsked(null)}
         >
-          <p>The tasks that write its volumes pause for a moment. No old backup is deleted.</p>
+          {isMeshAsked && (
+            <p>This backs up every stack in the mesh's repository, and then the mesh's settings.</p>
+          )}
+          <p>The tasks that write the volumes pause for a moment. No old backup is deleted.</p>
         </Confirm>
       )}
     </Section>

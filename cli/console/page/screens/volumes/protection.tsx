@@ -45,6 +45,7 @@ export function BackupState({ protection }: Pick<ProtectionProps, 'protection'>)
   if (!backup) return <State tone={toneOf(risk)}>no backup</State>;
   if (!backup.last || risk) return <State tone="warn">no backup yet</State>;
   const age = <Age at={backup.backups[0]?.dataAt ?? backup.last.at} />;
+  if (backup.isHeld) return <State tone="warn">paused, {age}</State>;
   if (backup.state === 'late') return <State tone="bad">late, {age}</State>;
   if (backup.error !== null) return <State tone="warn">failing, {age}</State>;
   return <State tone="ok">{age}</State>;
