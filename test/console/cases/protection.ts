@@ -102,6 +102,9 @@ export function cases(bed: () => Bed): void {
     // The agents of this test have the process engine.
     await page.getByText(/The restore of safe_files: .*restic needs Docker/).waitFor();
     await bed().open('#/volumes');
+    await page.getByRole('button', { name: 'Fail over safe' }).click();
+    await dialog.getByRole('button', { name: 'Fail over', exact: true }).click();
+    await row(/^safe_rows h[123] (in use|last pause)/);
     await bed().open('#/secrets');
     await row(/safe_pass.*restic key passwd/);
   });

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
+import { FailoverButton } from '../../parts/failover.tsx';
 import { Button, Dialog, Sentence } from '../../parts/index.ts';
 import { homeState, isUsable, type ProtectionProps } from './protection.tsx';
 import { isRestoring, RestoreDialog } from './restore.tsx';
@@ -10,6 +11,13 @@ function isLost(volume: VolumeInfo): boolean {
   if (volume.usedBy.length === 0) return false;
   const state = homeState(volume);
   return volume.lostOn !== undefined || state === 'failed' || state === 'left';
+}
+
+/** Of several stacks that mount the volume, the one that gave it its name counts. A service without a stack stands for itself. */
+function stackOf({ name, usedBy }: VolumeInfo): string {
+  const users = (mesh.value?.services ?? []).filter((service) => usedBy.includes(service.name));
+  const stacks = users.map((service) => service.stack ?? service.name).sort();
+  return stacks.find((stack) => name.startsWith(`${stack}_`)) ?? stacks[0] ?? name;
 }
 
 /** The tasks that wait for the volume name the ways out. */
@@ -40,7 +48,7 @@ function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }
 export function RecoverButton({ volume, protection }: ProtectionProps) {
   const [isOpen, setOpen] = useState(false);
   if (!isLost(volume)) return null;
-  if (volume.standby?.copies.some(isUsable)) return null;
+  if (volume.standby?.copies.some(isUsable)) return <FailoverButton stack={stackOf(volume)} />;
   if (!protection) return null;
   const { backup } = protection;
   const verb = backup ? 'Restore' : 'Recover';
