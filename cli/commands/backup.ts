@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/base/contract/api.ts';
 import { titleOf } from '../../protocol/base/formats/files.ts';
+import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { UsageError } from '../failure.ts';
@@ -32,6 +33,10 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
       context.tell(
         `note: ${name} keeps ${path} in an anonymous volume, so a restored service starts empty and does not wait for its data: mount a named volume there`,
       );
+  if (file !== undefined && data.services.some(({ spec }) => spec.Labels?.[STACK_LABEL] === file))
+    context.tell(
+      `warning: this writes the mesh's configuration to the file ./${file}, without any data of the stack ${file}: \`shoal backups run ${file}\` backs up the stack`,
+    );
   const volumes = (data.volumes ?? []).map(({ name }) => name);
   if (volumes.length > 0)
     context.tell(

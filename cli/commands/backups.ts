@@ -9,6 +9,8 @@ import { badRequest, CommandError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { count, oneLine, type Style, since, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
+import { type ChoiceOptions, readChoice, withRepositoryOptions } from '../recover/choice.ts';
+import { listRepository } from '../recover/list.ts';
 
 import type { CommandModule } from './command.ts';
 
@@ -61,7 +63,9 @@ function details(info: BackupInfo, style: Style): string {
   ].join('\n');
 }
 
-async function list(context: Context, name: string | undefined): Promise<void> {
+async function list(context: Context, name: string | undefined, options: ChoiceOptions): Promise<void> {
+  const { from } = await readChoice(context, options);
+  if (from) return listRepository(context, from, name);
   const { style } = context;
   if (name === undefined)
     return show(context, await context.call('GET /backups', {}), (all) =>
@@ -114,11 +118,12 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
-  command
-    .command('ls', { isDefault: true })
+  withRepositoryOptions(command.command('ls', { isDefault: true }))
     .description('list the scheduled backups')
     .argument('[stack|volume]', 'only this stack or volume, with each of its backups')
-    .action((name: string | undefined) => act((context) => list(context, name)));
+    .action((name: string | undefined, options: ChoiceOptions) =>
+      act((context) => list(context, name, options)),
+    );
   command
     .command('run')
     .description('run a backup now and wait for it, without deleting older backups')

@@ -53,7 +53,7 @@ export const COMMANDS = {
   },
   stacks: { summary: sameAs('shoal stack ls'), load: () => import('./stacks.ts') },
   stack: {
-    summary: 'list, remove or restore stacks, or print their Compose files',
+    summary: 'list or remove stacks, or print their Compose files',
     shown: 'kind',
     load: () => import('./stack.ts'),
   },

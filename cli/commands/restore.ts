@@ -1,114 +1,88 @@
-/** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
+/** `shoal restore`: chooses between the restore of a stack, of a whole mesh, and of a file. */
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Envelope } from '../../protocol/base/contract/api.ts';
-import type { Restored, RestoreRequest } from '../../protocol/base/contract/restore.ts';
-import { isMissing } from '../../protocol/base/words/restore.ts';
-import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { showOperation } from '../output/operation.ts';
-import { table } from '../output/table.ts';
-import { savedLine } from '../words/saved-line.ts';
-import type { CommandModule } from './command.ts';
+import type { Context } from '../context.ts';
+import { UsageError } from '../failure.ts';
+import { withChoiceOptions } from '../recover/choice.ts';
+import { restoreFile } from '../recover/file.ts';
+import { type MeshOptions, restoreMesh } from '../recover/mesh.ts';
+import { restoreStack, type StackOptions } from '../recover/stack.ts';
+import { withScaleOptions } from '../wait/settle.ts';
+import { type CommandModule, collect } from './command.ts';
 
-interface Options {
-  dryRun?: boolean;
-  overwrite?: boolean;
-  force?: boolean;
-  users?: boolean;
-  host?: string[];
+type Options = MeshOptions & StackOptions;
+
+const STACK_NAME = /^[a-z0-9][\w-]*$/i;
+
+/** A folder does not count, since that of a project often has the name of its stack. */
+const isFile = ({ io }: Context, word: string): boolean =>
+  !STACK_NAME.test(word) ||
+  statSync(resolve(io.cwd, word), { throwIfNoEntry: false })?.isDirectory() === false;
+
+function refuseFlags(options: Options, keys: (keyof Options)[], why: string): void {
+  const flag = keys
+    .find((key) => options[key] !== undefined)
+    ?.replace(/[A-Z]/, '-$&')
+    .toLowerCase();
+  if (flag) throw new UsageError(`--${flag} ${why}`);
 }
 
-/** timeout for sending the backup, which is the agent's timeout for a body */
-const DEADLINE_MS = 30_000;
-
-const DONE = {
-  create: 'created',
-  update: 'restored',
-  same: 'unchanged',
-  newer: 'kept: changed since the backup',
-  impossible: 'skipped',
-};
-const WOULD = { ...DONE, create: 'would be created', update: 'would be restored' };
-
-const textOf = (context: Context, results: readonly Restored[], dryRun: boolean): string => {
-  const words = dryRun ? WOULD : DONE;
-  // Volumes are "located", not "created": they exist already, and only the record of their host is restored.
-  const located = dryRun ? 'would be located' : 'located';
-  const rows = results.map(({ type, name, action, differs, detail, error, waits }) => {
-    const word = type === 'volume' && action === 'create' ? located : words[action];
-    const text = error === null ? `${word}${waits === null ? '' : ', cannot start'}` : 'failed';
-    return [
-      type,
-      name,
-      error === null ? text : { text, paint: context.style.bad },
-      error ?? waits ?? detail ?? differs.join(', '),
-    ];
-  });
-  return rows.length === 0
-    ? 'the backup contains no services and no host settings'
-    : table(['type', 'name', 'result', 'what'], rows, context.style);
-};
-
-const ask = async (context: Context, body: RestoreRequest): Promise<Envelope<Restored[]>> => {
-  try {
-    const lines = context.operation('POST /restore', { body, deadlineMs: DEADLINE_MS });
-    return await showOperation(context, lines, { cancels: () => true });
-  } catch (error) {
-    // Only the agent can tell that a flag names a wrong host, but that is still wrong usage.
-    throw error instanceof CommandError && error.message.startsWith('--host ')
-      ? new UsageError(error.message)
-      : error;
+async function restore(context: Context, word: string | undefined, options: Options): Promise<number> {
+  if (word === undefined) {
+    refuseFlags(options, ['overwrite', 'timeout', 'detach'], 'is for one stack: specify its name');
+    return restoreMesh(context, options);
   }
-};
-
-const restore = async (context: Context, file: string, options: Options): Promise<number> => {
-  const { dryRun = false, overwrite = false, force = false, host: hosts = [] } = options;
-  const { readForRestore } = await import('../backup/file.ts');
-  const document = readForRestore(file === '-' ? file : resolve(context.io.cwd, file));
-  const answer = await ask(context, {
-    ...document,
-    dryRun,
-    overwrite,
-    force,
-    hosts,
-    ...(options.users && { users: true }),
-  });
-  const shown = answer.data;
-  const missing = shown.filter(isMissing);
-  if (context.json) sayJson(context, { data: shown, dryRun });
-  else {
-    context.say(textOf(context, shown, dryRun));
-    const saved = savedLine(answer);
-    if (saved !== null) context.say(saved);
-    if (shown.some(({ type, action }) => action === 'newer' && type !== 'volume') && !overwrite)
-      context.tell('`--overwrite` also undoes changes that were made after the backup');
-    if (missing.length > 0)
+  if (!word.startsWith('stack:') && isFile(context, word)) {
+    const why = `does not apply to the file ${word}: write stack:NAME if you meant a stack`;
+    refuseFlags(
+      options,
+      ['from', 'at', 'passwordFile', 'credentialsFile', 'resticImage', 'timeout', 'detach'],
+      why,
+    );
+    if (STACK_NAME.test(word))
       context.tell(
-        `${missing.length} of ${shown.length} not restored yet: follow the advice in the table, then run this command again`,
+        `note: ${word} is a file here, which has no volume data: \`shoal restore stack:${word}\` restores a stack`,
       );
-    tellFreshness(context, answer.freshness);
+    return restoreFile(context, word, options);
   }
-  return missing.length > 0 ? EXIT.failed : EXIT.done;
-};
+  refuseFlags(
+    options,
+    ['users', 'force'],
+    `does not apply to a stack, and there is no file ${word}: leave it out`,
+  );
+  return restoreStack(context, word.replace(/^stack:/, ''), { ...options, resume: !options.overwrite });
+}
 
 export const examples: CommandModule['examples'] = [
-  ['shoal restore --dry-run mesh.json', 'show what would change'],
-  ['shoal restore mesh.json', 'restore what is missing'],
-  ['shoal restore --overwrite mesh.json', 'also undo changes that were made after the backup'],
-  ['shoal restore --host h1=n1 --host h2=n2 mesh.json', 'restore on hosts with other names'],
+  ['shoal restore shop', 'after the loss of a host, restore the volumes that are gone'],
+  ['shoal restore shop --at 2h --overwrite', 'take the data and services of a stack back two hours'],
+  ['shoal restore --from /mnt/backups --users', 'restore everything on new hosts'],
+  ['shoal restore --from /mnt/backups --dry-run', 'show what that would do'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command
-    .argument('<file>', 'a file that `shoal backup` wrote, or "-" for standard input')
+  command.argument(
+    '[stack|file]',
+    'a stack, a file that `shoal backup` wrote, or "-" for standard input (default: everything at --from)',
+  );
+  withScaleOptions(withChoiceOptions(command))
     .option('--dry-run', 'show what would change, but change nothing')
-    .option('--overwrite', 'also undo changes that were made after the backup, but do not move volumes back')
+    .option(
+      '--overwrite',
+      "also undo changes that were made after the backup; a stack's current data is set aside",
+    )
     .option(
       '--host <old=new>',
       'give a new host the settings, volumes and constraints of a lost one; repeatable',
-      (pair: string, pairs: string[] = []) => [...pairs, pair],
+      collect,
     )
     .option('--users', 'also restore the users in the backup')
-    .option('--force', 'restore a backup of another mesh even if this mesh has services of its own')
-    .action((file: string, options: Options) => act((context) => restore(context, file, options)));
+    .option(
+      '--force',
+      'take the DNS names and write backups even if the old mesh still answers; restore a file of another mesh even if this one has services',
+    )
+    .option('-y, --yes', 'do not ask for confirmation')
+    .action((word: string | undefined, options: Options) =>
+      act((context) => restore(context, word, options)),
+    );
 };

@@ -1,13 +1,11 @@
 /** `shoal stack`: the compose file of a stack, its restore from a scheduled backup, and the spellings of `docker stack`. */
+
 import type { Command } from 'commander';
-import type { RestoredStack } from '../../protocol/base/contract/recover.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { showOperation } from '../output/operation.ts';
-import { oneLine } from '../output/output.ts';
-import { table } from '../output/table.ts';
-import { type ChoiceOptions, readChoice, withChoiceOptions } from '../recover/choice.ts';
-import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
+import { CommandError, UsageError } from '../failure.ts';
+import { withChoiceOptions } from '../recover/choice.ts';
+import { restoreStack, type StackOptions } from '../recover/stack.ts';
+import { withScaleOptions } from '../wait/settle.ts';
 import { type CommandModule, collect, sameAs, spelling, subcommand } from './command.ts';
 import * as deploy from './deploy.ts';
 import * as history from './history.ts';
@@ -20,43 +18,6 @@ import { listServices } from './services.ts';
 import * as stacks from './stacks.ts';
 import * as start from './start.ts';
 import * as stop from './stop.ts';
-
-interface Options extends ChoiceOptions, ReleaseOptions {
-  keepData?: boolean;
-  host?: string[];
-  dryRun?: boolean;
-}
-
-function textOf(
-  { style }: Context,
-  { stack, at, items }: Omit<RestoredStack, 'services'>,
-  dryRun: boolean,
-): string {
-  const rows = items.map(({ type, name, result, detail }) => {
-    const text = dryRun && result === 'restored' ? 'would be restored' : result;
-    return [type, name, result === 'missing' ? { text, paint: style.bad } : text, detail ?? ''];
-  });
-  return `${dryRun ? `the backup of ${stack} is from ${at}\n` : ''}${table(['type', 'name', 'result', 'what'], rows, style)}`;
-}
-
-async function restore(context: Context, stack: string, options: Options): Promise<number> {
-  const { keepData = false, host: hosts = [], dryRun = false, detach = false } = options;
-  const body = { ...(await readChoice(context, options)), keepData, hosts, dryRun };
-  const lines = context.operation('POST /stacks/:stack/restore', { params: { stack }, body });
-  const answer = await showOperation(context, lines, { cancels: () => true });
-  const { services, ...data } = answer.data;
-  const missing = data.items.filter(({ result }) => result === 'missing').length;
-  if (!context.json) {
-    context.say(textOf(context, data, dryRun));
-    for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
-    if (missing > 0)
-      context.tell(`${missing} of ${data.items.length} not restored yet: follow the advice in the table`);
-    tellFreshness(context, answer.freshness);
-  }
-  if (missing === 0 && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
-  if (context.json) sayJson(context, { ...answer, data, dryRun });
-  return missing > 0 ? EXIT.failed : EXIT.done;
-}
 
 async function config(context: Context, stack: string): Promise<void> {
   const envelope = await context.call('GET /stacks/:stack/config', { params: { stack } });
@@ -80,12 +41,6 @@ export const examples: CommandModule['examples'] = [
   ...stacks.examples,
   ['shoal stack rm shop', 'remove a stack, and keep the data in its volumes'],
   ['shoal stack config shop', 'print the compose file as it was deployed'],
-  ['shoal stack restore shop --from /mnt/backups', 'restore a stack; shoal asks for the password'],
-  [
-    'shoal stack restore shop --keep-data',
-    'after the loss of a host, restore only the volumes that are gone',
-  ],
-  ['shoal stack restore shop --at 2d --dry-run', 'show what the backup from two days ago contains'],
 ];
 
 const OTHER_TASKS = `
@@ -122,7 +77,10 @@ export const define: CommandModule['define'] = (command, act) => {
         for (const stack of names) await removeStack(context, stack);
       }),
     );
-  const restoring = ofStack(command, 'restore', 'restore a stack and its data from a scheduled backup');
+  const restoring = command
+    .command('restore', { hidden: true })
+    .description('like `shoal restore STACK`, but refuses if a volume has data')
+    .argument('<stack>', 'name of the stack');
   withScaleOptions(withChoiceOptions(restoring))
     .option('--keep-data', 'keep the volumes that still have data, and restore only the others')
     .option(
@@ -131,5 +89,7 @@ export const define: CommandModule['define'] = (command, act) => {
       collect,
     )
     .option('--dry-run', 'show what would be restored, but change nothing')
-    .action((stack: string, options: Options) => act((context) => restore(context, stack, options)));
+    .action((stack: string, options: StackOptions) =>
+      act((context) => restoreStack(context, stack, options)),
+    );
 };

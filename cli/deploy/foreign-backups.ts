@@ -24,8 +24,8 @@ export async function foreignBackupNotes(
         params: { name },
         deadlineMs: DEADLINE_MS,
       });
-      const volume = kind === 'volume' ? name : 'VOLUME';
-      const restore = `\`shoal volume restore ${volume} --at ${data.at} --overwrite\` restores the newest`;
+      const command = kind === 'volume' ? 'volume restore' : 'restore';
+      const restore = `\`shoal ${command} ${name} --at ${data.at} --overwrite\` restores the newest`;
       return data.at
         ? `${to} has ${count(data.count, 'backup')} of ${name} from another mesh, and a deploy does not restore data: ${restore}`
         : [];

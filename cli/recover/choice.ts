@@ -1,10 +1,12 @@
 /** The flags that choose a scheduled backup: its address, password and time. */
+
 import type { Command } from 'commander';
 import type { BackupChoice } from '../../protocol/base/contract/recover.ts';
 import { addressFault, kindOfAddress } from '../../protocol/base/formats/backups.ts';
+import { readSecretText } from '../backup/secret-text.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
-import { askHidden, readContent } from '../files/read.ts';
+import { askHidden } from '../files/read.ts';
 import { parseMoment } from '../text/moment.ts';
 
 export interface ChoiceOptions {
@@ -15,16 +17,11 @@ export interface ChoiceOptions {
   resticImage?: string;
 }
 
-export const withChoiceOptions = (command: Command): Command =>
+export const withRepositoryOptions = (command: Command): Command =>
   command
     .option(
       '--from <address>',
       "address of the backups, like the backup setting `to` (default: this mesh's backup settings)",
-    )
-    .option(
-      '--at <time>',
-      'the newest backup with data up to this time, such as 2h, 2026-01-31T12:00 or latest',
-      (text) => (text === 'latest' ? text : parseMoment(text)),
     )
     .option('--password-file <file>', 'file with the password for --from; - is standard input (default: ask)')
     .option(
@@ -33,9 +30,12 @@ export const withChoiceOptions = (command: Command): Command =>
     )
     .option('--restic-image <image>', 'restic image to use with --from');
 
-async function readText(context: Context, flag: string, file: string): Promise<string> {
-  return Buffer.from(await readContent(context, { kind: 'secret', name: flag, file })).toString();
-}
+export const withChoiceOptions = (command: Command): Command =>
+  withRepositoryOptions(command).option(
+    '--at <time>',
+    'the newest backup with data up to this time, such as 2h, 2026-01-31T12:00 or latest',
+    (text) => (text === 'latest' ? text : parseMoment(text)),
+  );
 
 export async function readChoice(context: Context, options: ChoiceOptions): Promise<BackupChoice> {
   const { from: to, at, passwordFile, credentialsFile, resticImage: image } = options;
@@ -53,11 +53,13 @@ export async function readChoice(context: Context, options: ChoiceOptions): Prom
   if (passwordFile === undefined && !context.io.stdin?.isTTY)
     throw new UsageError('there is no terminal to ask for the password: add --password-file FILE');
   const credentials =
-    credentialsFile === undefined ? null : await readText(context, '--credentials-file', credentialsFile);
+    credentialsFile === undefined
+      ? null
+      : await readSecretText(context, '--credentials-file', credentialsFile);
   const password =
     passwordFile === undefined
       ? await askHidden(context, `Password for ${to}`)
-      : await readText(context, '--password-file', passwordFile);
+      : await readSecretText(context, '--password-file', passwordFile);
   if (password.trim() === '') throw new UsageError('the password is empty');
   return { ...time, from: { to, password, credentials, ...(image !== undefined && { image }) } };
 }

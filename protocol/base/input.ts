@@ -165,6 +165,8 @@ type Order =
   | { command: 'forgetVolume'; volume: string; host?: string | undefined }
   /** no host has this volume of a backup; `hostName`: the host that had it */
   | { command: 'loseVolume'; volume: string; hostName: string; isShared?: boolean }
+  /** drops the waiting releases of a stopped stack, and counts these jobs as finished */
+  | { command: 'settleRestore'; stack: string; jobs: string[] }
   /** this copy was deleted */
   | { command: 'endVolume'; volume: string; host: HostId }
   /** this host has deleted its copy of a volume */

@@ -212,15 +212,12 @@ describe('a restore', () => {
     await startAgent({ ...other, name: 'second' });
     expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
     const early = await on(fresh, 'restore', file);
-    expect(early).toMatchObject({ code: 1, err: expect.stringContaining('1 of 4 not restored yet') });
+    expect(early).toMatchObject({ code: 0 });
     expect(early.out).toMatch(/host +first +restored +label disk/);
-    expect(early.out).toMatch(/host +second +skipped +the mesh has no host with this name/);
     expect(await on(other, 'join', await inviteOf(fresh))).toMatchObject({ code: 0 });
     const again = await on(fresh, 'restore', file);
-    expect(again).toMatchObject({
-      code: 0,
-      out: expect.stringMatching(/host +second +restored +availability/),
-    });
+    expect(again).toMatchObject({ code: 0 });
+    expect((await on(fresh, 'host', 'inspect', 'second')).out).toContain('availability: active');
     expect(await specOf(fresh, 'test_web')).toEqual(before);
     expect((await on(fresh, 'host', 'inspect', 'first')).out).toContain('disk: ssd');
     await until('both services run', async () => (await on(fresh, 'ps')).out.split('running').length === 3);

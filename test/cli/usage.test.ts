@@ -58,6 +58,12 @@ describe('a wrong command line gives one line and exit code 2', () => {
       ['volume', 'restore', 'data', '--as', 'other'],
       '--as is for scheduled backups: add --at latest, or --from ADDRESS',
     ],
+    [['restore'], 'specify a stack, or --from ADDRESS to restore everything'],
+    [['restore', '--from', '/mnt', '--overwrite'], '--overwrite is for one stack: specify its name'],
+    [
+      ['restore', 'a.json', '--at', '2h'],
+      '--at does not apply to the file a.json: write stack:NAME if you meant a stack',
+    ],
     [['rm'], 'specify the services to remove, or remove a stack with `shoal stack rm STACK`'],
     [['rm', 'a', '--stack', 'b'], 'specify either services or --stack, not both'],
     [

@@ -23,9 +23,7 @@ it('a first deploy names the backups of another mesh, and the command that resto
     return foreignBackupNotes({ call } as unknown as Context, 'blog', [spec], results);
   };
   expect(await notesOf('created', { count: 1, at })).toEqual([
-    expect.stringMatching(
-      `1 backup of blog from another mesh.*shoal volume restore VOLUME --at ${at} --overwrite`,
-    ),
+    expect.stringMatching(`1 backup of blog from another mesh.*shoal restore blog --at ${at} --overwrite`),
   ]);
   expect(await notesOf('created', { count: 0, at: null })).toEqual([]);
   expect(await notesOf('updated', { count: 1, at })).toEqual([]);

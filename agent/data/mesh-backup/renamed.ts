@@ -1,5 +1,7 @@
-/** Applies `restore --host OLD=NEW` to a backup: the new host takes the place of a lost one with another name. Pure. */
+/** Fits a backup to new hosts. By `--host OLD=NEW`, a new host takes the place of a lost one with another name. Pure. */
+
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Present } from './change.ts';
 import type { StoredBackup } from './request.ts';
@@ -12,13 +14,14 @@ function constraintsOf(spec: ServiceSpec): string[] {
   return Array.isArray(given) && given.every((text) => typeof text === 'string') ? given : [];
 }
 
-/** `OLD=` says that no host takes the place of OLD, so its settings are not missed. */
+/** `OLD=` says that no host takes the place of OLD, so its settings are not missed. `all`: the backups that are restored together. */
 export function withRenamedHosts(
   stored: StoredBackup,
   pairs: readonly string[],
   present: readonly Present[],
+  all: readonly StoredBackup[] = [stored],
 ): StoredBackup {
-  const names = new Map(pairs.map((pair) => readPair(stored, pair, present)));
+  const names = new Map(pairs.map((pair) => readPair(all, pair, present)));
   const renamed = (name: string): string => names.get(name) || name;
   const withNames = (spec: ServiceSpec): ServiceSpec => {
     const Constraints = constraintsOf(spec).map((text) => {
@@ -40,21 +43,33 @@ export function withRenamedHosts(
   };
 }
 
-function readPair(stored: StoredBackup, pair: string, present: readonly Present[]): [string, string] {
+const hostsIn = (stored: StoredBackup): string[] => [
+  stored.host,
+  ...stored.hosts.map(({ name }) => name),
+  ...(stored.volumes ?? []).map(({ hostName }) => hostName),
+  ...stored.services.flatMap(({ spec }) =>
+    constraintsOf(spec).flatMap((text) => NAMES_HOST.exec(text)?.[2] ?? []),
+  ),
+];
+
+function readPair(all: readonly StoredBackup[], pair: string, present: readonly Present[]): [string, string] {
   const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`);
   const [, old, fresh] = /^([^=]+)=([^=]*)$/.exec(pair) ?? [];
   if (old === undefined || fresh === undefined)
     throw wrong('use OLD=NEW, the name of a lost host and that of its replacement');
-  const known = new Set([
-    stored.host,
-    ...stored.hosts.map(({ name }) => name),
-    ...(stored.volumes ?? []).map(({ hostName }) => hostName),
-    ...stored.services.flatMap(({ spec }) =>
-      constraintsOf(spec).flatMap((text) => NAMES_HOST.exec(text)?.[2] ?? []),
-    ),
-  ]);
+  const known = new Set(all.flatMap(hostsIn));
   if (!known.has(old)) throw wrong(`the backup has no host ${old}, only ${[...known].sort().join(', ')}`);
   if (fresh !== '' && !present.some(({ name }) => name === fresh))
     throw wrong(`the mesh has no host ${fresh}: add it first`);
   return [old, fresh];
+}
+
+/** A public address and a drain describe a machine, which another mesh does not have (rule D38). */
+export function forMesh(stored: StoredBackup, mesh: string): StoredBackup {
+  if (stored.mesh === mesh) return stored;
+  const hosts = stored.hosts.flatMap((host) => {
+    const { [PUBLIC_ADDRESS_LABEL]: _, ...labels } = host.labels;
+    return host.isPaused || Object.keys(labels).length > 0 ? { ...host, labels, availability: null } : [];
+  });
+  return { ...stored, hosts };
 }

@@ -9,7 +9,7 @@ import type { Planned } from '../../between/operations/registry.ts';
 import type { Answer } from '../../loop/core.ts';
 import { carryOut, type Result } from './carry-out.ts';
 import { differences } from './difference.ts';
-import { withRenamedHosts } from './renamed.ts';
+import { forMesh, withRenamedHosts } from './renamed.ts';
 import { readRestore, type StoredBackup } from './request.ts';
 import { waitingServices } from './waiting.ts';
 
@@ -56,7 +56,7 @@ export function beginRestore(request: RouteRequest, routes: OwnRoutes): Planned<
       const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
       if (!force) checkMesh(backup, held);
       const present = (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
-      const stored = withRenamedHosts(backup, hosts, present);
+      const stored = forMesh(withRenamedHosts(backup, hosts, present), held.mesh);
       const changes = differences(stored, held, present, {
         isSameMesh: stored.mesh === held.mesh,
         overwrite,

@@ -1,19 +1,27 @@
 /** Finds out what a restore has to do about the volumes of a backup. Pure. */
+
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isOnServer, isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { hasTemplate, withSlot } from '../../../protocol/base/formats/templates.ts';
 import { type Change, findPresent, type Policy, type Present } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 /** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
-function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean }[] {
+function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean; isOwn: boolean }[] {
   const mounts: unknown = spec.TaskTemplate?.ContainerSpec?.['Mounts'];
   return (Array.isArray(mounts) ? mounts : []).flatMap((mount) => {
     const source = typeof mount?.Source === 'string' ? mount.Source : '';
     if (source === '' || (mount.Type !== 'volume' && (mount.ReadOnly || isSystemPath(source)))) return [];
     const driver = mount.VolumeOptions?.DriverConfig;
-    return { source, isRemote: isOnServer(driver?.Name || 'local', driver?.Options?.type) };
+    const stack = spec.Labels?.[STACK_LABEL];
+    const isDeclared = source.startsWith(`${stack}_`) || mount.VolumeOptions?.Labels?.[STACK_LABEL] === stack;
+    return {
+      source,
+      isOwn: !mount.ReadOnly || isDeclared,
+      isRemote: isOnServer(driver?.Name || 'local', driver?.Options?.type),
+    };
   });
 }
 
@@ -39,6 +47,13 @@ export const volumeOf = (spec: ServiceSpec, volumes: Iterable<string>): string |
   const sources = dataOf(spec);
   return [...volumes].find((name) => sources.some((source) => isOfSource(source, name)));
 };
+
+/** True for an external volume that these services only read. It belongs to the stack that writes it (rule D35). */
+export const isBorrowed = ({ services }: StoredBackup, volume: string): boolean =>
+  !volume.startsWith('/') &&
+  !services.some(({ spec }) =>
+    mountsOf(spec).some(({ source, isOwn }) => isOwn && isOfSource(source, volume)),
+  );
 
 export type SavedVolume = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
 

@@ -1,15 +1,19 @@
 /** The steps that the restores of stacks and of volumes share: the choice of a backup, and a look at the data that hosts have. */
+
 import { z } from 'zod';
 import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { cleanPath, isFolder } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {
-  type DataFindings,
+  type Labelling,
   planRefill,
   type Refill,
   type SavedData,
 } from '../../../protocol/control/commands/volumes/refill.ts';
+import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
+import { isWorker } from '../../../protocol/rows/records/member.ts';
+import { ApiError } from '../../base/api-error.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
@@ -21,37 +25,62 @@ const LOOK_MS = 10_000;
 
 export const choiceBody = z.strictObject({ from: repositoryBody.optional(), atMs: z.number().optional() });
 
-async function findData(member: Restoring, { to }: Repository, volumes: string[]): Promise<DataFindings> {
-  const folder = isFolder(to) ? cleanPath(to) : null;
-  const names = [...new Set(volumes.concat(folder ?? []))];
-  const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
-  const answers = answersOf(asked);
+/** `isOfMesh`: the repository holds a whole mesh, so no worker may get its password. */
+export interface Source {
+  repository: Repository;
+  isOfMesh?: boolean;
+}
+
+const folderOf = ({ repository: { to } }: Source): string[] => (isFolder(to) ? [cleanPath(to)] : []);
+
+/** Asks all hosts for their data in these volumes, and for the repositories that are folders. */
+export async function findData(member: Restoring, sources: readonly Source[], volumes: string[] = []) {
+  const names = [...new Set([...volumes, ...sources.flatMap(folderOf)])];
+  const answers = answersOf(await askVolumes(member, presentHosts(member), LOOK_MS, names));
   const holders = (name: string): HostId[] =>
     answers.flatMap(({ host, answer }) =>
       answer.some((one) => one.name === name && !one.isEmpty) ? host : [],
     );
   const heard = answers.map(({ host }) => host);
-  return {
-    filled: Object.fromEntries(volumes.map((name) => [name, holders(name)])),
-    heard,
-    able: folder === null ? heard : holders(folder),
-  };
+  function readers(source: Source): HostId[] {
+    const [folder] = folderOf(source);
+    const isTrusted = (host: HostId): boolean =>
+      member.loop.read((state) =>
+        source.isOfMesh ? !isWorker(state.table, host) : mayOpen(state, source.repository, host),
+      );
+    return (folder === undefined ? heard : holders(folder)).filter(isTrusted);
+  }
+  return { heard, holders, readers };
 }
 
-/** Returns one decision for each volume, and the hosts that can read the backup. Throws if a deploy would refuse `specs`. */
+/** Returns one decision for each volume. Throws if a deploy would refuse `specs`. */
 export async function planData(
   member: Restoring,
-  repository: Repository,
   specs: ServiceSpec[],
-  volumes: readonly SavedData[],
-): Promise<{ plan: Refill[]; able: HostId[] }> {
-  const findings = await findData(
-    member,
-    repository,
-    volumes.map(({ name }) => name),
+  volumes: readonly (SavedData & Source)[],
+  labels?: readonly Labelling[],
+): Promise<Refill[]> {
+  const names = volumes.map(({ name }) => name);
+  const { heard, holders, readers } = await findData(member, volumes, names);
+  const filled = Object.fromEntries(names.map((name) => [name, holders(name)]));
+  const able = Object.fromEntries(volumes.map((volume) => [volume.name, readers(volume)]));
+  return orFail(
+    member.loop.read((state) => planRefill(state, specs, volumes, { filled, heard, able }, labels)),
   );
-  const plan = orFail(member.loop.read((state) => planRefill(state, specs, volumes, findings)));
-  return { plan, able: findings.able };
+}
+
+/** Throws before a worker would get the password of a whole mesh. */
+export function refuseWorkerHome(
+  member: Restoring,
+  { isOfMesh }: Source,
+  volume: string,
+  host: HostId,
+): void {
+  if (!isOfMesh || !member.loop.read(({ table }) => isWorker(table, host))) return;
+  throw new ApiError(
+    'NOT_ALLOWED',
+    `${volume} cannot be restored on the worker ${peerOf(member, host).name}, because this repository has all secrets of a mesh: use an operator host for this volume`,
+  );
 }
 
 export function keptText(

@@ -1,40 +1,38 @@
 /** Compares the definition in a stack's backup with the mesh, and creates what the mesh lacks. */
+
 import { z } from 'zod';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { read } from '../../../protocol/model/objects/store.ts';
+import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { Core } from '../../loop/core.ts';
 import type { Manifest } from '../backups/layout.ts';
 import { carryOut, deployStored, type Result } from '../mesh-backup/carry-out.ts';
 import type { Change } from '../mesh-backup/change.ts';
 import { differences } from '../mesh-backup/difference.ts';
-import { withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
 
 const definitionShape = backupShape.extend({ isEncrypted: z.boolean().default(false) });
 
 export interface Definition {
   stack: string;
-  /** the first of its volumes are those of the manifest, in the same order */
   stored: StoredBackup;
-  /** names of the volumes whose files are in the backup */
+  /** names of the volumes whose files the restore brings */
   saved: string[];
   isEncrypted: boolean;
 }
 
-const presentIn = async (routes: OwnRoutes) =>
+export const presentIn = async (routes: OwnRoutes) =>
   (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
 
-/** `pairs`: the values of `--host OLD=NEW`. */
-export async function readDefinition(
-  routes: OwnRoutes,
-  manifest: Manifest,
-  pairs: string[],
-): Promise<Definition> {
+export function readDefinition(manifest: Manifest): Definition {
   const { data } = definitionShape.safeParse(manifest.stack);
   if (!data)
     throw new ApiError(
@@ -50,8 +48,7 @@ export async function readDefinition(
     }),
     ...known.filter(({ name }) => !saved.includes(name)),
   ];
-  const stored = withRenamedHosts({ ...rest, volumes }, pairs, await presentIn(routes));
-  return { stack: manifest.name, stored, saved, isEncrypted };
+  return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted };
 }
 
 /** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */
@@ -101,11 +98,29 @@ const RESULTS = {
   impossible: 'missing',
 } as const;
 
-function itemOf({ type, name, action, detail }: Result | Change): StackItem {
+export function itemOf({ type, name, action, detail }: Result | Change): StackItem {
+  if (type === 'object') {
+    const [kind = type, ...words] = name.split(' ');
+    return { type: kind, name: words.join(' '), result: RESULTS[action], detail };
+  }
   if (type !== 'volume') return { type, name, result: RESULTS[action], detail };
   return action === 'impossible'
     ? { type, name, result: 'missing', detail: `not in this backup; ${detail}` }
     : { type, name, result: 'kept', detail: 'not in this backup' };
+}
+
+/** Makes changes that services depend on, and throws if one fails. */
+export async function carryOutAll(
+  routes: OwnRoutes,
+  stored: StoredBackup,
+  changes: readonly Change[],
+  dryRun: boolean,
+): Promise<Result[]> {
+  const { results } = await carryOut(routes, stored, changes, dryRun, () => undefined);
+  const failed = results.find(({ error }) => error !== null);
+  if (failed)
+    throw new ApiError('BAD_REQUEST', `cannot restore the ${failed.type} ${failed.name}: ${failed.error}`);
+  return results;
 }
 
 /** Creates the files and networks, and then all services at once, so that `depends_on` holds from the start. */
@@ -119,10 +134,7 @@ export async function restoreDefinition(
   const [ofServices = [], others = []] = [true, false].map((is) =>
     changes.filter(({ type }) => (type === 'service') === is),
   );
-  const { results } = await carryOut(routes, stored, others, dryRun, () => undefined);
-  const failed = results.find(({ error }) => error !== null);
-  if (failed)
-    throw new ApiError('BAD_REQUEST', `cannot restore the ${failed.type} ${failed.name}: ${failed.error}`);
+  const results = await carryOutAll(routes, stored, others, dryRun);
   const items = [...results, ...ofServices].map(itemOf);
   if (dryRun) return { items, services: [] };
   const specs = specsToCreate(stored, changes);
@@ -143,4 +155,13 @@ export async function restoreDefinition(
       present,
     ),
   };
+}
+
+/** Encryption is a setting of the whole mesh, so the operator must have chosen it either way. */
+export function refusePlain(member: Core, definition: Definition): void {
+  if (!definition.isEncrypted || member.loop.read((state) => read(state, encryption, OVERLAY))) return;
+  throw new ApiError(
+    'NOT_ALLOWED',
+    `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to restore without encryption`,
+  );
 }

@@ -21,25 +21,25 @@ import {
   readManifest,
   type Snapshot,
 } from '../backups/layout.ts';
+import type { Source } from './data.ts';
 import type { Restoring } from './write.ts';
 
 export type SavedVolume = Manifest['volumes'][number];
 
-export interface FoundBackup {
-  repository: Repository;
+export interface FoundBackup extends Source {
   manifest: Manifest;
 }
 
 /** Commands show whole seconds, and a time that somebody has copied from them must choose the same backup. */
 export const secondOf = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
 
-const floored = (ms: number): number => Math.floor(ms / 1000) * 1000;
+export const floored = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
 /**
  * Reads the newest of these backups whose data is of `atMs` or before, or whose start is that very second (rule G9). Only the manifest
  * has the moment of each volume. `of`: the volumes that count.
  */
-async function choose<One extends Snapshot & { repository: Repository }>(
+export async function choose<One extends Snapshot & { repository: Repository }>(
   member: Restoring,
   all: readonly One[],
   { atMs = Number.POSITIVE_INFINITY, of }: { atMs?: number | undefined; of?: string },
@@ -74,12 +74,18 @@ function ownRepositories(
 }
 
 /** The failure names this host, since a folder may exist only on the host of the data. */
-const snapshotsIn = (member: Restoring, repository: Repository, signal: AbortSignal): Promise<Snapshot[]> =>
+export const snapshotsIn = (
+  member: Restoring,
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<Snapshot[]> =>
   listSnapshots(member, repository, undefined, { signal }).catch((error) => {
     signal.throwIfAborted();
     const { name } = peerOf(member, member.identity.host);
     throw new ApiError('NOT_RUNNING', `cannot read the backups on ${name}: ${firstLineOf(error)}`);
   });
+
+export const hasMesh = (all: readonly Snapshot[]): boolean => all.some(({ kind }) => kind === 'mesh');
 
 function noBackup(subject: string, to: string, all: readonly Snapshot[], own: readonly Snapshot[]): ApiError {
   const [oldest] = own;
@@ -89,7 +95,11 @@ function noBackup(subject: string, to: string, all: readonly Snapshot[], own: re
       `the oldest backup of ${subject} is from ${secondOf(oldest.dataAt ?? oldest.at)}: choose a later time`,
     );
   const names = [
-    ...new Set(all.flatMap(({ kind, name, isManifest }) => (isManifest ? `the ${kind} ${name}` : []))),
+    ...new Set(
+      all.flatMap(({ kind, name, isManifest }) =>
+        isManifest && kind !== 'mesh' ? `the ${kind} ${name}` : [],
+      ),
+    ),
   ].sort();
   const others = names.length > 0 ? `, only of ${names.join(', ')}` : '';
   return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`);
@@ -115,7 +125,7 @@ export async function findStackBackup(
   );
   if (!chosen) throw noBackup(subject, repository.to, all, own);
   const foreign = own.findLast(({ mesh, at }) => mesh !== chosen.mesh && at <= chosen.at);
-  return { repository, foreign, manifest: chosen.manifest };
+  return { repository, isOfMesh: hasMesh(all), foreign, manifest: chosen.manifest };
 }
 
 /** Lists the backups that other meshes have made of a stack or volume in its repository, the oldest first. */
@@ -163,7 +173,9 @@ export async function findVolumeBackup(
   );
   signal.throwIfAborted();
   const own = read
-    .flatMap(({ repository, all }) => holding(all, volume).map((one) => ({ ...one, repository })))
+    .flatMap(({ repository, all }) =>
+      holding(all, volume).map((one) => ({ ...one, repository, isOfMesh: hasMesh(all) })),
+    )
     .sort((a, b) => a.at - b.at);
   const chosen = await choose(member, own, { atMs, of: volume }, signal);
   const addresses = repositories.map(({ to }) => to).join(' with ');
@@ -177,12 +189,12 @@ export async function findVolumeBackup(
         own,
       )
     );
-  const { repository, id, manifest } = chosen;
+  const { repository, isOfMesh, id, manifest } = chosen;
   const saved = manifest.volumes.find(({ name }) => name === volume);
   if (!saved)
     throw new ApiError(
       'NOT_FOUND',
       `the backup ${id.slice(0, 8)} does not contain ${volume}: choose an earlier time`,
     );
-  return { repository, manifest, saved, unread: failures.map(firstLineOf) };
+  return { repository, isOfMesh, manifest, saved, unread: failures.map(firstLineOf) };
 }

@@ -2,54 +2,55 @@
 
 import { z } from 'zod';
 import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
-import { failure } from '../../../protocol/base/failures/errors.ts';
-import type { HostId } from '../../../protocol/base/identity.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
-import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
-import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
-import { read } from '../../../protocol/model/objects/store.ts';
-import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
-import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
-import { isBuilt } from '../../../protocol/model/services/options/built.ts';
-import { homeOf } from '../../../protocol/model/volumes/home.ts';
-import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
+import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
+import { membersOf } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import { type Report, withOutcome } from '../../between/operations/operation.ts';
+import { withOutcome } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
+import type { Answer } from '../../loop/core.ts';
 import { dataAtOf } from '../backups/layout.ts';
-import { choiceBody, formerNote, keptText, planData } from './data.ts';
+import { withRenamedHosts } from '../mesh-backup/renamed.ts';
+import { isBorrowed } from '../mesh-backup/volumes.ts';
+import { choiceBody, keptText } from './data.ts';
 import {
   changesOf,
-  type Definition,
+  presentIn,
   readDefinition,
+  refusePlain,
   restoreDefinition,
   specsToCreate,
 } from './definition.ts';
-import { fillVolume, loadImage } from './fill.ts';
-import { findStackBackup, type SavedVolume, secondOf } from './find.ts';
+import { findStackBackup, secondOf } from './find.ts';
+import { overwriteStack } from './overwrite.ts';
+import { replaceWaitingRelease } from './release.ts';
+import {
+  newerDataNotes,
+  planSteps,
+  restoreImages,
+  restoreVolumes,
+  type StackBackup,
+  type Step,
+  type Supply,
+  shortfall,
+  suppliesOf,
+  volumeItem,
+  type Work,
+} from './steps.ts';
 import type { Restoring } from './write.ts';
 
 const restoreBody = choiceBody.extend({
   keepData: z.boolean().default(false),
+  resume: z.boolean().default(false),
+  overwrite: z.boolean().default(false),
   hosts: z.array(z.string()).default([]),
   dryRun: z.boolean().default(false),
 });
 
-interface Work extends z.infer<typeof restoreBody>, Awaited<ReturnType<typeof findStackBackup>> {
-  member: Restoring;
-  routes: OwnRoutes;
-  definition: Definition;
-  report: Report;
-  cancelled: AbortSignal;
-}
-
-/** One volume of the backup, and what becomes of it. */
-type Step = Exclude<Refill, { action: 'refuse' }> & { saved: SavedVolume; isShared: boolean };
+type StackWork = Work & z.infer<typeof restoreBody>;
+type Found = StackBackup & Awaited<ReturnType<typeof findStackBackup>>;
 
 export function beginStackRestore(
   member: Restoring,
@@ -59,146 +60,111 @@ export function beginStackRestore(
   const options = readBody(restoreBody, request.body ?? {});
   const stack = request.params['stack'] ?? '';
   refuseWorker(member);
+  if (options.overwrite && (options.keepData || options.resume))
+    throw new ApiError(
+      'BAD_REQUEST',
+      'overwrite replaces the data that keepData and resume keep: set only one',
+    );
   return {
     title: `${options.dryRun ? 'plan to ' : ''}restore the stack ${stack}`,
     isCancellable: true,
-    shortfall({ data: { items } }) {
-      const missing = items.filter(({ result }) => result === 'missing').length;
-      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not restored yet`);
-    },
+    shortfall,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${stack}` });
-      const found = await findStackBackup(member, stack, options, cancelled);
-      const definition = await readDefinition(routes, found.manifest, options.hosts);
-      return { data: await restore({ ...options, ...found, member, routes, definition, report, cancelled }) };
+      const found = await findStackBackup(member, stack, options, cancelled).catch((error) => {
+        throw cancelled.aborted ? withOutcome(error, `${stack} is unchanged`) : error;
+      });
+      const definition = readDefinition(found.manifest);
+      definition.stored = withRenamedHosts(definition.stored, options.hosts, await presentIn(routes));
+      definition.saved = definition.saved.filter((name) => !isBorrowed(definition.stored, name));
+      const work = { ...options, member, routes, report, cancelled };
+      return { data: await restore(work, { ...found, definition }) };
     },
   };
 }
 
-async function restore(work: Work): Promise<RestoredStack> {
-  const { member, routes, definition, manifest, dryRun, report, cancelled } = work;
-  if (definition.isEncrypted) refusePlain(work);
-  const { steps, able } = await planSteps(work);
-  const at = secondOf(manifest.at);
+async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
+  const { member, dryRun, report } = work;
+  const { definition, manifest } = backup;
+  const { stack, stored, saved } = definition;
+  refusePlain(member, definition);
+  const supplies = suppliesOf(backup, stored.volumes).filter(({ name }) => saved.includes(name));
+  if (!dryRun) report({ message: `the backup is from ${secondOf(dataAtOf(manifest))}` });
+  const exists = member.loop.read((state) => membersOf(state, stack).length > 0);
+  const way = work.overwrite && exists ? overwriteStack : completeStack;
+  const { steps, items, notes, services } = await way(work, backup, supplies);
+  const isForeign = work.resume && stored.mesh !== member.identity.mesh;
+  return {
+    stack,
+    at: secondOf(manifest.at),
+    items: [
+      ...steps.map((step) => volumeItem(member, step, isForeign)),
+      ...items.map((item) => withLender(item, backup)),
+    ],
+    notes: [
+      ...notes,
+      ...notesOf(member, backup, steps),
+      ...services.flatMap(({ result }) => result.notes ?? []),
+    ],
+    services,
+  };
+}
+
+/** Brings back what the mesh lacks. */
+async function completeStack(work: StackWork, backup: Found, supplies: Supply[]) {
+  const { member, routes, dryRun, cancelled } = work;
+  const { definition, manifest } = backup;
+  const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
+  const steps = await planSteps(work, specs, supplies);
+  if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
+  const loss = { volumes: namesOf(steps, 'fill'), since: dataAtOf(manifest) };
+  const notes = member.loop.read((state) => jobsAfterLoss(state, loss)).named.map(({ text }) => text);
   const filled: string[] = [];
-  let images = manifest.images.map(({ image }) => imageItem(image));
   try {
-    if (!dryRun) {
-      report({ message: `the backup is from ${secondOf(dataAtOf(manifest))}` });
-      await restoreVolumes(work, steps, filled);
-      images = await restoreImages(work, able);
-      cancelled.throwIfAborted();
-    }
+    const images = await restoreImages(work, backup);
+    const replaced = await replaceWaitingRelease(work, definition);
+    if (!dryRun) await restoreVolumes(work, steps, filled);
+    cancelled.throwIfAborted();
     const { items, services } = await restoreDefinition(routes, definition, dryRun);
-    const volumes = steps.map((step) => volumeItem(member, step));
-    const notes = [...notesOf(work, steps), ...services.flatMap(({ result }) => result.notes ?? [])];
-    return { stack: definition.stack, at, items: [...volumes, ...images, ...items], notes, services };
+    return { steps, items: [...images, ...(replaced ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
-    const rest = `${filled.join(', ')} restored completely: to continue, repeat the command with --keep-data --at ${at}`;
-    throw withOutcome(error, rest);
+    const flags = `${work.resume || work.overwrite ? '' : '--keep-data '}--at ${secondOf(manifest.at)}`;
+    throw withOutcome(
+      error,
+      `${filled.join(', ')} restored completely: to continue, repeat the command with ${flags}`,
+    );
   }
 }
 
-/** Encryption is a setting of the whole mesh, so the operator must have chosen it either way. */
-function refusePlain({ member, definition }: Work): void {
-  if (member.loop.read((state) => read(state, encryption, OVERLAY))) return;
-  throw new ApiError(
-    'NOT_ALLOWED',
-    `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to restore without encryption`,
-  );
-}
+const namesOf = (steps: readonly Step[], wanted: Step['action']): string[] =>
+  steps.flatMap(({ action, name }) => (action === wanted ? name : []));
 
-/** Throws before anything is changed if a volume has no host, or has data that the operator may not know of. */
-async function planSteps(work: Work): Promise<{ steps: Step[]; able: HostId[] }> {
-  const { member, routes, definition, repository, manifest, keepData } = work;
-  const volumes = (definition.stored.volumes ?? []).slice(0, manifest.volumes.length);
-  const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
-  const { plan, able } = await planData(member, repository, specs, volumes);
-  const steps = plan.map((refill, at): Step => {
-    if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
-    return { ...refill, saved: manifest.volumes[at]!, isShared: volumes[at]!.isShared };
-  });
-  const kept = steps.flatMap((step) =>
-    step.action === 'keep' ? keptText(member, step.saved.name, step) : [],
-  );
-  if (kept.length === 0 || keepData) return { steps, able };
+function refuseKept(member: Restoring, stack: string, steps: readonly Step[]): void {
+  const kept = steps.flatMap((step) => (step.action === 'keep' ? keptText(member, step.name, step) : []));
+  if (kept.length === 0) return;
   throw new ApiError(
     'BAD_REQUEST',
-    `${kept.join(', and ')}: add --keep-data to restore only the rest, or replace a volume with \`shoal volume restore VOLUME --at TIME --overwrite\``,
+    `${kept.join(', and ')}: add --keep-data to restore only the rest, or replace the data with \`shoal restore ${stack} --overwrite\``,
   );
 }
 
-/** Adds each volume to `filled` once it is whole. */
-async function restoreVolumes(work: Work, steps: readonly Step[], filled: string[]): Promise<void> {
-  const { member, repository, report, cancelled } = work;
-  const hosts = new Map<string, HostId>();
-  // A bind mount that lies in another one comes after it, and replaces the files that came with it.
-  for (const { action, saved, host, isShared } of steps.toSorted((a, b) =>
-    a.saved.name < b.saved.name ? -1 : 1,
-  )) {
-    const volume = saved.name;
-    if (action === 'fill') {
-      report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
-      const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
-      await fillVolume(member, { repository, saved, volume, host, isShared, isInner }, report, cancelled);
-      hosts.set(volume, host);
-      filled.push(volume);
-    } else if (member.loop.read((state) => homeOf(state, volume) !== host))
-      await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
-  }
+/** Explains a volume that is in the backup, and yet was not restored from it. */
+function withLender(item: StackItem, { manifest }: Found): StackItem {
+  if (item.type !== 'volume' || !manifest.volumes.some(({ name }) => name === item.name)) return item;
+  const why = `${manifest.name} only reads it`;
+  const advice = `restore the stack that writes it, or run \`shoal volume restore ${item.name} --at latest\``;
+  return { ...item, detail: item.result === 'missing' ? `${why}: ${advice}` : why };
 }
 
-/** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
-async function restoreImages(work: Work, able: readonly HostId[]): Promise<StackItem[]> {
-  const { member, repository, manifest, definition, report, cancelled } = work;
-  const built = definition.stored.services.flatMap(({ spec }) =>
-    isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
-  );
-  const items: StackItem[] = [];
-  for (const saved of manifest.images) {
-    report({ step: `restoring the image ${saved.image}` });
-    const hosts = built.includes(saved.image) ? [member.identity.host] : able;
-    const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
-    await Promise.allSettled(loads);
-    const answers = await Promise.all(loads);
-    const keepers = hosts.filter((_, at) => answers[at]?.isKept).map((host) => peerOf(member, host).name);
-    items.push(imageItem(saved.image, keepers, keepers.length > 0 && keepers.length === hosts.length));
-  }
-  return items;
-}
-
-/** `keepers`: the hosts that had an image of this name, which may differ from the saved one */
-function imageItem(name: string, keepers: readonly string[] = [], isKept = false): StackItem {
-  const detail = keepers.length > 0 ? `the current image is kept on ${keepers.join(', ')}` : null;
-  return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
-}
-
-function volumeItem(member: Restoring, step: Step): StackItem {
-  const { name } = peerOf(member, step.host);
-  return step.action === 'fill'
-    ? {
-        type: 'volume',
-        name: step.saved.name,
-        result: 'restored',
-        detail: `${bytes(step.saved.bytes)} on ${name}`,
-      }
-    : { type: 'volume', name: step.saved.name, result: 'kept', detail: `the current files on ${name}` };
-}
-
-function notesOf({ member, definition, foreign }: Work, steps: readonly Step[]): string[] {
+function notesOf(member: Restoring, { definition, foreign }: Found, steps: readonly Step[]): string[] {
   const { stack, stored } = definition;
-  const notes = steps.flatMap((step) =>
-    step.action === 'fill' && step.former ? formerNote(member, step.saved.name, step.former) : [],
-  );
-  const withOwn = stored.services.flatMap(({ spec }) =>
-    backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),
-  );
-  for (const { action, saved } of steps)
-    if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
-      notes.push(
-        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` restores the newest`,
-      );
+  const notes = newerDataNotes(member, definition, steps);
+  const [filled, kept] = [namesOf(steps, 'fill'), namesOf(steps, 'keep')];
+  if (filled.length > 0 && kept.length > 0)
+    notes.push(
+      `the restored data of ${filled.join(', ')} may not match the current data of ${kept.join(', ')}: --overwrite restores all volumes from one backup`,
+    );
   if (stored.mesh !== member.identity.mesh)
     notes.push(
       `${stack} keeps its schedules, and this mesh now backs it up too: if the old mesh still runs the stack, use a different backup address in one of the two meshes`,

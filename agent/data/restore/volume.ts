@@ -15,7 +15,7 @@ import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
-import { choiceBody, formerNote, keptText, planData } from './data.ts';
+import { choiceBody, formerNote, keptText, planData, refuseWorkerHome } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
@@ -44,10 +44,17 @@ export function beginVolumeRestore(
     isCancellable: true,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${original}` });
-      const { repository, saved, unread } = await findVolumeBackup(member, original, choice, cancelled);
-      const { plan } = await planData(member, repository, [], [{ name: volume, hostName: saved.host }]);
+      const { repository, isOfMesh, saved, unread } = await findVolumeBackup(
+        member,
+        original,
+        choice,
+        cancelled,
+      );
+      const wanted = { name: volume, hostName: saved.host, repository, isOfMesh };
+      const plan = await planData(member, [], [wanted]);
       const refill = plan[0]!;
       const host = targetOf(member, volume, refill, given, overwrite);
+      refuseWorkerHome(member, wanted, volume, host);
       const { name } = peerOf(member, host);
       const at = secondOf(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });

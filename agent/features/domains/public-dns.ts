@@ -46,9 +46,9 @@ export async function lookUpName(
 }
 
 /** Null: DNS does not answer. */
-async function addressesOf(name: string): Promise<string[] | null> {
+export async function addressesOf(name: string, ms = STEP_MS): Promise<string[] | null> {
   const resolver = new Resolver({ tries: 1 });
-  const timer = setTimeout(() => resolver.cancel(), STEP_MS);
+  const timer = setTimeout(() => resolver.cancel(), ms);
   const none = (error: NodeJS.ErrnoException) =>
     ['ENOTFOUND', 'ENODATA'].includes(`${error.code}`) ? [] : null;
   const [four, six] = await Promise.all([
@@ -67,11 +67,16 @@ async function findingsAt(address: string, domain: Visited, around: Surroundings
   const known = around.hosts.get(address);
   if (known !== undefined)
     return { faults: known ? [`DNS points to ${address}, but ${known}`] : [], notes: [] };
-  const request = { host: address, path: MESH_PATH, headers: { host: domain.name } };
+  return judgeAnswers(address, domain, await askForMesh(address, domain.name), around);
+}
+
+/** Asks an address for the id of its mesh, as a visitor of the domain would. A failure gives its code. */
+export async function askForMesh(address: string, name: string, ms = STEP_MS) {
+  const request = { host: address, path: MESH_PATH, headers: { host: name } };
   // The request has no secret, and the domain may have no certificate yet.
-  const secure = { ...request, protocol: 'https:', servername: domain.name, rejectUnauthorized: false };
+  const secure = { ...request, protocol: 'https:', servername: name, rejectUnauthorized: false };
   const [http = '', https = ''] = await Promise.all(
-    [request, secure].map((options) => askHttp(options, STEP_MS).catch((error) => `${error.code}`)),
+    [request, secure].map((options) => askHttp(options, ms).catch((error) => `${error.code}`)),
   );
-  return judgeAnswers(address, domain, { http, https }, around);
+  return { http, https };
 }

@@ -1,4 +1,4 @@
-/** The routes that bring a stack or a volume back from a scheduled backup. */
+/** The routes that bring a mesh, a stack or a volume back from a scheduled backup. */
 import type { Repository } from './backups.ts';
 import type { OperationLine } from './operations.ts';
 import type { Wanted } from './results.ts';
@@ -7,9 +7,13 @@ import type { RestoredTask } from './sessions.ts';
 export interface RecoverRoutes {
   /**
    * Brings a stack back from a scheduled backup: first its volumes and images, then its configs, secrets and services. Nothing that exists is
-   * overwritten. After a failure or a cancel, the volumes that have arrived whole stay.
+   * overwritten without `overwrite`. After a failure or a cancel, the volumes that have arrived whole stay.
    */
   'POST /stacks/:stack/restore': { body: StackRestoreRequest; out: OperationLine<RestoredStack> };
+  /** Brings back all that one mesh has saved in a repository: settings, volumes, services, and then DNS names. It waits for the tasks. The same request continues a restore that broke off. */
+  'POST /repository/restore': { body: MeshRestoreRequest; out: OperationLine<RestoredMesh> };
+  /** Lists the backups in a repository, the newest first. It writes nothing. */
+  'POST /repository/list': { body: { from: Repository }; out: OperationLine<RepositoryEntry[]> };
   /** Fills one volume from a scheduled backup. The files take the volume's place only when all have arrived. */
   'POST /volumes/:volume/restore': { body: VolumeRestoreRequest; out: OperationLine<RestoredVolume> };
 }
@@ -24,6 +28,10 @@ export interface BackupChoice {
 interface StackRestoreRequest extends BackupChoice {
   /** uses the volumes that have data as they are; otherwise such a volume refuses the restore */
   keepData?: boolean;
+  /** like `keepData`, but a volume of another mesh's backup is missing if a deploy has created it empty here */
+  resume?: boolean;
+  /** stops the stack, sets its volumes aside, and brings back the data and the services of the backup */
+  overwrite?: boolean;
   /** `OLD=NEW` gives a new host the volumes and constraints of a former one */
   hosts?: string[];
   dryRun?: boolean;
@@ -42,8 +50,8 @@ export interface RestoredStack {
 export interface StackItem {
   type: string;
   name: string;
-  /** `kept`: the mesh has something else under this name, which stays · `missing`: `detail` says what to do */
-  result: 'restored' | 'unchanged' | 'kept' | 'missing';
+  /** `kept`: the mesh has something else under this name, which stays · `missing`: `detail` says what to do · `skipped`: left out on purpose */
+  result: 'restored' | 'unchanged' | 'kept' | 'missing' | 'removed' | 'skipped';
   detail: string | null;
 }
 
@@ -65,4 +73,35 @@ export interface RestoredVolume {
   notes: string[];
   /** the tasks that start anew on the restored files */
   tasks: RestoredTask[];
+}
+
+interface MeshRestoreRequest extends BackupChoice {
+  from: Repository;
+  /** `OLD=NEW` gives a new host the labels, volumes and constraints of a former one */
+  hosts?: string[];
+  /** also admits the users of the backup */
+  users?: boolean;
+  /** takes the DNS names and resumes backups even if the old mesh answers, or a stack is missing */
+  force?: boolean;
+  /** the result of a dry run, so that a rehearsal stays one if the old mesh misses a request */
+  answersAt?: string | null;
+  dryRun?: boolean;
+}
+
+export interface RestoredMesh {
+  /** the mesh that has made the backups */
+  mesh: string;
+  /** a domain at which that mesh still answers. Without `force`, the restore is then a rehearsal. */
+  answersAt: string | null;
+  items: StackItem[];
+  notes: string[];
+}
+
+export interface RepositoryEntry {
+  id: string;
+  name: string;
+  kind: 'mesh' | 'stack' | 'volume';
+  mesh: string;
+  /** ISO time of its newest data */
+  at: string;
 }

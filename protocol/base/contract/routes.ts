@@ -40,6 +40,8 @@ export const ROUTE_TABLE = {
   'POST /leave': { needs: 'admin', kind: 'json' },
   // Even without keys, a backup has the contents of configs and the values of variables.
   'GET /backup': { needs: 'admin', kind: 'json' },
+  'POST /repository/restore': { needs: 'admin', kind: 'operation' },
+  'POST /repository/list': { needs: 'admin', kind: 'operation' },
   'POST /restore': { needs: 'admin', kind: 'operation' },
   'GET /hosts': { needs: 'read', kind: 'json' },
   'GET /hosts/:host': { needs: 'read', kind: 'json' },

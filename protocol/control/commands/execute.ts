@@ -57,7 +57,7 @@ import { rollbackService, scaleService, updateService } from './services/update.
 import { keepFailover, undoFailover } from './volumes/after-failover.ts';
 import { acceptTakeover, revertTo } from './volumes/aside.ts';
 import { moveVolumes } from './volumes/move.ts';
-import { loseVolume, restoreSuccessions } from './volumes/restore.ts';
+import { loseVolume, restoreSuccessions, settleRestore } from './volumes/restore.ts';
 import { forgetVolume, useVolume } from './volumes/volumes.ts';
 
 type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
@@ -234,6 +234,7 @@ type OnServices = Of<
   | 'update'
   | 'rollback'
   | 'rollbackStack'
+  | 'settleRestore'
   | 'storeStackFile'
   | 'stop'
   | 'start'
@@ -255,6 +256,8 @@ function executeOnServices(state: State, command: OnServices | OnVolume): unknow
       return rollbackService(state, command);
     case 'rollbackStack':
       return rollbackStack(state, command);
+    case 'settleRestore':
+      return settleRestore(state, command);
     case 'storeStackFile':
       return storeStackFile(state, command);
     case 'stop':

@@ -1,12 +1,15 @@
 /** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
 
+import type { BackupSettings } from '../../base/contract/backups.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { isSetAside } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
+import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupSettingsOf } from '../services/backups.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
@@ -54,25 +57,44 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
     const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task start empty`;
     // The other copies of a global service belong to its other tasks.
     const older = isOnEachHost(state, volume) ? null : otherData(state, volume, lost);
-    return `${what} If its data is lost, \`shoal volume restore ${volume}\` restores a backup, or ${older ?? anew}`;
+    return `${what} If its data is lost, \`${restoreCommand(state, volume, lost)}\` restores a backup, or ${older ?? anew}`;
   });
 }
 
-/** Backups leave out a volume with a driver or options. */
-const hasScheduledBackup = (state: State, volume: string): boolean =>
-  usersOf(state, volume)
-    .filter(({ spec }) => !madeOf(spec).some(([source, made]) => made && isOfSource(source, volume)))
-    .flatMap(({ spec }) => backupSettingsOf(spec))
-    .some(({ volume: only, exclude = [] }) =>
-      only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume),
+/** Words the command that brings a volume back. Scheduled backups leave out a volume with a driver or options. */
+function restoreCommand(state: State, volume: string, lost: HostId, hostFlag = ''): string {
+  const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
+    only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
+  const users = usersOf(state, volume).filter(
+    ({ spec }) =>
+      !isOnEachHost(state, volume) &&
+      !madeOf(spec).some(([source, made]) => made && isOfSource(source, volume)),
+  );
+  const ofMesh = isWorker(state.table, lost) ? null : meshBackupOf(state);
+  const owner = users.find(({ stack, spec }) => {
+    const settings = backupSettingsOf(spec).find((one) => one.volume === undefined) ?? ofMesh;
+    return (
+      stack !== null &&
+      settings !== null &&
+      hasIt(settings) &&
+      (isFolder(volume) || volume.startsWith(`${stack}_`))
     );
+  });
+  // A stack's restore gives way to a standby.
+  if (owner && takeoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
+  const isSaved = users.some(({ spec }) =>
+    [...backupSettingsOf(spec), ...(ofMesh ? [ofMesh] : [])].some(hasIt),
+  );
+  return isSaved
+    ? `shoal volume restore ${volume} --at latest${hostFlag}`
+    : `shoal volume restore ${volume}${hostFlag} < FILE`;
+}
 
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const again = rejoinAdvice(state, volume, lost);
   const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
-  const at = hasScheduledBackup(state, volume) ? ' --at latest' : '';
-  const rest = `\`shoal volume restore ${volume}${at} --host HOST\` restores a backup${other ? `, or ${other}` : ''}`;
+  const rest = `\`${restoreCommand(state, volume, lost, ' --host HOST')}\` restores a backup${other ? `, or ${other}` : ''}`;
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }
 

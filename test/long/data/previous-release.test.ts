@@ -124,4 +124,26 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
     expect(read(rowsIn(from, await untilSetAside(bed, from)))).toBe(unsent);
     await scene.untilAllAlive(bed);
   });
+
+  it('a new mesh restores everything from a repository that the previous release has written alone', async () => {
+    const [fresh, old] = [bed.host(1), bed.host(2)];
+    for (const host of [fresh, old]) {
+      await tell(host, 'leave', '--force');
+      await tell(host, 'init');
+    }
+    const [to, password] = [join(old.dir, 'repository'), join(fresh.dir, 'password')];
+    mkdirSync(to);
+    writeFileSync(password, 'only for tests');
+    const file = {
+      services: { db: { ...IDLE, image: BUSYBOX_IMAGE, volumes: ['data:/data'] } },
+      volumes: { data: {} },
+      secrets: { pass: { file: password } },
+      'x-shoal': { backup: { to, schedule: '0 0 29 2 *', password: 'pass' } },
+    };
+    await scene.deploy(bed, 2, 'blog', JSON.stringify(file));
+    writeFileSync(rowsIn(2, 'blog_data'), 'a post');
+    await tell(old, 'backups', 'run', 'blog');
+    await tell(fresh, 'restore', '--from', to, '--password-file', password, '--yes');
+    expect(await tell(fresh, 'exec', 'blog_db', 'cat', '/data/rows')).toBe('a post');
+  });
 });

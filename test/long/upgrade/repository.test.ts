@@ -29,7 +29,7 @@ describe.skipIf(!available().ok || process.arch !== 'x64')('the restic repositor
   it('brings a stack back with its volume, image, secret and config', async () => {
     const password = join(bed.host(1).dir, 'password');
     writeFileSync(password, PASSWORD);
-    await shoal('stack', 'restore', 'notes', '--from', REPOSITORY, '--password-file', password);
+    await shoal('restore', '--yes', '--from', REPOSITORY, '--password-file', password);
     expect(await shoal(...inTask(LOOK))).toBe('first\n70 71 640 2\nnote');
     expect(await shoal(...inTask('cat /motto /run/secrets/token /greeting'))).toBe(
       'from the image\na token\nhello',

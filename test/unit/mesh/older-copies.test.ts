@@ -141,7 +141,7 @@ it('the advice on a lost volume names the older copy, and no command that delete
 it.each([
   ['of its stack', {}, '--at latest --host HOST'],
   ['of its own', { volume: 'data' }, '--at latest --host HOST'],
-  ['that excludes it', { exclude: ['data'] }, '--host HOST'],
+  ['that excludes it', { exclude: ['data'] }, '--host HOST < FILE'],
 ])('the removal of a host advises the right restore for a volume with a backup %s', (_, settings, flags) => {
   const mesh = readyMesh(2);
   const backup = [

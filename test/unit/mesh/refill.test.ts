@@ -43,7 +43,7 @@ function planned(
   const plan = planRefill(stateOf(hostOf(mesh, 1)), specs, volumes, {
     filled: {},
     heard: all,
-    able: all,
+    able: Object.fromEntries(volumes.map(({ name }) => [name, all])),
     ...findings,
   });
   if (!Array.isArray(plan)) return [plan.message];
@@ -68,9 +68,9 @@ it('a new mesh gets the volumes of one task on one host, spreads replicas, and i
   });
   expect(spread.sort()).toEqual(['fill h1', 'fill h2', 'fill h3']);
   expect(planned(mesh, [writer('db', ['data'])], { data: 'h2' })).toEqual(['fill h2']);
-  expect(planned(mesh, [writer('db', ['data'])], { data: 'h2' }, { able: [hostOf(mesh, 3).id] })).toEqual([
-    'fill h3',
-  ]);
+  expect(
+    planned(mesh, [writer('db', ['data'])], { data: 'h2' }, { able: { data: [hostOf(mesh, 3).id] } }),
+  ).toEqual(['fill h3']);
   expect(planned(mesh, [writer('db', ['data'], ['node.labels.disk==ssd'])], { data: 'h2' })[0]).toContain(
     'data needs a host that accepts tasks, meets node.labels.disk==ssd',
   );
@@ -98,11 +98,13 @@ it('a volume is kept while its host lives or is silent, and filled once it is em
   const plan = (findings: Partial<DataFindings>) => planned(mesh, [], { data: 'h2' }, findings);
   const others = [first.id, third.id];
   expect(plan({ filled: { data: [second.id] } })).toEqual(['keep h2']);
-  expect(plan({ heard: others, able: others })).toEqual(['keep h2']);
+  expect(plan({ heard: others, able: { data: others } })).toEqual(['keep h2']);
   expect(plan({})).toEqual(['fill h2']);
   cutPower(second);
   runFor(mesh, 30_000);
-  expect(plan({ heard: others, able: others, filled: { data: [first.id] } })).toEqual(['fill h3 for h2']);
+  expect(plan({ heard: others, able: { data: others }, filled: { data: [first.id] } })).toEqual([
+    'fill h3 for h2',
+  ]);
 });
 
 it('a volume that is gone is not filled while it has a standby copy', () => {

@@ -16,6 +16,7 @@ export interface Asked {
   end(): 'done' | 'failed' | 'lost' | null;
   /** the failure, and all notes */
   said: string[];
+  data?: unknown;
   /** null: the order cannot be cancelled */
   cancel: (() => void) | null;
 }
@@ -29,6 +30,7 @@ export function ask({ life, member, host }: Machine, { route, params = {}, body 
   async function hear(written: object): Promise<void> {
     const line = written as OperationLine<unknown>;
     if (life.isDead) return;
+    if ('result' in line) asked.data = Object(line.result).data;
     if ('note' in line) asked.said.push(line.note);
     if ('error' in line) asked.said.push(line.error.message);
     if ('error' in line || 'result' in line) end = 'error' in line ? 'failed' : 'done';
@@ -44,9 +46,11 @@ export function ask({ life, member, host }: Machine, { route, params = {}, body 
   return asked;
 }
 
-/** Gives an order, and throws unless it succeeds. */
-export async function carryOut(bed: Bed, machine: Machine, order: Order): Promise<void> {
-  const { end, said } = ask(machine, order);
+/** Gives an order, and throws unless it succeeds. Returns the data of its answer. */
+export async function carryOut<T = unknown>(bed: Bed, machine: Machine, order: Order): Promise<T> {
+  const asked = ask(machine, order);
+  const { end, said } = asked;
   await play(bed, 120_000, end);
   if (end() !== 'done') throw new Error(`${order.route} has ${end() ?? 'not ended'}: ${said.join('; ')}`);
+  return asked.data as T;
 }

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startAgent } from '../../../sim/machine/host.ts';
 import { after } from '../../../sim/world/world.ts';
-import { ask } from './ask.ts';
+import { ask, carryOut } from './ask.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { type Bed, createBed, kill, type Machine, play } from './mesh.ts';
-import { PROCEDURES, type Procedure } from './procedures.ts';
+import { PROCEDURES, type Procedure, type Result } from './procedures.ts';
 import { openShop } from './shop.ts';
 
 fakeMachine();
@@ -53,12 +53,7 @@ function leftOn({ member, docker, dataDir, life, host }: Machine): string[] {
   ].map((what) => `${what} on ${host.name}`);
 }
 
-function expectTrue(
-  { old, unknown }: Procedure,
-  end: string | null,
-  said: string[],
-  result: 'old' | 'new',
-): void {
+function expectTrue({ old, unknown }: Procedure, end: string | null, said: string[], result: Result): void {
   const answer = said.at(-1) ?? '';
   if (end === 'done') assert.equal(result, 'new', 'the answer is a success');
   if (end !== 'failed' || unknown?.test(answer)) return;
@@ -84,7 +79,7 @@ async function run(bed: Bed, procedure: Procedure, broken?: Break) {
   assert(await play(bed, LIMIT_MS, asked.end), 'an answer comes');
   await story.afterwards?.();
   const [end, { said }] = [asked.end(), asked];
-  const judge = (): 'old' | 'new' => {
+  const judge = (): Result => {
     assert.deepEqual([...bed.machines.values()].flatMap(leftOn), []);
     return story.result(end === 'lost' ? null : said);
   };
@@ -103,6 +98,11 @@ async function run(bed: Bed, procedure: Procedure, broken?: Break) {
   const result = judge();
   assert.deepEqual(shop.faults, []);
   expectTrue(procedure, end, said, result);
+  if (procedure.continues && result !== 'new') {
+    await carryOut(bed, bed.machines.get(story.asker)!, story.order);
+    await play(bed, LIMIT_MS, () => isAtRest() && judge() === 'new');
+    assert.deepEqual([judge(), shop.faults], ['new', []], 'the same order continues');
+  }
   return { steps, end, story, isCancellable: asked.cancel !== null };
 }
 

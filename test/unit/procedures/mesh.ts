@@ -164,3 +164,7 @@ export async function play({ mesh: { world } }: Bed, limitMs: number, isSo: () =
   }
   return true;
 }
+
+/** Returns the snapshots as if another mesh had made them. All simulated meshes have one id. */
+export const asOfAnotherMesh = ({ repository }: Bed): Repository['snapshots'] =>
+  JSON.parse(JSON.stringify(repository.snapshots).replaceAll(MESH, 'another'));

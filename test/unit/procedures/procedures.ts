@@ -1,18 +1,25 @@
 /** The procedures on data. Each says how it begins, and tells from the files whether the data is old or new. */
+
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { standbyOf } from '../../../protocol/auction/standby/info.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isSetAside, standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { meshBackupOf, whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
+import { isAtStop } from '../../../protocol/model/services/read.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { carryOut, type Order } from './ask.ts';
 import { addContainer, hasVolume } from './fakes/engine.ts';
-import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
+import { asOfAnotherMesh, type Bed, type Machine, play, pullPlug } from './mesh.ts';
 import { DB, ordersIn, ordersOn, type Shop, shopSpec, UPLOADS } from './shop.ts';
+
+/** `halfway`: some of the data is new, and no task runs */
+export type Result = 'old' | 'new' | 'halfway';
 
 export interface Story {
   order: Order;
@@ -22,7 +29,7 @@ export interface Story {
   /** runs after the answer, while the steps still count */
   afterwards?(): Promise<unknown>;
   /** Throws unless the data is whole. `said`: the lines of the answer; null if the asker has died. */
-  result(said: string[] | null): 'old' | 'new';
+  result(said: string[] | null): Result;
 }
 
 export interface Procedure {
@@ -31,6 +38,8 @@ export interface Procedure {
   /** the words of a failure which say that the data is as it was, and those which say that shoal cannot know */
   old?: RegExp;
   unknown?: RegExp;
+  /** the same order completes what has broken off */
+  continues?: boolean;
 }
 
 const on = (bed: Bed, name: string): Machine => bed.machines.get(name)!;
@@ -61,11 +70,11 @@ async function deploy(bed: Bed, shop: Shop, labels: Record<string, string> = {},
 
 const BACK_UP: Order = { route: 'POST /backups/:name/run', params: { name: 'shop' }, body: { init: true } };
 
-const deployWithBackups = (bed: Bed, shop: Shop) =>
+const deployWithBackups = (bed: Bed, shop: Shop, labels = {}) =>
   deploy(
     bed,
     shop,
-    { [BACKUP_LABEL]: JSON.stringify([{ to: '/b', schedule: '0 0 29 2 *', password: 'key' }]) },
+    { ...labels, [BACKUP_LABEL]: JSON.stringify([{ to: '/b', schedule: '0 0 29 2 *', password: 'key' }]) },
     [{ kind: 'secret', name: 'key', content: btoa('secret') }],
   );
 
@@ -174,6 +183,80 @@ const restore: Procedure = {
   },
 };
 
+/** Throws unless both volumes have the saved orders, and none of those that came right after them. */
+function expectSaved(shop: Shop, saved: string, unsaved: string): 'new' {
+  const orders = ordersOn(homeOf(shop), DB);
+  assert.equal(ordersOn(homeOf(shop), UPLOADS), orders, 'both volumes are of one moment');
+  assert(orders.startsWith(saved) && !orders.startsWith(unsaved));
+  return 'new';
+}
+
+const overwrite: Procedure = {
+  mesh: { hosts: 2 },
+  old: /shop is unchanged/,
+  unknown: /may be partly restored/,
+  continues: true,
+  async begin(bed, shop) {
+    const { home, others } = await deployWithBackups(bed, shop);
+    const [asker = ''] = others;
+    await carryOut(bed, on(bed, asker), BACK_UP);
+    const saved = shop.orders;
+    await deployWithBackups(bed, shop, { release: 'next' });
+    shop.sell();
+    const unsaved = shop.orders;
+    function result(): Result {
+      const [service] = stateOf(on(bed, home).host).services.values();
+      const orders = [DB, UPLOADS].map((volume) => ordersOn(on(bed, home), volume));
+      if (isAtStop(service!) && shop.writers(DB).length === 0) return 'halfway';
+      if (!service!.spec.Labels?.['release']) return expectSaved(shop, saved, unsaved);
+      assert.deepEqual(orders, [shop.orders, shop.orders], 'the new release has the new data');
+      homeOf(shop);
+      return 'old';
+    }
+    const order: Order = {
+      route: 'POST /stacks/:stack/restore',
+      params: { stack: 'shop' },
+      body: { overwrite: true },
+    };
+    return { asker, home, order, result };
+  },
+};
+
+const restoreMesh: Procedure = {
+  mesh: { hosts: 2 },
+  old: /nothing was changed/,
+  unknown: /repeat the command/,
+  continues: true,
+  async begin(bed, shop) {
+    const { home, others } = await deploy(bed, shop);
+    const [asker = ''] = others;
+    const order = (given: Order) => carryOut(bed, on(bed, asker), given);
+    const from = {
+      to: 's3:s3.test/b',
+      password: 'secret',
+      credentials: 'AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b',
+    };
+    await order({ route: 'POST /backups', body: { repository: from } });
+    await order({ route: 'POST /backups/:name/run', params: { name: MESH_BACKUP } });
+    const saved = shop.orders;
+    shop.sell();
+    const unsaved = shop.orders;
+    await order({ route: 'DELETE /backups' });
+    await order({ route: 'DELETE /services/:service', params: { service: 'shop_app' } });
+    await play(bed, 2_000);
+    for (const volume of [DB, UPLOADS]) await order({ route: 'DELETE /volumes/:volume', params: { volume } });
+    bed.repository.snapshots = asOfAnotherMesh(bed);
+    function result(): Result {
+      const state = stateOf(on(bed, home).host);
+      if (state.services.size > 0) expectSaved(shop, saved, unsaved);
+      if (whyHeld(state, from.to) !== null) return 'halfway';
+      assert.equal(meshBackupOf(state) !== null, state.services.size > 0, 'backups resume last');
+      return state.services.size > 0 ? 'new' : 'old';
+    }
+    return { asker, home, order: { route: 'POST /repository/restore', body: { from } }, result };
+  },
+};
+
 const clone: Procedure = {
   mesh: { hosts: 2, range: parseRange('10.200.0.0/16')! },
   old: /was not created/,
@@ -225,4 +308,13 @@ const replaceCompose: Procedure = {
   },
 };
 
-export const PROCEDURES = { move, takeover, backup, restore, clone, 'replace-compose': replaceCompose };
+export const PROCEDURES = {
+  move,
+  takeover,
+  backup,
+  restore,
+  overwrite,
+  'restore-mesh': restoreMesh,
+  clone,
+  'replace-compose': replaceCompose,
+};

@@ -6,6 +6,8 @@ import type { Cloning } from '../../../data/clone/steps.ts';
 import { beginRestore } from '../../../data/mesh-backup/restore.ts';
 import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
 import type { Replacing } from '../../../data/replace-compose/journal.ts';
+import { beginListing } from '../../../data/restore/list.ts';
+import { beginMeshRestore } from '../../../data/restore/mesh.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
 import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
@@ -102,6 +104,9 @@ type Operated = (request: Request<OperationParts>) => Planned<Answer<unknown>, o
 /** Endpoints that check a request and return its operation. */
 export const OPERATED = {
   'POST /deploy/replace-compose': (request) => beginReplaceCompose(memberOf(request), request),
+  'POST /repository/restore': (request) =>
+    beginMeshRestore(memberOf(request), request, ownRoutes(HANDLERS, request)),
+  'POST /repository/list': (request) => beginListing(memberOf(request), request),
   'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
   'POST /stacks/:stack/restore': (request) =>
     beginStackRestore(memberOf(request), request, ownRoutes(HANDLERS, request)),

@@ -50,7 +50,7 @@ function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
 }
 
 /** A migration may be a plain service with `restart: "no"`. A server with that policy may have crashed, but it has a port or a check. */
-function runsOnce({ table }: State, service: Service, all: readonly Service[]): boolean {
+export function runsOnce({ table }: State, service: Service, all: readonly Service[]): boolean {
   const { spec, slots, schedule } = service;
   const mayServe =
     portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? checkOf(spec)) !== undefined;

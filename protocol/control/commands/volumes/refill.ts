@@ -1,5 +1,7 @@
 /** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
 
+import { bareCandidate } from '../../../auction/placement/candidates.ts';
+import { unmetConstraint } from '../../../auction/placement/constraints/expression.ts';
 import { hostForLost, hostsFor } from '../../../auction/placement/lost-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
@@ -7,7 +9,8 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { hostName } from '../../../membership/verdict/view.ts';
+import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
+import { parseConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { groupSlots } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
@@ -19,6 +22,7 @@ import { usersOf } from '../../../model/volumes/of-slot.ts';
 import { isLostHost, takeoverAdvice } from '../../../model/volumes/standbys.ts';
 import { copyOf } from '../copy-state.ts';
 import { carryOut } from '../execute.ts';
+import { labelHost } from '../hosts/host-settings.ts';
 import { loseVolume } from './restore.ts';
 
 export interface SavedData {
@@ -34,8 +38,8 @@ export interface DataFindings {
   filled: Record<string, HostId[]>;
   /** hosts that have answered */
   heard: HostId[];
-  /** those of them that can read the backup */
-  able: HostId[];
+  /** those of them that can read the backup of a volume, by its name */
+  able: Record<string, HostId[]>;
 }
 
 /** `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. */
@@ -44,37 +48,53 @@ export type Refill =
   | { action: 'keep'; host: HostId; isSeen: boolean }
   | { action: 'refuse'; why: string };
 
-/** Plans on a copy of the state, which has the services of `specs` too. Returns one decision for each volume. */
+/** The labels that the restore of a whole mesh gives a host before any volume. */
+export interface Labelling {
+  host: HostId;
+  set: Record<string, string>;
+}
+
+/** Plans on a copy of the state, which has the services of `specs` too. Returns one decision for each volume. With `labels`, each service needs a host too. */
 export function planRefill(
   state: State,
   specs: ServiceSpec[],
   volumes: readonly SavedData[],
   findings: DataFindings,
+  labels?: readonly Labelling[],
 ): Refill[] | Failure {
   const after = copyOf(state);
   beginCommand(after);
+  for (const { host, set } of labels ?? []) labelHost(after, host, set, []);
   const plan = volumes.map((volume) => presentOf(state, volume.name, findings));
   for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
     loseVolume(after, { command: 'loseVolume', volume, hostName: former, isShared });
     const present = plan[at];
     if (present && present.action !== 'refuse') writeHome(after, volume, present.host, true);
   }
-  const refusal = addServices(after, specs);
+  const refusal = addServices(after, specs) ?? (labels && refuseUnplaced(after, specs));
   if (refusal) return refusal;
   const everywhere = volumes.find(({ name }) => isOnEachHost(after, name))?.name;
   if (everywhere !== undefined)
     return failure(
       'BAD_REQUEST',
-      `each host has its own ${everywhere} now: restore it under another name, with \`shoal volume restore ${everywhere} --at TIME --as NAME\``,
+      `each host has its own ${everywhere} now: restore it under another name, with \`shoal volume restore ${everywhere} --at latest --as NAME\``,
     );
   const choices = (at: number): number => hostsFor(after, volumes[at]!.name).length;
   // The volume with the fewest hosts comes first. Otherwise two volumes that a third ties together could get different hosts.
   for (let open = openOf(plan); open.length > 0; open = openOf(plan)) {
     const [at = 0] = open.toSorted((a, b) => choices(a) - choices(b));
-    plan[at] = place(state, after, volumes[at]!.name, findings);
+    plan[at] = place(state, after, volumes[at]!.name, neighboursOf(volumes[at]!, volumes), findings);
   }
   return plan as Refill[];
 }
+
+const replicaOf = ({ name }: SavedData): string | undefined => /\.\d+$/.exec(name)?.[0];
+
+/** The volumes of other replicas do not count, so that replicas spread. */
+const neighboursOf = (volume: SavedData, all: readonly SavedData[]): string[] =>
+  all
+    .filter((one) => one.hostName === volume.hostName && replicaOf(one) === replicaOf(volume))
+    .map(({ name }) => name);
 
 const openOf = (plan: readonly (Refill | null)[]): number[] => [...plan.keys()].filter((at) => !plan[at]);
 
@@ -105,7 +125,7 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
     if (advice !== null)
       return {
         action: 'refuse',
-        why: `${volume} may not need to be restored: ${advice}. To restore the backup anyway, run \`shoal volume restore ${volume} --at TIME --host HOST\``,
+        why: `${volume} may not need to be restored: ${advice}. To restore the backup anyway, run \`shoal volume restore ${volume} --at latest --host HOST\``,
       };
     return isLost ? null : { action: 'fill', host: home };
   }
@@ -116,8 +136,42 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
   return { action: 'refuse', why };
 }
 
-function place(state: State, after: State, volume: string, { filled, able }: DataFindings): Refill {
-  const host = hostForLost(after, volume, (one) => able.includes(one) && !filled[volume]?.includes(one));
+const NEW_HOSTS = 'add or label one, or let a new host take the place of an old one with --host OLD=NEW';
+
+function isOnNameOrLabel(constraint: string): boolean {
+  const parsed = parseConstraint(constraint);
+  return !('why' in parsed) && !parsed.isDerived && /^node\.(hostname$|labels\.)/.test(parsed.subject);
+}
+
+function refuseUnplaced(state: State, specs: readonly ServiceSpec[]): Failure | null {
+  const hosts = liveHosts(state).map((host) => bareCandidate(state, host));
+  for (const { Name, TaskTemplate } of specs) {
+    const constraints = (TaskTemplate.Placement?.Constraints ?? []).filter(isOnNameOrLabel);
+    if (hosts.every((host) => unmetConstraint(host, constraints) !== null))
+      return failure(
+        'BAD_REQUEST',
+        `${Name} needs a host that meets ${constraints.join(', ')}: ${NEW_HOSTS}`,
+      );
+  }
+  return null;
+}
+
+/** `neighbours`: the volumes that lay on one host with this one. They stay together unless constraints part them (rule D35). */
+function place(
+  state: State,
+  after: State,
+  volume: string,
+  neighbours: readonly string[],
+  { filled, able }: DataFindings,
+): Refill {
+  const canTake = (name: string, host: HostId): boolean =>
+    able[name]?.includes(host) === true && !filled[name]?.includes(host);
+  const hasNeighbour = (host: HostId): boolean => neighbours.some((name) => homeOf(after, name) === host);
+  const suitsAll = (host: HostId): boolean =>
+    neighbours.every((name) => canTake(name, host) && hostsFor(after, name).includes(host));
+  const choose = (isWanted: (host: HostId) => boolean) =>
+    hostForLost(after, volume, (one) => canTake(volume, one) && isWanted(one));
+  const host = choose(hasNeighbour) ?? choose(suitsAll) ?? choose(() => true);
   if (host === null) return { action: 'refuse', why: whyNowhere(after, volume) };
   writeHome(after, volume, host, true);
   const former = homeWithData(state, volume);

@@ -1,12 +1,21 @@
-/** Writes what a backup knows beside specifications: lost volumes (rule D22), and which service succeeds which (rule D16). */
+/** Writes what a backup knows beside specifications: lost volumes (rule D22), successions (rule D16), and finished jobs (rule D36). */
 
+import { writeClaim } from '../../../auction/claims/write.ts';
+import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
+import { specifiedSlots, viewSlot } from '../../../auction/placement/slots.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { idOfName } from '../../../model/services/read.ts';
+import { hostBody } from '../../../membership/verdict/view.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { writeHome, writeSharing } from '../../../model/volumes/home.ts';
 import { lostHome } from '../../../model/volumes/lost.ts';
 import { SUCCEEDS_GROUP } from '../../../model/volumes/writers.ts';
+import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
+import { membersOf } from '../../../views/queries/stacks.ts';
+import { applyChange } from '../../change/apply.ts';
 
 export function loseVolume(
   state: State,
@@ -23,5 +32,45 @@ export function restoreSuccessions(state: State, succeeds: Readonly<Record<strin
     const id = idOfName(state.table, name);
     const ids = former.flatMap((other) => idOfName(state.table, other) ?? []);
     if (id !== undefined && ids.length > 0) writeGroup(state, id, SUCCEEDS_GROUP, ids);
+  }
+}
+
+/** The restored data has what these jobs wrote. A release that waits for one of them is newer than that data, so it must not start. */
+export function settleRestore(
+  state: State,
+  { stack, jobs }: Extract<Command, { command: 'settleRestore' }>,
+): Failure | null {
+  const stopped = membersOf(state, stack).filter(isAtStop);
+  const waiting = stopped.filter(({ next }) => next?.spec);
+  const applied = applyChange(state, {
+    origin: 'rollback',
+    services: waiting.map((held) => ({ held, spec: held.spec, part: 'drop' })),
+  });
+  if (isFailure(applied)) return applied;
+  for (const service of stopped) if (jobs.includes(service.name)) recordFinished(state, service);
+  return null;
+}
+
+function recordFinished(state: State, job: Service): void {
+  for (const slot of specifiedSlots(state, job)) {
+    if (wantedClaims(state, job, slot).some(({ body }) => body.finished)) continue;
+    writeClaim(state, slot, job.generation, {
+      ...NO_CONTAINER,
+      run: RUN.healthy,
+      ran: true,
+      finished: true,
+      exitCode: 0,
+      ranOn: undefined,
+      term: viewSlot(state, job, slot).nextTerm,
+      score: 0,
+      boot: state.facts.boot,
+      engineStart: hostBody(state, state.self)?.engineStart ?? '',
+      memoryBytes: 0,
+      nanoCpus: 0,
+      image: job.spec.TaskTemplate.ContainerSpec.Image,
+      since: Math.floor(state.wall),
+      attempts: undefined,
+      why: undefined,
+    });
   }
 }

@@ -1,0 +1,97 @@
+/** Reads all that one mesh has saved in a repository, and in the repositories that it names (rule D37). */
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Snapshot } from '../backups/layout.ts';
+import { type MeshManifest, readMeshManifest } from '../backups/mesh-manifest.ts';
+import { readDefinition } from './definition.ts';
+import { choose, type FoundBackup, floored, hasMesh, secondOf, snapshotsIn } from './find.ts';
+import type { StackBackup, Work } from './steps.ts';
+
+interface Subject {
+  name: string;
+  kind: string;
+  repository: Repository | null;
+}
+
+export interface FoundMesh {
+  mesh: string;
+  /** null: the repository has only stacks and volumes */
+  whole: MeshManifest | null;
+  stacks: StackBackup[];
+  volumes: FoundBackup[];
+  unread: (Subject & { why: string })[];
+  notes: string[];
+}
+
+/** A stack that was removed before the mesh's last backup still has backups, and must not return. */
+function subjectsOf(from: Repository, own: readonly Snapshot[], whole: MeshManifest | null): Subject[] {
+  const later = own.filter(({ kind, at }) => kind !== 'mesh' && at > (whole?.at ?? 0));
+  const all = [
+    ...(whole?.repositories ?? []),
+    ...(whole?.stacks ?? []).map((name) => ({ name, kind: 'stack', repository: from })),
+    ...later.map(({ name, kind }) => ({ name, kind, repository: from })),
+  ];
+  return [...new Map(all.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+}
+
+/** Chooses the mesh that has made the newest backup up to `atMs`. */
+export async function findMesh(
+  { member, report, cancelled }: Work,
+  from: Repository,
+  atMs = Number.POSITIVE_INFINITY,
+): Promise<FoundMesh> {
+  report({ step: `reading the backups in ${from.to}` });
+  const all = (await snapshotsIn(member, from, cancelled)).filter(({ isManifest }) => isManifest);
+  const early = all.filter(({ at }) => floored(at) <= atMs);
+  const mesh = early.at(-1)?.mesh;
+  if (mesh === undefined) {
+    const why = all[0]
+      ? `no backup before ${secondOf(all[0].at)}: choose a later time`
+      : 'no backups of shoal: check the address';
+    throw new ApiError('NOT_FOUND', `${from.to} has ${why}`);
+  }
+  const isWhole = (one: Snapshot): boolean => one.kind === 'mesh' && one.mesh === mesh;
+  // The settings are saved after the stacks, so those of the first night may be later than `atMs`.
+  const snapshot = early.findLast(isWhole) ?? all.find(isWhole);
+  const whole = snapshot ? await readMeshManifest(member, from, snapshot.id, cancelled) : null;
+  const found: FoundMesh = { mesh, whole, stacks: [], volumes: [], unread: [], notes: [] };
+  const lists = new Map([[from.to, all]]);
+  async function read({ name, kind, repository }: Subject): Promise<void> {
+    if (!repository) throw new Error('the password of its repository was not saved');
+    const list = lists.get(repository.to) ?? (await snapshotsIn(member, repository, cancelled));
+    lists.set(repository.to, list);
+    const own = list.filter(
+      (one) => one.isManifest && one.mesh === mesh && one.kind === kind && one.name === name,
+    );
+    const chosen = await choose(
+      member,
+      own.map((one) => ({ ...one, repository })),
+      { atMs },
+      cancelled,
+    );
+    if (!chosen)
+      return void found.notes.push(
+        `${repository.to} has no backup of the ${kind} ${name} from that mesh and time`,
+      );
+    const backup = { repository, isOfMesh: hasMesh(list), manifest: chosen.manifest };
+    if (kind === 'stack') found.stacks.push({ ...backup, definition: readDefinition(chosen.manifest) });
+    else found.volumes.push(backup);
+  }
+  for (const subject of subjectsOf(
+    from,
+    early.filter((one) => one.mesh === mesh),
+    whole,
+  )) {
+    await read(subject).catch((error) => found.unread.push({ ...subject, why: firstLineOf(error) }));
+    cancelled.throwIfAborted();
+  }
+  const other = early.findLast((one) => one.mesh !== mesh);
+  if (other)
+    found.notes.push(
+      `another mesh has made earlier backups here: --at ${secondOf(other.dataAt ?? other.at)} chooses the latest of those`,
+    );
+  if (!whole)
+    found.notes.push('this repository has no users, access rules, DNS zones or host labels: add them again');
+  return found;
+}

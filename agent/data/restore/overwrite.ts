@@ -1,0 +1,123 @@
+/** Takes an existing stack back to a backup. It stays stopped until all its data and its release are those of the backup (rule D36). */
+import { isStopping, stopAllowanceMs } from '../../../protocol/auction/placement/stopping.ts';
+import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL, STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { withExposed, withLockOf } from '../../../protocol/control/change/labels.ts';
+import { runsOnce } from '../../../protocol/control/commands/services/stack-rollback.ts';
+import { isAtStop, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
+import { withLabels } from '../../../protocol/model/services/write.ts';
+import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import { ApiError, Unsure } from '../../base/api-error.ts';
+import { until } from '../../base/waiting.ts';
+import { withOutcome } from '../../between/operations/operation.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Definition } from './definition.ts';
+import { secondOf } from './find.ts';
+import { replaceRelease } from './release.ts';
+import {
+  planSteps,
+  restoreImages,
+  restoreVolumes,
+  type StackBackup,
+  type Supply,
+  type Work,
+} from './steps.ts';
+
+const LOOK_MS = 100;
+
+const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
+
+function jobsOf(state: State, stack: string): Service[] {
+  const members = membersOf(state, stack);
+  return members.filter((one) => runsOnce(state, one, members));
+}
+
+function withSpecs(definition: Definition, change: (spec: ServiceSpec) => ServiceSpec): Definition {
+  const services = definition.stored.services.map((one) => ({ ...one, spec: change(one.spec) }));
+  return { ...definition, stored: { ...definition.stored, services } };
+}
+
+/** Added domains, access rules and backup settings are no part of a release. A global job stays whole, since no host can finish it for another. */
+function withPresentSettings(state: State, stack: string, saved: ServiceSpec): ServiceSpec {
+  const held = membersOf(state, stack).find(({ name }) => name === saved.Name);
+  if (!held) return saved;
+  const spec = isGlobal(held.spec) && jobsOf(state, stack).includes(held) ? held.spec : saved;
+  return withLabels(withLockOf(held.spec, withExposed(held.spec, spec)), {
+    [BACKUP_LABEL]: held.spec.Labels?.[BACKUP_LABEL],
+    [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL],
+  });
+}
+
+async function stop({ member, routes, report, cancelled }: Work, stack: string): Promise<void> {
+  const { read } = member.loop;
+  report({ step: `stopping ${stack}` });
+  await routes.call('POST /stop', { body: { names: [`stack:${stack}`] } });
+  const forMs = read((state) => stopAllowanceMs(state, membersOf(state, stack)));
+  const hasEnded = () => read((state) => !membersOf(state, stack).some((one) => isStopping(state, one)));
+  const isInTime = await until(hasEnded, { everyMs: LOOK_MS, forMs, signal: cancelled });
+  cancelled.throwIfAborted();
+  if (!isInTime) throw new ApiError('TIMED_OUT', `the containers of ${stack} have not stopped in time`);
+}
+
+const start = async ({ routes }: Work, names: string[]): Promise<Wanted[]> =>
+  names.length === 0 ? [] : (await routes.call('POST /start', { body: { names } })).data;
+
+/** Replaces the release of the stopped stack, and starts what ran at the time of the backup. */
+async function startRelease(work: Work, definition: Definition, added: string[]) {
+  const { member, routes } = work;
+  const { stack, stored } = definition;
+  const { read } = member.loop;
+  if (!read((state) => membersOf(state, stack).every(isAtStop)))
+    throw new ApiError('CANCELLED', `${stack} was deployed or started in the meantime`);
+  const jobsNow = () => namesOf(read((state) => jobsOf(state, stack)).filter(({ spec }) => !isGlobal(spec)));
+  const before = jobsNow();
+  await commandAt(member, { command: 'settleRestore', stack, jobs: [] });
+  await replaceRelease(
+    routes,
+    withSpecs(definition, (spec) => withLabels(spec, { [STOPPED_LABEL]: 'true' })),
+    false,
+  );
+  if (added.length > 0) await commandAt(member, { command: 'removeServices', services: added });
+  const jobs = [...new Set([...before, ...jobsNow()])].filter((name) => !added.includes(name));
+  await commandAt(member, { command: 'settleRestore', stack, jobs });
+  const running = stored.services.filter(({ spec }) => !spec.Labels?.[STOPPED_LABEL]);
+  const notes = jobs.map(
+    (job) =>
+      `the job ${job} was not run again: if the restored data needs it, run \`shoal update --force ${job}\``,
+  );
+  return { notes, services: await start(work, namesOf(running)) };
+}
+
+export async function overwriteStack(work: Work, backup: StackBackup, supplies: Supply[]) {
+  const { member, routes, dryRun } = work;
+  const { stack, stored } = backup.definition;
+  const members = member.loop.read((state) => membersOf(state, stack));
+  const definition = withSpecs(backup.definition, (spec) =>
+    member.loop.read((state) => withPresentSettings(state, stack, spec)),
+  );
+  const added = namesOf(members).filter((name) => !namesOf(stored.services).includes(name));
+  const removals = added.map(
+    (name): StackItem => ({ type: 'service', name, result: 'removed', detail: 'not in this backup' }),
+  );
+  const specs = definition.stored.services.map(({ spec }) => spec);
+  const steps = await planSteps(work, specs, supplies);
+  const release = await replaceRelease(routes, definition, true);
+  const items = [...(await restoreImages(work, backup)), ...release, ...removals];
+  if (dryRun) return { steps, items, notes: [], services: [] };
+  const filled: string[] = [];
+  try {
+    await stop(work, stack);
+    await restoreVolumes(work, steps, filled);
+    return { steps, items, ...(await startRelease(work, definition, added)) };
+  } catch (error) {
+    if (filled.length > 0 || steps.length === 0 || error instanceof Unsure) {
+      const advice = `to continue, repeat the command with --at ${secondOf(backup.manifest.at)}`;
+      throw withOutcome(error, `${stack} may be partly restored, so it was not started: ${advice}`);
+    }
+    await start(work, namesOf(members.filter((one) => !isAtStop(one))));
+    throw withOutcome(error, `${stack} is unchanged`);
+  }
+}

@@ -1,0 +1,72 @@
+/** Gives the existing services, configs and secrets of a stack the versions that belong to the data of a backup (rule D36). */
+
+import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
+import { lostOn } from '../../../protocol/model/volumes/lost.ts';
+import { backupVolumes } from '../../../protocol/views/queries/backup.ts';
+import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import { commandAt } from '../../loop/core.ts';
+import { deployStored } from '../mesh-backup/carry-out.ts';
+import type { Change } from '../mesh-backup/change.ts';
+import { carryOutAll, changesOf, type Definition, itemOf } from './definition.ts';
+import type { Work } from './steps.ts';
+
+/** Logins, the keys of repositories, and files that another stack uses must go on working, so they keep their present content. */
+function goesBack({ type, name }: Change, stack: string, { services }: Backup): boolean {
+  if (type !== 'config' && type !== 'secret') return type === 'service';
+  const specs = services.map(({ spec }) => spec);
+  if (type === 'secret' && specs.flatMap(backupSecretsOf).includes(name)) return false;
+  const others = specs.filter(({ Labels }) => Labels?.[STACK_LABEL] !== stack);
+  return !others.flatMap(usesOf).some((use) => use.kind === type && use.name === name);
+}
+
+/** Writes all services in one command, after their files. */
+export async function replaceRelease(
+  routes: OwnRoutes,
+  definition: Definition,
+  dryRun: boolean,
+): Promise<StackItem[]> {
+  const { stack, stored } = definition;
+  const { data: held } = await routes.call('GET /backup');
+  const changes = (await changesOf(routes, definition)).map(
+    (change): Change =>
+      change.action === 'newer' && goesBack(change, stack, held)
+        ? { ...change, action: 'update', detail: null }
+        : change,
+  );
+  const { services = [], others = [] } = Object.groupBy(changes, ({ type }) =>
+    type === 'service' ? 'services' : 'others',
+  );
+  const results = await carryOutAll(routes, stored, others, dryRun);
+  const specs = services.flatMap(({ action, at }) =>
+    action === 'impossible' ? [] : stored.services[at]!.spec,
+  );
+  if (!dryRun) await deployStored(routes, stored, specs);
+  return [...results, ...services].map(itemOf);
+}
+
+/** Services that a file has restored wait for their data, and must not start on the data of another release. Null: these do not wait. */
+export async function replaceWaitingRelease(
+  { member, routes, dryRun }: Work,
+  definition: Definition,
+): Promise<StackItem[] | null> {
+  const { stack, saved, stored } = definition;
+  const [exists, lost, hasData] = member.loop.read(
+    (state) =>
+      [
+        membersOf(state, stack).length > 0,
+        saved.filter((name) => lostOn(state, name) !== null),
+        backupVolumes(state).some(({ name, isLost }) => !isLost && saved.includes(name)),
+      ] as const,
+  );
+  if (!exists || lost.length === 0 || hasData) return null;
+  // A volume that only the backup's release has would otherwise start empty.
+  const added = (stored.volumes ?? []).filter(({ name }) => saved.includes(name) && !lost.includes(name));
+  for (const { name: volume, hostName, isShared } of dryRun ? [] : added)
+    await commandAt(member, { command: 'loseVolume', volume, hostName, isShared });
+  return replaceRelease(routes, definition, dryRun);
+}

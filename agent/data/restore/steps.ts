@@ -1,0 +1,170 @@
+/** Plans and restores the volumes and images of one stack or of several. */
+
+import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { failure } from '../../../protocol/base/failures/errors.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import type { Labelling, Refill, SavedData } from '../../../protocol/control/commands/volumes/refill.ts';
+import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
+import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import { homeOf, isCreated } from '../../../protocol/model/volumes/home.ts';
+import { lostOn } from '../../../protocol/model/volumes/lost.ts';
+import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
+import { backupVolumes } from '../../../protocol/views/queries/backup.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import type { StoredBackup } from '../mesh-backup/request.ts';
+import { findData, formerNote, keptText, planData, refuseWorkerHome, type Source } from './data.ts';
+import type { Definition } from './definition.ts';
+import { fillVolume, loadImage } from './fill.ts';
+import type { FoundBackup, SavedVolume } from './find.ts';
+import type { Restoring } from './write.ts';
+
+export interface Work {
+  member: Restoring;
+  routes: OwnRoutes;
+  dryRun: boolean;
+  /** volumes with data are replaced */
+  overwrite?: boolean;
+  report: Report;
+  cancelled: AbortSignal;
+}
+
+export type StackBackup = FoundBackup & { definition: Definition };
+
+/** A volume, and the backup that has its files. */
+export type Supply = SavedData & Source & { saved: SavedVolume };
+
+/** One volume of the backup, and what becomes of it. */
+export type Step = Exclude<Refill, { action: 'refuse' }> & Supply;
+
+export function shortfall({ data: { items } }: Answer<{ items: StackItem[] }>) {
+  const missing = items.filter(({ result }) => result === 'missing').length;
+  return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not restored yet`);
+}
+
+/** `known`: the volumes with the new names of their hosts */
+export const suppliesOf = (
+  { repository, isOfMesh, manifest }: FoundBackup,
+  known: StoredBackup['volumes'],
+): Supply[] =>
+  manifest.volumes.map((saved) => {
+    const { hostName = saved.host, isShared } = known?.find(({ name }) => name === saved.name) ?? {};
+    return { name: saved.name, hostName, isShared, repository, isOfMesh, saved };
+  });
+
+/** Throws before anything is changed if a volume has no host. */
+export async function planSteps(
+  { member, overwrite }: Work,
+  specs: ServiceSpec[],
+  supplies: readonly Supply[],
+  labels?: readonly Labelling[],
+): Promise<Step[]> {
+  const plan = await planData(member, specs, supplies, labels);
+  return plan.map((refill, at): Step => {
+    const supply = supplies[at]!;
+    if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
+    if (refill.action === 'keep' && !overwrite) return { ...supply, ...refill };
+    if (refill.action === 'keep' && !refill.isSeen)
+      throw new ApiError(
+        'NOT_RUNNING',
+        `${keptText(member, supply.name, refill)}: try again when it is back`,
+      );
+    refuseWorkerHome(member, supply, supply.name, refill.host);
+    return { ...supply, ...refill, action: 'fill' };
+  });
+}
+
+/** Adds each volume to `filled` once it is whole. */
+export async function restoreVolumes(
+  work: Work,
+  steps: readonly Step[],
+  filled: string[] = [],
+): Promise<void> {
+  const { member, overwrite, report, cancelled } = work;
+  const hosts = new Map<string, HostId>();
+  // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has created them.
+  for (const { action, name: volume, hostName, isShared } of steps)
+    if (
+      action === 'fill' &&
+      member.loop.read((state) => !isCreated(state, volume) && lostOn(state, volume) === null)
+    )
+      await commandAt(member, { command: 'loseVolume', volume, hostName, isShared });
+  // A bind mount that lies in another one comes after it, and replaces the files that came with it.
+  for (const step of steps.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const { name: volume, host, isShared } = step;
+    if (step.action === 'fill') {
+      report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
+      const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
+      const fill = { ...step, volume, isInner, mayReplace: overwrite || isInner };
+      for (const note of await fillVolume(member, fill, report, cancelled)) report({ note });
+      hosts.set(volume, host);
+      filled.push(volume);
+    } else if (member.loop.read((state) => homeOf(state, volume) !== host))
+      await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  }
+}
+
+/** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
+export async function restoreImages(work: Work, backup: StackBackup): Promise<StackItem[]> {
+  const { member, dryRun, report, cancelled } = work;
+  const { repository, manifest, definition } = backup;
+  if (dryRun || manifest.images.length === 0) return manifest.images.map(({ image }) => imageItem(image));
+  const able = (await findData(member, [backup])).readers(backup);
+  const built = definition.stored.services.flatMap(({ spec }) =>
+    isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
+  );
+  const items: StackItem[] = [];
+  for (const saved of manifest.images) {
+    report({ step: `restoring the image ${saved.image}` });
+    const hosts = built.includes(saved.image) ? [member.identity.host] : able;
+    const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
+    await Promise.allSettled(loads);
+    const answers = await Promise.all(loads);
+    const keepers = hosts.filter((_, at) => answers[at]?.isKept).map((host) => peerOf(member, host).name);
+    items.push(imageItem(saved.image, keepers, keepers.length > 0 && keepers.length === hosts.length));
+  }
+  return items;
+}
+
+/** `keepers`: the hosts that had an image of this name, which may differ from the saved one */
+function imageItem(name: string, keepers: readonly string[] = [], isKept = false): StackItem {
+  const detail = keepers.length > 0 ? `the current image is kept on ${keepers.join(', ')}` : null;
+  return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
+}
+
+/** `isForeign`: the backup is of another mesh, so a volume that a deploy has created here is no later state of it. */
+export function volumeItem(
+  member: Restoring,
+  { action, name, host, saved }: Step,
+  isForeign: boolean,
+): StackItem {
+  const on = peerOf(member, host).name;
+  const item = { type: 'volume', name };
+  if (action === 'fill') return { ...item, result: 'restored', detail: `${bytes(saved.bytes)} on ${on}` };
+  if (!isForeign || !member.loop.read(backupVolumes).some((one) => one.name === name && one.beganEmpty))
+    return { ...item, result: 'kept', detail: `the current files on ${on}` };
+  const detail = `a deploy has created it empty: restore its stack with --overwrite, or keep its files with \`shoal volume use ${shellWord(name)} ${on}\``;
+  return { ...item, result: 'missing', detail };
+}
+
+/** Names the data that may be newer than what a stack's backup brings. */
+export function newerDataNotes(member: Restoring, { stored }: Definition, steps: readonly Step[]): string[] {
+  const notes = steps.flatMap((step) =>
+    step.action === 'fill' && step.former ? formerNote(member, step.saved.name, step.former) : [],
+  );
+  const withOwn = stored.services.flatMap(({ spec }) =>
+    backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),
+  );
+  for (const { action, saved } of steps)
+    if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
+      notes.push(
+        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` restores the newest`,
+      );
+  return notes;
+}

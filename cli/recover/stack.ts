@@ -1,0 +1,47 @@
+/** `shoal restore STACK`: brings back what a stack has lost, or takes all of it back in time. */
+import { type Context, sayJson, tellFreshness } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { ask } from '../output/confirm.ts';
+import { showOperation } from '../output/operation.ts';
+import { type ReleaseOptions, settle } from '../wait/settle.ts';
+import { type ChoiceOptions, readChoice } from './choice.ts';
+import { hasMissing, restoredNames, showItems } from './items.ts';
+
+export interface StackOptions extends ChoiceOptions, ReleaseOptions {
+  keepData?: boolean;
+  resume?: boolean;
+  overwrite?: boolean;
+  yes?: boolean;
+  host?: string[];
+  dryRun?: boolean;
+}
+
+export async function restoreStack(context: Context, stack: string, options: StackOptions): Promise<number> {
+  const { keepData = false, resume, overwrite, host: hosts = [], dryRun = false, detach = false } = options;
+  const choice = await readChoice(context, options);
+  function send(isPlan: boolean) {
+    const body = { ...choice, keepData, resume, overwrite, hosts, dryRun: isPlan };
+    const lines = context.operation('POST /stacks/:stack/restore', { params: { stack }, body });
+    return showOperation(context, lines, { cancels: () => true });
+  }
+  if (overwrite && !dryRun && !options.yes) {
+    const { data: plan } = await send(true);
+    showItems(context, plan, true);
+    const question = `Stop ${stack}, and take its data and services back to ${plan.at}? The current data is set aside if the disk has space.`;
+    if (!(await ask(context, `takes ${stack} back to ${plan.at}`, question))) return EXIT.failed;
+    choice.atMs = Date.parse(plan.at);
+  }
+  const answer = await send(dryRun);
+  const { services, ...data } = answer.data;
+  if (dryRun && !context.json) context.say(`the backup of ${stack} is from ${data.at}`);
+  showItems(context, data, dryRun);
+  if (!context.json) tellFreshness(context, answer.freshness);
+  const isIdle =
+    resume && ['volume', 'service'].every((type) => restoredNames(data.items, type).length === 0);
+  if (isIdle) context.tell(`no data was restored: add --overwrite to take ${stack} back to the backup`);
+  // Whoever names a time expects the data of that time.
+  const hasFailed = hasMissing(data.items) || (isIdle && options.at !== undefined);
+  if (!hasFailed && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
+  if (context.json) sayJson(context, { ...answer, data, dryRun });
+  return hasFailed ? EXIT.failed : EXIT.done;
+}

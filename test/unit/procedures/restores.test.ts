@@ -1,0 +1,250 @@
+/** Restores of stacks and of whole meshes: which data and which release come back, and where (rules D35 to D39). */
+import { hash } from 'node:crypto';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Backup, ServiceInfo } from '../../../protocol/base/contract/api.ts';
+import type { RestoredMesh } from '../../../protocol/base/contract/recover.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import { DEPENDS_ON_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
+import { backupHosts } from '../../../protocol/views/queries/backup.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
+import { carryOut, type Order } from './ask.ts';
+import { endContainer, folderOf, hasVolume, runningOn } from './fakes/engine.ts';
+import { readFiles, writeFiles } from './fakes/files.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { asOfAnotherMesh, createBed, play, pullPlug } from './mesh.ts';
+
+fakeMachine();
+
+const from = {
+  to: 's3:s3.test/b',
+  password: 'secret',
+  credentials: 'AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b',
+};
+const CRM = ['crm_db', 'crm_uploads'];
+
+function service(Name: string, release: string, volumes: string[], task = {}, Labels = {}): ServiceSpec {
+  const Mounts = volumes.map((word) => {
+    const [Source, mode] = word.split(':');
+    return { Type: 'volume', Source, Target: `/${Source}`, ReadOnly: mode === 'ro' };
+  });
+  const ContainerSpec = { Image: 'app:1', Mounts, Labels: { run: `${Name} ${release}` } };
+  return { Name, Labels, TaskTemplate: { ContainerSpec, ...task }, Mode: { Replicated: { Replicas: 1 } } };
+}
+
+const crm = (release: string, task = {}): ServiceSpec[] => [
+  service('crm_db', 'v1', ['crm_db'], task),
+  service(
+    'crm_migrate',
+    release,
+    [],
+    { RestartPolicy: { Condition: 'none' } },
+    { [DEPENDS_ON_LABEL]: 'crm_db:service_started' },
+  ),
+  service('crm_app', release, ['crm_uploads'], task, {
+    [DEPENDS_ON_LABEL]: 'crm_migrate:service_completed_successfully',
+  }),
+];
+
+/** Migrations end at once, and fail in the release `bad`. */
+async function newMesh(hosts: number) {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-restores-')));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const bed = createBed(root, { hosts });
+  const started: string[] = [];
+  bed.onStart = (_, container) => {
+    const run = container.labels['run'] ?? '';
+    started.push(run);
+    if (run.includes('migrate')) endContainer(container);
+    if (run === 'crm_migrate bad') container.seen.exitCode = 1;
+  };
+  await play(bed, 3_000);
+  const live = () => [...bed.machines.values()].filter(({ life }) => !life.isDead);
+  const homeOf = (volume: string) => live().find(({ docker }) => hasVolume(docker, volume))!;
+  async function order<T = RestoredMesh>(route: Order['route'], body?: object, params = {}): Promise<T> {
+    const data = await carryOut<T>(bed, live()[0]!, { route, body, params });
+    await play(bed, 15_000);
+    return data;
+  }
+  return {
+    bed,
+    started,
+    order,
+    homeOf,
+    state: () => stateOf(live()[0]!.host),
+    running: () =>
+      live()
+        .flatMap(({ docker }) => runningOn(docker).map(({ labels }) => labels['run']))
+        .sort(),
+    deploy: (stack: string, services: ServiceSpec[]) => order('POST /deploy', { stack, services }),
+    backUp: (name: string) => order('POST /backups/:name/run', {}, { name }),
+    restore: (stack: string, body: object) => order('POST /stacks/:stack/restore', body, { stack }),
+    restoreAll: (body = {}) => order('POST /repository/restore', { from, ...body }),
+    read: () => CRM.map((volume) => readFiles(folderOf(homeOf(volume).docker, volume))['a']),
+    write(a: string): void {
+      for (const volume of CRM) writeFiles(folderOf(homeOf(volume).docker, volume), { a });
+    },
+  };
+}
+type Mesh = Awaited<ReturnType<typeof newMesh>>;
+
+async function withCrm(hosts = 1): Promise<Mesh> {
+  const mesh = await newMesh(hosts);
+  await mesh.order('POST /backups', { repository: from });
+  await mesh.deploy('crm', crm('v1'));
+  mesh.write('first');
+  await mesh.backUp(MESH_BACKUP);
+  return mesh;
+}
+
+async function successorOf(old: Mesh, hosts = 2): Promise<Mesh> {
+  const fresh = await newMesh(hosts);
+  fresh.bed.repository.snapshots = JSON.parse(
+    JSON.stringify(asOfAnotherMesh(old.bed)).replaceAll('"h1', '"old1'),
+  );
+  return fresh;
+}
+
+async function fileOf(mesh: Mesh) {
+  const backup = { ...(await mesh.order<Backup>('GET /backup')), mesh: 'another' };
+  return { format: 'shoal backup', version: 1, sha256: hash('sha256', JSON.stringify(backup)), backup };
+}
+
+const missingIn = ({ items }: RestoredMesh): string[] =>
+  items.flatMap(({ name, result }) => (result === 'missing' ? name : []));
+
+describe('a stack in its own mesh', () => {
+  it.each(['v2', 'bad'])(
+    'goes back from the release %s with its data, and runs no job until the next deploy',
+    async (release) => {
+      const mesh = await withCrm(2);
+      await mesh.deploy('crm', [...crm(release), service('crm_added', release, [])]);
+      mesh.write('damaged');
+      mesh.started.length = 0;
+      const { notes } = await mesh.restore('crm', { overwrite: true });
+      await play(mesh.bed, 60_000);
+      expect(mesh.read()).toEqual(['first', 'first']);
+      expect(mesh.started.sort()).toEqual(['crm_app v1', 'crm_db v1']);
+      expect(mesh.running()).toEqual(mesh.started);
+      expect(notes.join()).toContain('`shoal update --force crm_migrate`');
+      const services = await mesh.order<ServiceInfo[]>('GET /services');
+      expect(services.map(({ update }) => update)).toEqual([null, null, null]);
+      expect(listTroubles(mesh.state())).toEqual([]);
+      await mesh.deploy('crm', crm('v2'));
+      expect(mesh.started.slice(2)).toEqual(['crm_migrate v2', 'crm_app v2']);
+    },
+  );
+
+  it('keeps its release after the loss of a host, and names the migration that its data lacks', async () => {
+    const mesh = await withCrm(3);
+    await mesh.deploy('crm', crm('v2'));
+    pullPlug(mesh.bed, mesh.homeOf('crm_db'));
+    mesh.started.length = 0;
+    await play(mesh.bed, 30_000);
+    const { notes } = await mesh.restore('crm', { resume: true });
+    expect(mesh.running()).toEqual(['crm_app v2', 'crm_db v1']);
+    expect(mesh.started.join()).not.toContain('migrate');
+    expect(notes.join()).toContain('`shoal update --force crm_migrate`');
+  });
+});
+
+describe('a new mesh', () => {
+  async function withReader(): Promise<Mesh> {
+    const old = await withCrm();
+    await old.deploy('a', [service('a_report', 'v1', ['crm_uploads:ro'])]);
+    await old.backUp(MESH_BACKUP);
+    old.write('second');
+    await old.backUp('crm');
+    return successorOf(old);
+  }
+
+  it.each(['a crm', 'crm a', 'all'])(
+    'gets a volume from its writer, on one host with the others: %s',
+    async (way) => {
+      const fresh = await withReader();
+      if (way === 'all') expect(missingIn(await fresh.restoreAll())).toEqual([]);
+      else for (const stack of way.split(' ')) await fresh.restore(stack, { from, resume: true });
+      expect(fresh.read()).toEqual(['second', 'second']);
+      expect(fresh.homeOf('crm_db').host.name).toBe(fresh.homeOf('crm_uploads').host.name);
+      expect(fresh.running()).toEqual(['a_report v1', 'crm_app v1', 'crm_db v1']);
+    },
+  );
+
+  it('gets the other stacks if one backup cannot be read, and that one at the next try', async () => {
+    const fresh = await withReader();
+    const broken = fresh.bed.repository.snapshots!.findLast(({ hostname }) => hostname === 'a')!;
+    const { files } = broken;
+    broken.files = { [broken.paths[0]!]: '{}' };
+    expect(missingIn(await fresh.restoreAll())).toEqual(['a', from.to]);
+    expect(fresh.running()).toEqual(['crm_app v1', 'crm_db v1']);
+    broken.files = files;
+    expect(missingIn(await fresh.restoreAll())).toEqual([]);
+    expect(fresh.running()).toContain('a_report v1');
+    expect(whyHeld(fresh.state(), from.to)).toBeNull();
+  });
+
+  it('gets the release of the data, also after an older file', async () => {
+    const old = await withCrm();
+    const file = await fileOf(old);
+    await old.deploy('crm', crm('v2'));
+    await old.backUp('crm');
+    const fresh = await successorOf(old);
+    await fresh.order('POST /restore', file);
+    await fresh.restore('crm', { from });
+    expect(fresh.started).toEqual(['crm_db v1', 'crm_migrate v2', 'crm_app v2']);
+  });
+
+  it('does not count the volumes of an earlier deploy as restored', async () => {
+    const fresh = await successorOf(await withCrm());
+    await fresh.deploy('crm', crm('v1'));
+    fresh.write('empty tables');
+    expect(missingIn(await fresh.restoreAll())).toEqual(expect.arrayContaining([...CRM, from.to]));
+    await fresh.restore('crm', { overwrite: true });
+    expect(fresh.read()).toEqual(['first', 'first']);
+    expect(missingIn(await fresh.restoreAll())).toEqual([]);
+  });
+
+  it('needs a successor for a label, and gets neither a public address nor a drain', async () => {
+    const old = await withCrm();
+    const host = { host: 'h1' };
+    await old.order(
+      'POST /hosts/:host/labels',
+      { set: { disk: 'ssd', [PUBLIC_ADDRESS_LABEL]: '127.0.0.9' }, remove: [] },
+      host,
+    );
+    await old.deploy('crm', crm('v1', { Placement: { Constraints: ['node.labels.disk==ssd'] } }));
+    await old.order('POST /hosts/:host/availability', { availability: 'drain' }, host);
+    await old.backUp(MESH_BACKUP);
+    const file = await fileOf(old);
+    const settingsIn = (mesh: Mesh) =>
+      backupHosts(mesh.state()).map(({ labels, availability }) => [labels, availability]);
+    const byFile = await newMesh(1);
+    await byFile.order('POST /restore', file);
+    expect(settingsIn(byFile)).toEqual([[{ disk: 'ssd' }, null]]);
+
+    const fresh = await successorOf(old);
+    await expect(fresh.restoreAll({ hosts: ['old1='] })).rejects.toThrow(
+      /disk==ssd.*--host OLD=NEW; nothing was changed/,
+    );
+    expect([fresh.state().services.size, whyHeld(fresh.state(), from.to), settingsIn(fresh)]).toEqual([
+      0,
+      null,
+      [],
+    ]);
+    expect(missingIn(await fresh.restoreAll({ hosts: ['old1=h1'] }))).toEqual([]);
+    expect(settingsIn(fresh)).toEqual([[{ disk: 'ssd' }, null]]);
+  });
+
+  it('writes no backup after a rehearsal, until the restore is forced', async () => {
+    const fresh = await successorOf(await withCrm());
+    await fresh.restoreAll({ answersAt: 'crm.test' });
+    await expect(fresh.backUp('crm')).rejects.toThrow('--force');
+    await fresh.restoreAll({ answersAt: 'crm.test', force: true });
+    await fresh.backUp('crm');
+  });
+});
