@@ -44,9 +44,9 @@ const TROUBLES: Record<TroubleKind, string> = {
   'long-pause': 'The pauses for a standby copy take half of their limit or more.',
   frozen:
     'A task with `failover: fenced` stands still, since its host has no lease. Only that host sees this.',
-  'taken-over': 'A standby has taken a volume over, and no person has accepted the loss.',
+  'taken-over': 'A stack has failed over to its standbys, and nobody has kept or undone that.',
   'set-aside':
-    'The former owner of a volume has set its data aside, and no person has deleted or accepted it.',
+    'The previous primary of a stack has set its data aside, and nobody has kept or undone the failover.',
   'began-empty': 'A task has begun without its volume without a name, whose host is lost.',
   'unsaved-data':
     'A task whose named volume has a standby or backups also keeps data in a volume without a name.',
