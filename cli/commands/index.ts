@@ -147,7 +147,7 @@ export const COMMANDS = {
     load: () => import('./backup.ts'),
   },
   restore: {
-    summary: "restore the mesh's configuration from a backup file",
+    summary: 'restore a stack or the whole mesh from a backup',
     shown: 'name',
     load: () => import('./restore.ts'),
   },

@@ -79,7 +79,7 @@ export function refuseWorkerHome(
   if (!isOfMesh || !member.loop.read(({ table }) => isWorker(table, host))) return;
   throw new ApiError(
     'NOT_ALLOWED',
-    `${volume} cannot be restored on the worker ${peerOf(member, host).name}, because this repository has all secrets of a mesh: use an operator host for this volume`,
+    `${peerOf(member, host).name} is a worker, and may not open the repository of a whole mesh: use an operator host for ${volume}`,
   );
 }
 
