@@ -25,7 +25,7 @@ function questionOf({ items, answersAt }: RestoredMesh, force = false): string {
   if (names.length > 0) parts.push(`take ${count(names.length, 'DNS name')}`);
   const what = list.format(parts);
   if (answersAt === null) return `${what}? The old mesh must be off.`;
-  const answers = `The old mesh still answers at ${answersAt}`;
+  const answers = `The old mesh has answered at ${answersAt}`;
   return force
     ? `${what}? ${answers}, and keeps the writes since its backup.`
     : `${what} as a rehearsal? ${answers}. Services and jobs will run here too, with their real secrets.`;
@@ -53,7 +53,7 @@ export async function restoreMesh(context: Context, options: MeshOptions): Promi
   showItems(context, answer.data, dryRun);
   if (answersAt !== null && !force)
     context.tell(
-      `the old mesh still answers at ${answersAt}, so this is a rehearsal that takes no DNS name and writes no backup: add --force to replace the old mesh`,
+      `the old mesh has answered at ${answersAt}, so this is a rehearsal that takes no DNS name and writes no backup: add --force to replace the old mesh`,
     );
   return hasMissing(items) ? EXIT.failed : EXIT.done;
 }

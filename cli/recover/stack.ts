@@ -38,7 +38,8 @@ export async function restoreStack(context: Context, stack: string, options: Sta
   if (!context.json) tellFreshness(context, answer.freshness);
   const isIdle =
     resume && ['volume', 'service'].every((type) => restoredNames(data.items, type).length === 0);
-  if (isIdle) context.tell(`no data was restored: add --overwrite to take ${stack} back to the backup`);
+  if (isIdle && !hasMissing(data.items))
+    context.tell(`no data was restored: add --overwrite to take ${stack} back to the backup`);
   // Whoever names a time expects the data of that time.
   const hasFailed = hasMissing(data.items) || (isIdle && options.at !== undefined);
   if (!hasFailed && !dryRun && !detach) return settle(context, services, options, { ...answer, data });

@@ -54,7 +54,7 @@ export interface Command extends Span {
   /** The facts that hold after it, as `Look.facts` names them. null: it changes that fact to something unknown. */
   claims: Record<string, string | null>;
   /** The orders that the operator has asked to lose. Those after `kept` must be gone. */
-  restores?: { volume: string; since: number; kept: number };
+  restores?: { volumes: string[]; since: number; kept: number };
 }
 
 /** The words with which a failed command says that it has changed something, or may have. Agents of 0.4 say "go on". */

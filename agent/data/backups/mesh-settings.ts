@@ -2,11 +2,12 @@
 import type { MeshBackupSettings, Repository } from '../../../protocol/base/contract/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
+import { holdsOf, isHoldOf, mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
 import { list } from '../../../protocol/model/objects/store.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import {
   backupHold,
+  type Hold,
   meshBackup,
   meshBackupKey,
   OF_MESH,
@@ -37,11 +38,29 @@ export async function removeMeshBackup(member: Core): Promise<void> {
   await remove(member, meshBackupKey);
 }
 
-/** Nothing is written at these addresses until `resumeBackups` (rule U14). The first is that of the mesh's repository. */
-export const holdBackups = (member: Core, addresses: string[]): Promise<unknown> =>
-  store(member, backupHold, { addresses });
+const otherHolds = ({ loop }: Core, from = ''): Hold[] =>
+  loop.read(holdsOf).filter((one) => !isHoldOf(one, from));
 
-export const resumeBackups = (member: Core): Promise<void> => remove(member, backupHold);
+/** Nothing is written at these addresses until `resumeBackups` names the first of them (rule U14). */
+export const holdBackups = (member: Core, hold: Hold): Promise<unknown> =>
+  store(member, backupHold, [...otherHolds(member, hold.addresses[0]), hold]);
+
+export function resumeBackups(member: Core, from: string): Promise<unknown> {
+  const others = otherHolds(member, from);
+  return others.length > 0 ? store(member, backupHold, others) : remove(member, backupHold);
+}
+
+/** Records that a part of an incomplete restore is now of another backup. */
+export async function noteMoment(member: Core, part: string, at: number): Promise<void> {
+  const holds = member.loop.read(holdsOf);
+  const isOld = ([name, held]: Hold['moments'][number]): boolean => name === part && held !== at;
+  if (!holds.some(({ moments }) => moments.some(isOld))) return;
+  const renew = (hold: Hold): Hold => ({
+    ...hold,
+    moments: hold.moments.map((one) => (isOld(one) ? [part, at] : one)),
+  });
+  await store(member, backupHold, holds.map(renew));
+}
 
 /** Call this before a repository is sent to a host (rule U13). */
 export function expectMayOpen(

@@ -43,8 +43,9 @@ async function foreignNotes(
 ): Promise<string[]> {
   const newest = (await listSnapshots(member, repository, MESH_BACKUP, { signal })).at(-1);
   if (!newest || newest.mesh === member.identity.mesh) return [];
+  const keys = repository.credentials === null ? '' : ' --credentials-file FILE';
   return [
-    `this repository has backups of another mesh. To bring that mesh back, run \`shoal restore --from ${shellWord(repository.to)}\` now, before a backup of this one becomes the newest`,
+    `this repository has backups of another mesh. To bring that mesh back, run \`shoal restore --from ${shellWord(repository.to)}${keys}\` now, before a backup of this one becomes the newest`,
   ];
 }
 

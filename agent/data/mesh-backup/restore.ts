@@ -17,7 +17,7 @@ import { waitingServices } from './waiting.ts';
  * Refuses the backup of another mesh if this mesh has services that the backup does not know. A second restore, after
  * further hosts have joined, passes: the mesh then has only the services of the first restore.
  */
-function checkMesh(stored: StoredBackup, held: Backup): void {
+export function checkMesh(stored: StoredBackup, held: Backup): void {
   const known = new Set(stored.services.map(({ name }) => name));
   const own = held.services.filter(({ name }) => !known.has(name)).map(({ name }) => name);
   if (stored.mesh === held.mesh || own.length === 0) return;

@@ -5,11 +5,14 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isOnServer, isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { hasTemplate, withSlot } from '../../../protocol/base/formats/templates.ts';
+import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
 import { type Change, findPresent, type Policy, type Present } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 /** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
-function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean; isOwn: boolean }[] {
+function mountsOf(
+  spec: ServiceSpec,
+): { source: string; isRemote: boolean; isWritten: boolean; isDeclared: boolean }[] {
   const mounts: unknown = spec.TaskTemplate?.ContainerSpec?.['Mounts'];
   return (Array.isArray(mounts) ? mounts : []).flatMap((mount) => {
     const source = typeof mount?.Source === 'string' ? mount.Source : '';
@@ -19,7 +22,8 @@ function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean; isOwn
     const isDeclared = source.startsWith(`${stack}_`) || mount.VolumeOptions?.Labels?.[STACK_LABEL] === stack;
     return {
       source,
-      isOwn: !mount.ReadOnly || isDeclared,
+      isWritten: !mount.ReadOnly,
+      isDeclared,
       isRemote: isOnServer(driver?.Name || 'local', driver?.Options?.type),
     };
   });
@@ -48,12 +52,26 @@ export const volumeOf = (spec: ServiceSpec, volumes: Iterable<string>): string |
   return [...volumes].find((name) => sources.some((source) => isOfSource(source, name)));
 };
 
-/** True for an external volume that these services only read. It belongs to the stack that writes it (rule D35). */
-export const isBorrowed = ({ services }: StoredBackup, volume: string): boolean =>
-  !volume.startsWith('/') &&
-  !services.some(({ spec }) =>
-    mountsOf(spec).some(({ source, isOwn }) => isOwn && isOfSource(source, volume)),
+export const declares = (spec: ServiceSpec, volume: string): boolean =>
+  mountsOf(spec).some(({ source, isDeclared }) => isDeclared && isOfSource(source, volume));
+
+export const writes = (spec: ServiceSpec, volume: string): boolean =>
+  mountsOf(spec).some(({ source, isWritten }) => isWritten && isOfSource(source, volume));
+
+export const writesFileServer = (spec: ServiceSpec): boolean =>
+  mountsOf(spec).some(
+    ({ source, isWritten, isRemote }) => isWritten && (isRemote || sharedFoldersOf(spec).includes(source)),
   );
+
+/** True for an external volume that these services only read, or that one of `others` declares (rule D35). */
+export function isBorrowed(
+  { services }: StoredBackup,
+  volume: string,
+  others: readonly ServiceSpec[] = [],
+): boolean {
+  if (volume.startsWith('/') || services.some(({ spec }) => declares(spec, volume))) return false;
+  return others.some((spec) => declares(spec, volume)) || !services.some(({ spec }) => writes(spec, volume));
+}
 
 export type SavedVolume = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
 

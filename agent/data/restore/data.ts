@@ -13,6 +13,7 @@ import {
 } from '../../../protocol/control/commands/volumes/refill.ts';
 import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
+import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
@@ -96,3 +97,7 @@ export function formerNote(member: Restoring, volume: string, former: HostId): s
   const { name } = peerOf(member, former);
   return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`shoal volume use ${volume} ${name}\` switches to that copy`;
 }
+
+/** Names the finished jobs whose work the data of `since` may lack. Call this before the restore. */
+export const lostJobNotes = ({ loop }: Restoring, volumes: string[], since: number): string[] =>
+  loop.read((state) => jobsAfterLoss(state, { volumes, since })).named.map(({ text }) => text);

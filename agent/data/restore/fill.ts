@@ -9,7 +9,7 @@ import { type Report, withOutcome } from '../../between/operations/operation.ts'
 import { stepAt } from '../../between/operations/step.ts';
 import { commandAt } from '../../loop/core.ts';
 import type { Manifest } from '../backups/layout.ts';
-import { expectMayOpen } from '../backups/mesh-settings.ts';
+import { expectMayOpen, noteMoment } from '../backups/mesh-settings.ts';
 import type { SavedVolume } from './find.ts';
 import { type Restoring, type Wanted, writeFromBackup } from './write.ts';
 
@@ -41,6 +41,7 @@ export async function fillVolume(
     },
   );
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  await noteMoment(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];
 }
 

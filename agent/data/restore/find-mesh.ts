@@ -16,6 +16,8 @@ interface Subject {
 
 export interface FoundMesh {
   mesh: string;
+  /** all other meshes than this one that have written the repository. Any of them may be the one in use. */
+  writers: string[];
   /** null: the repository has only stacks and volumes */
   whole: MeshManifest | null;
   stacks: StackBackup[];
@@ -33,6 +35,19 @@ function subjectsOf(from: Repository, own: readonly Snapshot[], whole: MeshManif
     ...later.map(({ name, kind }) => ({ name, kind, repository: from })),
   ];
   return [...new Map(all.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+}
+
+/** An empty or partly saved mesh must not hide the complete one before it. */
+function refuseHiding(all: readonly Snapshot[], hasStacks: boolean, hasSettings: boolean): void {
+  const newest = all.at(-1)!;
+  const earlier = all.filter(({ mesh }) => mesh !== newest.mesh);
+  const before = earlier.at(-1);
+  if (!before || (hasStacks && (hasSettings || !hasMesh(earlier)))) return;
+  const flag = ({ at, dataAt = at }: Snapshot): string => `--at ${secondOf(Math.max(at, dataAt))}`;
+  throw new ApiError(
+    'BAD_REQUEST',
+    `the newest backups are of a mesh that has saved ${hasStacks ? 'only single stacks' : 'no stacks'}: add ${flag(before)} to restore the mesh before it, or ${flag(newest)} to restore them anyway`,
+  );
 }
 
 /** Chooses the mesh that has made the newest backup up to `atMs`. */
@@ -55,7 +70,14 @@ export async function findMesh(
   // The settings are saved after the stacks, so those of the first night may be later than `atMs`.
   const snapshot = early.findLast(isWhole) ?? all.find(isWhole);
   const whole = snapshot ? await readMeshManifest(member, from, snapshot.id, cancelled) : null;
-  const found: FoundMesh = { mesh, whole, stacks: [], volumes: [], unread: [], notes: [] };
+  const subjects = subjectsOf(
+    from,
+    early.filter((one) => one.mesh === mesh),
+    whole,
+  );
+  if (!Number.isFinite(atMs)) refuseHiding(all, subjects.length > 0, whole !== null);
+  const writers = [...new Set(all.map((one) => one.mesh))].filter((one) => one !== member.identity.mesh);
+  const found: FoundMesh = { mesh, writers, whole, stacks: [], volumes: [], unread: [], notes: [] };
   const lists = new Map([[from.to, all]]);
   async function read({ name, kind, repository }: Subject): Promise<void> {
     if (!repository) throw new Error('the password of its repository was not saved');
@@ -78,11 +100,7 @@ export async function findMesh(
     if (kind === 'stack') found.stacks.push({ ...backup, definition: readDefinition(chosen.manifest) });
     else found.volumes.push(backup);
   }
-  for (const subject of subjectsOf(
-    from,
-    early.filter((one) => one.mesh === mesh),
-    whole,
-  )) {
+  for (const subject of subjects) {
     await read(subject).catch((error) => found.unread.push({ ...subject, why: firstLineOf(error) }));
     cancelled.throwIfAborted();
   }

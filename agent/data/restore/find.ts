@@ -60,9 +60,13 @@ function ownRepositories(
   subject: string,
   isWanted: (plan: BackupPlan, state: State) => boolean,
 ): Repository[] {
-  const found = member.loop.read((state) =>
-    backupPlans(state).flatMap((plan) => (isWanted(plan, state) ? repositoryOf(state, plan) : [])),
-  );
+  const found = member.loop.read((state) => {
+    const plans = backupPlans(state);
+    const own = plans.filter((plan) => isWanted(plan, state));
+    // A removed stack has no plan, but the mesh's repository still has its backups.
+    const chosen = own.length > 0 ? own : plans.filter(({ kind }) => kind === 'mesh');
+    return chosen.map((plan) => repositoryOf(state, plan));
+  });
   const repositories = found.filter((one) => typeof one === 'object');
   if (repositories.length === found.length && found.length > 0)
     return [...new Map(repositories.map((one) => [one.to, one])).values()];

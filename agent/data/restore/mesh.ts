@@ -1,13 +1,18 @@
 /** The operation that brings a whole mesh back: settings, volumes, services, DNS names, and last its backups (rules D37 to D39). */
+
 import { z } from 'zod';
 import type { RestoredMesh, StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
+import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { holdsOf, isHoldOf, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { dnsZone } from '../../../protocol/model/objects/types/dns-zone.ts';
+import type { Hold } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { target } from '../../../protocol/model/objects/types/target.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { backupPlans } from '../../../protocol/views/backups/plans.ts';
+import { backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { withOutcome } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
@@ -16,20 +21,23 @@ import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
+import { initCommand } from '../backups/ask.ts';
 import { dataAtOf } from '../backups/layout.ts';
 import { holdBackups, resumeBackups, storeMeshBackup } from '../backups/mesh-settings.ts';
-import { repositoryBody } from '../backups/request.ts';
+import { type BackingUp, repositoryBody } from '../backups/request.ts';
+import { tryRepository } from '../backups/trial.ts';
 import { carryOut, type Result } from '../mesh-backup/carry-out.ts';
 import type { Change } from '../mesh-backup/change.ts';
 import { isSetting } from '../mesh-backup/encryption.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 import { untilRunning, type Waiting } from '../replace-compose/watch.ts';
-import { choiceBody } from './data.ts';
+import { choiceBody, lostJobNotes } from './data.ts';
 import { carryOutAll, itemOf, restoreDefinition } from './definition.ts';
 import { secondOf } from './find.ts';
 import { type FoundMesh, findMesh } from './find-mesh.ts';
 import { domainsIn, lookAtNames, takeName } from './names.ts';
 import { type MeshPlan, planMesh } from './plan-mesh.ts';
+import { forRehearsal, planMoments, unsafeServices } from './rehearsal.ts';
 import { replaceWaitingRelease } from './release.ts';
 import { newerDataNotes, restoreImages, restoreVolumes, shortfall, volumeItem, type Work } from './steps.ts';
 import type { Restoring } from './write.ts';
@@ -43,7 +51,7 @@ const restoreBody = choiceBody.extend({
   dryRun: z.boolean().default(false),
 });
 
-type MeshWork = Work & z.infer<typeof restoreBody> & { member: Waiting };
+type MeshWork = Work & z.infer<typeof restoreBody> & { member: Waiting & BackingUp };
 
 /** Services that are awaited together. `head` is their line in the result. */
 interface Group {
@@ -53,10 +61,14 @@ interface Group {
   services: Wanted[];
 }
 
+const STOPPED = {
+  result: 'skipped',
+  detail: 'its stack writes to a file server that the old mesh uses',
+} as const;
 const REHEARSAL = { result: 'skipped', detail: 'the old mesh still uses it' } as const;
 
 export function beginMeshRestore(
-  member: Restoring & Waiting,
+  member: Restoring & Waiting & BackingUp,
   request: RouteRequest,
   routes: OwnRoutes,
 ): Planned<Answer<RestoredMesh>> {
@@ -73,8 +85,15 @@ export function beginMeshRestore(
       try {
         const found = await findMesh(work, options.from, options.atMs);
         const plan = await planMesh(work, found);
+        const held = member.loop.read(holdsOf).find((one) => isHoldOf(one, options.from.to));
+        const hold = {
+          addresses: [],
+          answersAt: null,
+          ...held,
+          moments: planMoments(work, plan, held?.moments),
+        };
         if (!options.dryRun) outcome = 'to continue, repeat the command';
-        return { data: await restore(work, found, plan) };
+        return { data: await restore(work, found, plan, hold) };
       } catch (error) {
         throw withOutcome(error, outcome);
       }
@@ -82,19 +101,30 @@ export function beginMeshRestore(
   };
 }
 
-async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan): Promise<RestoredMesh> {
+async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan, hold: Hold): Promise<RestoredMesh> {
   const { member, dryRun, force, report } = work;
   const isForeign = found.mesh !== member.identity.mesh;
   const stored = plan.stacks.map(({ definition }) => definition.stored);
-  const names = isForeign ? await lookAtNames(work, plan.whole, stored) : [];
-  const answersAt = work.answersAt ?? names.find(({ answers }) => answers)?.name ?? null;
+  const names = isForeign ? await lookAtNames(work, plan.whole, stored, found.writers) : [];
+  const answersAt = work.answersAt ?? names.find(({ answers }) => answers)?.name ?? hold.answersAt;
   const isRehearsal = answersAt !== null && !force;
-  if (isForeign && !dryRun) await pauseBackups(work, found, [plan.whole, ...stored]);
+  if (isForeign && !dryRun) await pauseBackups(work, found, [plan.whole, ...stored], { ...hold, answersAt });
+  const unsafe = [plan.rest, ...stored].flatMap(unsafeServices);
+  if (isRehearsal) {
+    plan.rest = forRehearsal(plan.rest);
+    for (const { definition } of plan.stacks) definition.stored = forRehearsal(definition.stored);
+  }
+  const jobs = plan.steps.flatMap(({ action, name, saved }) =>
+    action === 'fill' ? lostJobNotes(member, [name], saved.takenAt) : [],
+  );
   const items = await restoreSettings(work, plan, isRehearsal);
   const data = await restoreData(work, plan, isForeign);
   const empty = data.filter(({ result }) => result === 'missing');
   items.push(...plan.skipped, ...data);
   const groups = await restoreServices(work, plan);
+  if (isRehearsal) items.push(...unsafe.map((name) => ({ type: 'tasks', name, ...STOPPED })));
+  else if (hold.answersAt !== null && unsafe.length > 0 && !dryRun)
+    await work.routes.call('POST /start', { body: { names: unsafe } });
   if (!dryRun) report({ step: 'waiting for the tasks' });
   const heads = await Promise.all(groups.map((group) => awaitGroup(work, group, empty)));
   const unread = found.unread.map(
@@ -116,7 +146,12 @@ async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan): Promis
   );
   items.push(...(await Promise.all(taken)));
   if (isForeign) items.push(await finishBackups(work, unread.length + empty.length === 0, isRehearsal));
-  return { mesh: found.mesh, answersAt, items, notes: [...found.notes, ...notesOf(work, plan, groups)] };
+  return {
+    mesh: found.mesh,
+    answersAt,
+    items,
+    notes: [...found.notes, ...new Set(jobs), ...notesOf(work, plan, groups)],
+  };
 }
 
 /** A backup of a half-restored mesh would become the newest one. A repository that this mesh has been given stays its own. */
@@ -124,19 +159,19 @@ async function pauseBackups(
   { member, from }: MeshWork,
   { whole }: FoundMesh,
   all: StoredBackup[],
+  hold: Hold,
 ): Promise<void> {
   const settings = all.flatMap(({ services }) => services).flatMap(({ spec }) => backupSettingsOf(spec));
-  await holdBackups(member, [...new Set([from, ...settings].map(({ to }) => to))]);
-  const hasOwn = member.loop.read(backupPlans).some(({ kind }) => kind === 'mesh');
-  if (whole && !hasOwn) await storeMeshBackup(member, whole.settings, from);
+  const addresses = [...new Set([from.to, ...hold.addresses, ...settings.map(({ to }) => to)])];
+  await holdBackups(member, { ...hold, addresses });
+  const own = member.loop.read(meshBackupOf);
+  if (whole && (own === null || own.to === from.to))
+    await storeMeshBackup(member, own ?? whole.settings, from);
 }
 
 /** While data is missing, a new backup would hide the old one from the next try. */
-async function finishBackups(
-  { member, from, force, dryRun }: MeshWork,
-  isComplete: boolean,
-  isRehearsal: boolean,
-): Promise<StackItem> {
+async function finishBackups(work: MeshWork, isComplete: boolean, isRehearsal: boolean): Promise<StackItem> {
+  const { member, from, force, dryRun } = work;
   const item = { type: 'backups', name: from.to };
   if (isRehearsal) return { ...item, ...REHEARSAL };
   if (!isComplete && !force)
@@ -145,8 +180,24 @@ async function finishBackups(
       result: 'missing',
       detail: 'paused until all saved data is back: --force resumes them anyway',
     };
-  if (!dryRun) await resumeBackups(member);
-  return { ...item, result: 'restored', detail: null };
+  if (dryRun) return { ...item, result: 'restored', detail: null };
+  const fault = await whyUnwritable(work);
+  await resumeBackups(member, from.to);
+  return { ...item, result: fault === null ? 'restored' : 'missing', detail: fault };
+}
+
+/** A restore only reads, and on few hosts. The repositories of stacks are tried by their duty. */
+async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<string | null> {
+  const { read } = member.loop;
+  const plan = read(backupPlans).find(({ kind }) => kind === 'mesh');
+  if (plan?.settings.to !== from.to) return null;
+  const repository = read((state) => repositoryOf(state, plan));
+  if (typeof repository === 'string') return repository;
+  const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host)));
+  const trial = { name: plan.name, repository, hosts, mayInit: false, init: initCommand(plan.name) };
+  const fault = await tryRepository(member, trial, cancelled).then(() => null, firstLineOf);
+  cancelled.throwIfAborted();
+  return fault && `no backup can be written: ${fault}`;
 }
 
 const resultItem = (result: Result): StackItem =>

@@ -43,7 +43,7 @@ export const domainsIn = ({ services }: StoredBackup): string[] =>
 async function readZone(
   zone: OpenZone | undefined,
   name: string,
-  old: string,
+  old: readonly string[],
   own: string,
 ): Promise<[OldName['records'], string[]]> {
   if (!zone || zone.isCertificatesOnly) return ['manual', []];
@@ -55,7 +55,7 @@ async function readZone(
     type === 'A' || type === 'AAAA' ? value : [],
   );
   if (found.isOfWildcard) return ['manual', addresses];
-  if (isMarked(found, old)) return ['old', addresses];
+  if (old.some((mesh) => isMarked(found, mesh))) return ['old', addresses];
   return [
     isMarked(found, own) || found.records.length + found.marks.length === 0 ? 'own' : 'manual',
     addresses,
@@ -67,6 +67,7 @@ export function lookAtNames(
   { member }: Work,
   whole: StoredBackup,
   stacks: readonly StoredBackup[],
+  oldMeshes: readonly string[],
 ): Promise<OldName[]> {
   const zones = objectsIn(whole, dnsZone).sort((a, b) => b.name.length - a.name.length);
   const consoles = objectsIn(whole, publishedConsole).map(({ domain }) => domain);
@@ -74,13 +75,13 @@ export function lookAtNames(
   async function look(name: string): Promise<OldName> {
     const zone =
       member.loop.read((state) => openZoneOf(state, name)) ?? zones.find((one) => isBelow(name, one.name));
-    const [records, written] = await readZone(zone, name, whole.mesh, member.identity.mesh);
+    const [records, written] = await readZone(zone, name, oldMeshes, member.identity.mesh);
     const visited = name.replace('*', 'any-name');
     const addresses = new Set([...written, ...((await addressesOf(visited, ASK_MS)) ?? [])]);
     const asked = await Promise.all([...addresses].map((address) => askForMesh(address, visited, ASK_MS)));
     const answers = asked
       .flatMap(({ http, https }) => [http, https])
-      .some((one) => typeof one === 'object' && one.text === whole.mesh);
+      .some((one) => typeof one === 'object' && oldMeshes.includes(one.text));
     return { name, records, answers };
   }
   return Promise.all([...names].sort().map(look));

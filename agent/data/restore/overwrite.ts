@@ -1,4 +1,5 @@
 /** Takes an existing stack back to a backup. It stays stopped until all its data and its release are those of the backup (rule D36). */
+
 import { isStopping, stopAllowanceMs } from '../../../protocol/auction/placement/stopping.ts';
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
@@ -14,6 +15,7 @@ import { ApiError, Unsure } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
 import { withOutcome } from '../../between/operations/operation.ts';
 import { commandAt } from '../../loop/core.ts';
+import { declares, writes } from '../mesh-backup/volumes.ts';
 import type { Definition } from './definition.ts';
 import { secondOf } from './find.ts';
 import { replaceRelease } from './release.ts';
@@ -49,6 +51,21 @@ function withPresentSettings(state: State, stack: string, saved: ServiceSpec): S
     [BACKUP_LABEL]: held.spec.Labels?.[BACKUP_LABEL],
     [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL],
   });
+}
+
+/** The question names only this stack, so no other may lose its writes unawares. */
+function refuseShared({ member }: Work, { stack, stored, saved }: Definition): void {
+  const others = member.loop.read(({ services }) =>
+    [...services.values()].filter((one) => one.stack !== stack && !isAtStop(one)),
+  );
+  for (const volume of saved) {
+    const writer = others.find(({ spec }) => writes(spec, volume));
+    if (writer && !stored.services.some(({ spec }) => declares(spec, volume)))
+      throw new ApiError(
+        'BAD_REQUEST',
+        `${writer.name} writes ${volume} too, and would lose its writes: to accept that, run \`shoal stop ${writer.name}\` first`,
+      );
+  }
 }
 
 async function stop({ member, routes, report, cancelled }: Work, stack: string): Promise<void> {
@@ -88,6 +105,10 @@ async function startRelease(work: Work, definition: Definition, added: string[])
     (job) =>
       `the job ${job} was not run again: if the restored data needs it, run \`shoal update --force ${job}\``,
   );
+  if (definition.saved.length > 0)
+    notes.push(
+      `to undo this restore, run \`shoal stop stack:${stack}\`, revert all of the volumes that it has set aside, and deploy the newer version again`,
+    );
   return { notes, services: await start(work, namesOf(running)) };
 }
 
@@ -103,6 +124,7 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
     (name): StackItem => ({ type: 'service', name, result: 'removed', detail: 'not in this backup' }),
   );
   const specs = definition.stored.services.map(({ spec }) => spec);
+  refuseShared(work, definition);
   const steps = await planSteps(work, specs, supplies);
   const release = await replaceRelease(routes, definition, true);
   const items = [...(await restoreImages(work, backup)), ...release, ...removals];
@@ -113,7 +135,7 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
     await restoreVolumes(work, steps, filled);
     return { steps, items, ...(await startRelease(work, definition, added)) };
   } catch (error) {
-    if (filled.length > 0 || steps.length === 0 || error instanceof Unsure) {
+    if (filled.length > 0 || steps.length === 0 || members.every(isAtStop) || error instanceof Unsure) {
       const advice = `to continue, repeat the command with --at ${secondOf(backup.manifest.at)}`;
       throw withOutcome(error, `${stack} may be partly restored, so it was not started: ${advice}`);
     }

@@ -1,4 +1,5 @@
 /** Decides which backup supplies each part of a mesh, and checks all of it before the first change (rule D37). */
+
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
@@ -7,6 +8,7 @@ import type { Change } from '../mesh-backup/change.ts';
 import { differences, labelsToSet } from '../mesh-backup/difference.ts';
 import { forMesh, withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
+import { checkMesh } from '../mesh-backup/restore.ts';
 import { isBorrowed, volumeOf } from '../mesh-backup/volumes.ts';
 import { changesOf, itemOf, presentIn, refusePlain, specsToCreate } from './definition.ts';
 import type { FoundMesh } from './find-mesh.ts';
@@ -92,7 +94,7 @@ const isSkipped = ({ type, name, action }: Change): boolean =>
   action === 'impossible' && (type === 'host' || (type === 'object' && name.startsWith('user ')));
 
 export async function planMesh(
-  work: Work & { hosts: string[]; users: boolean },
+  work: Work & { hosts: string[]; users: boolean; force: boolean },
   found: FoundMesh,
 ): Promise<MeshPlan> {
   const { member, routes, hosts, users } = work;
@@ -110,6 +112,8 @@ export async function planMesh(
   const supplied = supplies.map(({ name }) => name);
   const rest = restOf(whole, found, supplied);
   const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
+  if (found.whole && !work.force)
+    checkMesh({ ...whole, services: all.flatMap(({ services }) => services) }, held);
   const changes = differences(rest, held, present, {
     isSameMesh: found.mesh === held.mesh,
     overwrite: false,

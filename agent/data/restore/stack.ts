@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
-import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
+import { holdsOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { membersOf } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { withOutcome } from '../../between/operations/operation.ts';
@@ -12,9 +12,10 @@ import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
 import { dataAtOf } from '../backups/layout.ts';
+import { noteMoment } from '../backups/mesh-settings.ts';
 import { withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { isBorrowed } from '../mesh-backup/volumes.ts';
-import { choiceBody, keptText } from './data.ts';
+import { choiceBody, keptText, lostJobNotes } from './data.ts';
 import {
   changesOf,
   presentIn,
@@ -25,6 +26,7 @@ import {
 } from './definition.ts';
 import { findStackBackup, secondOf } from './find.ts';
 import { overwriteStack } from './overwrite.ts';
+import { forRehearsal } from './rehearsal.ts';
 import { replaceWaitingRelease } from './release.ts';
 import {
   newerDataNotes,
@@ -76,7 +78,15 @@ export function beginStackRestore(
       });
       const definition = readDefinition(found.manifest);
       definition.stored = withRenamedHosts(definition.stored, options.hosts, await presentIn(routes));
-      definition.saved = definition.saved.filter((name) => !isBorrowed(definition.stored, name));
+      if (
+        member.loop.read(holdsOf).some(({ answersAt }) => answersAt !== null) &&
+        definition.stored.mesh !== member.identity.mesh
+      )
+        definition.stored = forRehearsal(definition.stored);
+      const others = member.loop.read(({ services }) =>
+        [...services.values()].flatMap((one) => (one.stack === stack ? [] : one.spec)),
+      );
+      definition.saved = definition.saved.filter((name) => !isBorrowed(definition.stored, name, others));
       const work = { ...options, member, routes, report, cancelled };
       return { data: await restore(work, { ...found, definition }) };
     },
@@ -93,6 +103,8 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const exists = member.loop.read((state) => membersOf(state, stack).length > 0);
   const way = work.overwrite && exists ? overwriteStack : completeStack;
   const { steps, items, notes, services } = await way(work, backup, supplies);
+  if (!dryRun && (work.overwrite || !exists))
+    await noteMoment(member, `stack:${stack}`, Math.floor(manifest.at));
   const isForeign = work.resume && stored.mesh !== member.identity.mesh;
   return {
     stack,
@@ -117,8 +129,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: Supply[])
   const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
   const steps = await planSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
-  const loss = { volumes: namesOf(steps, 'fill'), since: dataAtOf(manifest) };
-  const notes = member.loop.read((state) => jobsAfterLoss(state, loss)).named.map(({ text }) => text);
+  const notes = lostJobNotes(member, namesOf(steps, 'fill'), dataAtOf(manifest));
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);
@@ -152,7 +163,7 @@ function refuseKept(member: Restoring, stack: string, steps: readonly Step[]): v
 /** Explains a volume that is in the backup, and yet was not restored from it. */
 function withLender(item: StackItem, { manifest }: Found): StackItem {
   if (item.type !== 'volume' || !manifest.volumes.some(({ name }) => name === item.name)) return item;
-  const why = `${manifest.name} only reads it`;
+  const why = `it is an external volume of ${manifest.name}`;
   const advice = `restore the stack that writes it, or run \`shoal volume restore ${item.name} --at latest\``;
   return { ...item, detail: item.result === 'missing' ? `${why}: ${advice}` : why };
 }

@@ -139,14 +139,17 @@ function imageItem(name: string, keepers: readonly string[] = [], isKept = false
 }
 
 /** `isForeign`: the backup is of another mesh, so a volume that a deploy has created here is no later state of it. */
-export function volumeItem(
-  member: Restoring,
-  { action, name, host, saved }: Step,
-  isForeign: boolean,
-): StackItem {
+export function volumeItem(member: Restoring, step: Step, isForeign: boolean): StackItem {
+  const { action, name, host, saved } = step;
   const on = peerOf(member, host).name;
   const item = { type: 'volume', name };
   if (action === 'fill') return { ...item, result: 'restored', detail: `${bytes(saved.bytes)} on ${on}` };
+  if (step.action === 'keep' && !step.isSeen)
+    return {
+      ...item,
+      result: 'missing',
+      detail: `${on} has it, but does not answer: try again once that host is back or has failed`,
+    };
   if (!isForeign || !member.loop.read(backupVolumes).some((one) => one.name === name && one.beganEmpty))
     return { ...item, result: 'kept', detail: `the current files on ${on}` };
   const detail = `a deploy has created it empty: restore its stack with --overwrite, or keep its files with \`shoal volume use ${shellWord(name)} ${on}\``;

@@ -1,4 +1,5 @@
 /** The operation that fills one volume from a scheduled backup. */
+
 import { z } from 'zod';
 import type { RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -14,8 +15,9 @@ import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
+import { refuseSecondWriter } from '../volumes/second-writer.ts';
 import { tasksToRestart } from '../volumes/users.ts';
-import { choiceBody, formerNote, keptText, planData, refuseWorkerHome } from './data.ts';
+import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseWorkerHome } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
@@ -55,6 +57,8 @@ export function beginVolumeRestore(
       const refill = plan[0]!;
       const host = targetOf(member, volume, refill, given, overwrite);
       refuseWorkerHome(member, wanted, volume, host);
+      refuseSecondWriter(member, volume, host);
+      const jobs = lostJobNotes(member, [volume], saved.takenAt);
       const { name } = peerOf(member, host);
       const at = secondOf(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });
@@ -69,6 +73,7 @@ export function beginVolumeRestore(
       const notes = former && former !== host ? [formerNote(member, volume, former)] : [];
       notes.push(
         ...kept,
+        ...jobs,
         ...unread.map((why) => `another repository may have a newer backup of ${original}: ${why}`),
       );
       return { data: { volume, host: name, at, bytes: saved.bytes, notes, tasks } };

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { isOperator } from './readers.ts';
 import { read } from './store.ts';
-import { backupHold, meshBackup, meshBackupKey, OF_MESH } from './types/mesh-backup.ts';
+import { backupHold, type Hold, meshBackup, meshBackupKey, OF_MESH } from './types/mesh-backup.ts';
 
 export const meshBackupOf = (state: State): MeshBackupSettings | null => read(state, meshBackup, OF_MESH);
 
@@ -22,10 +22,17 @@ export function mayOpen(state: State, { to, password }: Repository, host: HostId
   return isOperator(state, host) || !(isOwnAddress || isMeshPassword(state, password));
 }
 
+export const holdsOf = (state: State): Hold[] => read(state, backupHold, OF_MESH) ?? [];
+
+export const isHoldOf = ({ addresses: [first = ''] }: Hold, from: string): boolean =>
+  plainAddress(first) === plainAddress(from);
+
 /** Returns why nothing may be written at an address, or null. */
 export function whyHeld(state: State, to: string): string | null {
-  const { addresses = [] } = read(state, backupHold, OF_MESH) ?? {};
-  if (!addresses.some((one) => plainAddress(one) === plainAddress(to))) return null;
-  const command = `shoal restore --from ${shellWord(addresses[0] ?? to)} --force`;
+  const hold = holdsOf(state).find(({ addresses }) =>
+    addresses.some((one) => plainAddress(one) === plainAddress(to)),
+  );
+  if (!hold) return null;
+  const command = `shoal restore --from ${shellWord(hold.addresses[0] ?? to)} --force`;
   return `backups are paused until the restore is complete: once the previous mesh is off, run \`${command}\` with the same flags as before`;
 }

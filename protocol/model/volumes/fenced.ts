@@ -1,4 +1,5 @@
 /** Tells whether the fence of a volume would keep its owner from writing beside a host that takes over by hand (rules D29, D30). */
+
 import { FENCED_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -8,6 +9,7 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { ownerBody } from '../../rows/records/table.ts';
 import { volumeId } from '../../rows/records/volume.ts';
 import { homeOf } from './home.ts';
+import { isLostHome } from './lost.ts';
 import { usersOf } from './of-slot.ts';
 
 /** Returns the hosts for which the volume's owner has promised to pause. */
@@ -42,4 +44,17 @@ export function whyFenceFails(state: State, volume: string, host: HostId): strin
   if (!isLost) return `${mayWrite} its agent does not answer, and nothing else pauses its tasks`;
   if (heirsAtHome(state, volume).includes(host)) return null;
   return `${mayWrite} it has not confirmed that it will pause its tasks for ${hostName(state, host)}`;
+}
+
+/** Returns why `host` may not get older data of a fenced volume: beyond a partition, the owner keeps its lease and never hears of it. */
+export function whySecondWriter(state: State, volume: string, host: HostId): string | null {
+  const owner = homeOf(state, volume);
+  if (owner === null || isLostHome(owner) || seesMajority(state)) return null;
+  if (liveHosts(state).includes(owner) || !presentHosts(state).includes(owner)) return null;
+  const why = whyFenceFails(state, volume, host);
+  const removal = `\`shoal host rm ${hostName(state, owner)}\``;
+  return (
+    why &&
+    `${volume} is fenced, and ${why}: reconnect the hosts, or run ${removal} if that host is gone for good`
+  );
 }

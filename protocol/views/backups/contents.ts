@@ -13,6 +13,7 @@ import { whyHeld } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
+import { copiesOf } from '../../model/volumes/home.ts';
 import { namesOfVolumes } from '../../model/volumes/known.ts';
 import { freeSourcesOf, isOfSource, madeOf, sourcesOf, systemPathsOf } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
@@ -136,8 +137,12 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
 
 /** Names the volumes that are protected: their backup has succeeded at least once, and nothing keeps it from them now (rule U10). */
 export function savedVolumes(state: State, plan: BackupPlan): string[] {
-  if (!memoryOf(state, plan)?.last || whyHeld(state, plan.settings.to) !== null) return [];
+  const last = memoryOf(state, plan)?.last;
+  if (!last || whyHeld(state, plan.settings.to) !== null) return [];
   const { volumes } = contentsOf(state, plan);
   const isOnWorker = ({ hostId }: VolumeInfo): boolean => hostId !== null && isWorker(state.table, hostId);
-  return plan.isOfMesh && volumes.some(isOnWorker) ? [] : volumes.map(({ name }) => name);
+  if (plan.isOfMesh && volumes.some(isOnWorker)) return [];
+  const existed = (name: string): boolean =>
+    copiesOf(state, name).some(({ body }) => body.since <= last.at + last.tookMs);
+  return volumes.map(({ name }) => name).filter(existed);
 }

@@ -123,7 +123,7 @@ export function backupStanding(state: State, plan: BackupPlan): BackupStanding {
   const memory = duty?.memory ?? null;
   const isOverdue = jobTime(state) > lateAt(state, plan, memory);
   const isExcused = () =>
-    whyHeld(state, plan.settings.to) !== null || (!duty?.error && awaitsStacks(state, plan));
+    whyHeld(state, plan.settings.to) === null && !duty?.error && awaitsStacks(state, plan);
   return {
     memory,
     error: duty?.error ?? null,

@@ -1,6 +1,7 @@
 /** The last good backup of a stack or volume is too old (rule G4), its new settings do not work (rule U10), or its repository keeps growing. */
 
 import { isoText } from '../../base/time.ts';
+import { whyHeld } from '../../model/objects/mesh-backup.ts';
 import type { BackupPlan } from '../backups/plans.ts';
 import { backupStanding } from '../backups/standing.ts';
 import { trialOf } from '../backups/trial.ts';
@@ -12,6 +13,15 @@ const WARNINGS = 3;
 export const backupTrouble: Check<BackupPlan> = (state, plan) => {
   const { memory, error, isRunning, isLate } = backupStanding(state, plan);
   const common = { severity: 'warning', command: shoal('backups', 'ls', plan.name) } as const;
+  const held = whyHeld(state, plan.settings.to);
+  if (isLate && held !== null)
+    return {
+      ...common,
+      kind: 'backup-late',
+      text: `${plan.name} is not being backed up`,
+      cause: held,
+      done: null,
+    };
   if (isLate)
     return {
       ...common,

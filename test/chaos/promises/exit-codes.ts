@@ -29,10 +29,14 @@ function wrongFacts(history: History): string[] {
 
 /** A restore to a time leaves no order that was sent after that time. A later restore may bring it back. */
 function lateRestores({ commands, orders, look }: History): string[] {
-  const lastOfEach = new Map(commands.map((command) => [command.restores?.volume, command]));
-  return [...lastOfEach.values()].flatMap(({ restores, code, at, line }) => {
+  const lastOfEach = new Map(
+    commands.flatMap((command) =>
+      (command.restores?.volumes ?? []).map((volume) => [volume, command] as const),
+    ),
+  );
+  return [...lastOfEach].flatMap(([volume, { restores, code, at, line }]) => {
     if (!restores || code !== 0) return [];
-    const items = new Set(look?.items[restores.volume]);
+    const items = new Set(look?.items[volume]);
     const late = orders.find((order) => order.at > restores.kept && order.end < at && items.has(order.item));
     return late ? [`\`${line}\` ended with 0, and kept ${orderText(late)}`] : [];
   });

@@ -8,7 +8,9 @@ export function noSilentLoss(history: History): string[] {
     const kept = new Set(items);
     const restored = commands
       .filter(mayHaveActed)
-      .flatMap(({ restores, end }) => (restores?.volume === volume ? [{ at: restores.since, end }] : []));
+      .flatMap(({ restores, end }) =>
+        restores?.volumes.includes(volume) ? [{ at: restores.since, end }] : [],
+      );
     const excuses = [...restored, ...toldSpans(history, volume)];
     const lost = acknowledged(history, volume.replace(/_.*/, '')).filter(
       (order) =>

@@ -16,7 +16,7 @@ export default {
     const at = new Date(kept).toISOString();
     for (const volume of volumesOf(stack))
       await shoal(`volume restore ${volume} --at ${at} --overwrite`, {
-        restores: { volume, since, kept },
+        restores: { volumes: [volume], since, kept },
         claims: { [`home:${stack}`]: null },
       });
   },

@@ -64,7 +64,7 @@ const broken = (history: Partial<History>): number[] =>
 describe('an acknowledged order that is gone', () => {
   const lost = { orders: [order(10), order(20)], look: look({ items: { production_db: ['i10'] } }) };
   const restore = (since: number) => [
-    command(30, { restores: { volume: 'production_db', since: s(since), kept: s(29) } }),
+    command(30, { restores: { volumes: ['production_db'], since: s(since), kept: s(29) } }),
   ];
 
   it.each([
@@ -180,7 +180,7 @@ it('advice that has run ends its trouble', () => {
 });
 
 it('a restore that keeps an order from after its time has ended with a wrong 0', () => {
-  const commands = [command(30, { restores: { volume: 'production_db', since: s(0), kept: s(15) } })];
+  const commands = [command(30, { restores: { volumes: ['production_db'], since: s(0), kept: s(15) } })];
   const items = { production_db: ['i10', 'i20'] };
   expect(broken({ commands, orders: [order(10), order(20)], look: look({ items }) })).toEqual([5]);
 });

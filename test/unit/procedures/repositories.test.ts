@@ -199,12 +199,15 @@ describe("the mesh's repository", () => {
   it('is not written during a restore, nor is that of a stack', async () => {
     const { bed, deploy, set, run, inside, manifests, troubles } = await hosts();
     await set({ schedule: '*/20 * * * * *', keep: null });
-    await inside((member) => holdBackups(member, [REPOSITORY.to, 's3:store.test/own']));
+    await inside((member) =>
+      holdBackups(member, { addresses: [REPOSITORY.to, 's3:store.test/own'], answersAt: null, moments: [] }),
+    );
     await deploy('blog', { backup: { schedule: '*/20 * * * * *' } });
     await play(bed, 100_000);
     expect(await run('blog')).toMatch(/^failed: backups are paused/);
-    expect([manifests(), troubles()]).toEqual([[], []]);
-    await inside(resumeBackups);
+    expect(manifests()).toEqual([]);
+    expect(JSON.stringify(troubles())).toContain('backup-late');
+    await inside((member) => resumeBackups(member, REPOSITORY.to));
     expect(await play(bed, 15_000, () => manifests().length >= 2)).toBe(true);
   });
 });

@@ -22,6 +22,7 @@ import type { Asking } from '../../../between/calls/ask-hosts.ts';
 import type { Snapshotting } from '../../../data/mirror/snapshot.ts';
 import { type VolumeRequest, volumeSession } from '../../../data/tar/call-data.ts';
 import type { Arrivals } from '../../../data/volumes/arrivals.ts';
+import { refuseSecondWriter } from '../../../data/volumes/second-writer.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -49,7 +50,10 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });
   const becomesHome = action === 'write' && !found.isHome;
-  if (becomesHome) refuseWorker(memberOf(request));
+  if (becomesHome) {
+    refuseWorker(memberOf(request));
+    refuseSecondWriter(memberOf(request), volume, found.hostId);
+  }
   const commands =
     before === undefined && after === undefined
       ? undefined

@@ -25,6 +25,7 @@ import { takeOverByHand } from '../../../data/standby/take-over.ts';
 import { acceptFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
+import { refuseSecondWriter } from '../../../data/volumes/second-writer.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
@@ -88,6 +89,7 @@ export const volumes = {
     const volume = nameIn(request);
     const host = orFail(read(request, (state) => findHost(state, name)));
     if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
+    refuseSecondWriter(memberOf(request), volume, host);
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
     if (isThere && asked.answer.length === 0 && !read(request, (state) => isTakingOver(state, volume, host)))

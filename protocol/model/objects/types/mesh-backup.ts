@@ -1,6 +1,6 @@
 /** The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no backup into it. */
 import type { MeshBackupSettings, Repository } from '../../../base/contract/backups.ts';
-import { list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
+import { integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
 import { keepShape } from '../../services/backups.ts';
 import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
 
@@ -32,10 +32,20 @@ export const meshBackupKey: ObjectType<Omit<Repository, 'image'>> = {
   sealedFor: OPERATORS,
 };
 
-/** The repositories that a restore has read and that nothing may write yet, the mesh's own first (rule U14). */
-export const backupHold: ObjectType<{ addresses: string[] }> = {
+const hold = object({
+  /** the repositories that nothing may write yet; the first is that of `--from` */
+  addresses: list(text(500)),
+  /** the domain at which the old mesh has answered, which makes this a rehearsal until it is forced */
+  answersAt: nullable(text(253)),
+  /** each restored volume and `stack:NAME`, with the time of its backup */
+  moments: list(pair(text(4_096), integer())),
+});
+export type Hold = ReturnType<typeof hold>;
+
+/** The restores from other meshes that are not complete (rules U14, D39). */
+export const backupHold: ObjectType<Hold[]> = {
   ...COMMON,
   type: 'backup-hold',
-  shape: object({ addresses: list(text(500)) }),
+  shape: list(hold),
   sealedFor: null,
 };

@@ -10,7 +10,7 @@ export interface Saved {
 }
 
 /** null: the repository was not created yet */
-export type Repository = { snapshots: Saved[] | null };
+export type Repository = { snapshots: Saved[] | null; isReadOnly?: boolean };
 
 export interface Invocation {
   args: string[];
@@ -28,6 +28,7 @@ export function* restic(
   const flags = (name: string): string[] =>
     args.flatMap((word) => (word.startsWith(`--${name}=`) ? word.slice(name.length + 3) : []));
   const path = args.at(-1) ?? '';
+  if (repository.isReadOnly && !args.includes('--no-lock')) return [1, ''];
   if (args[0] === 'init') repository.snapshots = [];
   const { snapshots } = repository;
   if (!snapshots) return [10, ''];
