@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createReadStream, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NODE } from '../../../cli/install/archive.ts';
 import { makePackage, programOf } from '../../../cli/install/make.ts';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
@@ -71,8 +71,12 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
   const inside = async (index: number, script: string): Promise<string> =>
     ok(await bed.exec(index, ['sh', '-c', script], { env: { ...PLAIN_ENV, SHOAL_SOCKET: '' } }));
   const dataOf = (result: Result) => JSON.parse(ok(result)).data;
-  const isNewer = async (index: number): Promise<boolean> =>
-    JSON.parse(await inside(index, 'shoal version --json')).data.agent.build === NEWER;
+  const isNewer = async (index: number): Promise<boolean> => {
+    // `shoal version` waits only a second for the agent, which may have just started.
+    const agentOf = async () => JSON.parse(await inside(index, 'shoal version --json')).data.agent;
+    const agent = await vi.waitUntil(agentOf, { timeout: 60_000, interval: 1_000 });
+    return agent.build === NEWER;
+  };
   const areNewer = (): Promise<boolean[]> => Promise.all([1, 2, 3].map(isNewer));
   /** A failure whose last line has this name, flag or command. */
   const failure = (name: string) => ({ code: 1, stderr: expect.stringMatching(`${name}.*\n$`) });
