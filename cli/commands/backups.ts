@@ -33,7 +33,7 @@ function overview(all: readonly BackupInfo[], style: Style): string {
     one.kind,
     stateCell(one, style),
     one.last ? `${since(one.last.at)} ago` : 'never',
-    one.last ? bytes(one.last.bytes) : '',
+    one.last && one.kind !== 'mesh' ? bytes(one.last.bytes) : '',
     String(one.count),
     one.next === null ? '' : `${calendar.localTime(one.next, one.timezone)} ${one.timezone}`,
     one.to,
@@ -58,7 +58,9 @@ function details(info: BackupInfo, style: Style): string {
     `schedule: ${schedule} (${timezone})`,
     `keep:     ${keepText(keep)}`,
     '',
-    rows.length === 0 ? 'no backups yet' : table(['backup', 'time', 'data of', 'age'], rows, style),
+    rows.length === 0
+      ? 'this mesh has made no backups yet'
+      : table(['backup', 'time', 'data of', 'age'], rows, style),
     ...(more > 0 ? [`and ${count(more, 'older backup')}`] : []),
   ].join('\n');
 }

@@ -45,7 +45,8 @@ async function keep(context: Context, stack: string, options: Options): Promise<
   });
   const doomed = options.delete ? plan.setAside : [];
   if (doomed.length > 0 && !options.yes) {
-    const what = `${doomed.join(', ')}, with writes that no other copy has`;
+    const writes = plan.setAsideWrites?.join(' and ') || 'their last writes';
+    const what = `${doomed.join(', ')}, with ${writes}, which no other copy has`;
     if (!(await confirm(context, what, `Delete ${what}?`))) return declined(context);
   }
   const answer = await context.call('POST /failovers/:stack', { params, body: { action: 'keep' } });

@@ -203,10 +203,11 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
 };
 
 const agreesToRevert = async (context: Context, volume: string): Promise<boolean> => {
-  const { aside } = (await context.call('GET /volumes/:volume', { params: { volume } })).data;
+  const { aside, revert } = (await context.call('GET /volumes/:volume', { params: { volume } })).data;
   // The agent explains why any other volume cannot be reverted to.
   if (!aside) return true;
-  const what = `takes ${aside.of} back to ${secondText(aside.at)}, with the volumes that were set aside with it`;
+  const volumes = revert?.volumes.join(', ') ?? `${aside.of} and the volumes of the same failover`;
+  const what = [`takes ${volumes} back to ${secondText(aside.at)}`, ...(revert?.warnings ?? [])].join('; ');
   return ask(context, what, `This ${what}. The later writes are set aside. Continue?`);
 };
 

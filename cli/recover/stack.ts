@@ -27,13 +27,14 @@ export async function restoreStack(context: Context, stack: string, options: Sta
   if (overwrite && !dryRun && !options.yes) {
     const { data: plan } = await send(true);
     showItems(context, plan, true);
-    const question = `Stop ${stack}, and take its data and services back to ${plan.at}? The current data is set aside if the disk has space.`;
-    if (!(await ask(context, `takes ${stack} back to ${plan.at}`, question))) return EXIT.failed;
+    const moment = plan.dataAt ?? plan.at;
+    const question = `Stop ${stack}, and take its data and services back to ${moment}? The current data is set aside if the disk has space.`;
+    if (!(await ask(context, `takes ${stack} back to ${moment}`, question))) return EXIT.failed;
     choice.atMs = Date.parse(plan.at);
   }
   const answer = await send(dryRun);
   const { services, ...data } = answer.data;
-  if (dryRun && !context.json) context.say(`the backup of ${stack} is from ${data.at}`);
+  if (dryRun && !context.json) context.say(`the backup of ${stack} is from ${data.dataAt ?? data.at}`);
   showItems(context, data, dryRun);
   if (!context.json) tellFreshness(context, answer.freshness);
   const isIdle =

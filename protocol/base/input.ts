@@ -146,7 +146,9 @@ type Order =
   /** `volume`: one that was taken over or set aside */
   | { command: 'acceptTakeover' | 'revertVolume'; volume: string }
   /** a restore on this host has put the former files of `of` into this volume */
-  | { command: 'volumeAside'; volume: string; of: string }
+  | { command: 'volumeAside'; volume: string; of: string; batch?: number | undefined }
+  /** a restore has given this volume the data of the moment `since`; 0: not known */
+  | { command: 'volumeRestored'; volume: string; since: number }
   /** the files of this volume come from tasks with these hostnames */
   | { command: 'nameTasks'; volume: string; hostnames: Hostnames }
   /** all whole standbys on this host's disk, after each change */

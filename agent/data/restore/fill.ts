@@ -23,17 +23,19 @@ export interface Fill {
   /** otherwise a volume that has data is refused */
   mayReplace?: boolean;
   isInner?: boolean;
+  /** is the same for volumes whose previous files belong together */
+  batch?: number;
 }
 
 /** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws one line; the volume is then as it was, unless that says otherwise. */
 export async function fillVolume(
   member: Restoring,
-  { repository, saved, volume, host, isShared, isInner = false, mayReplace = isInner }: Fill,
+  { repository, saved, volume, host, isShared, batch, isInner = false, mayReplace = isInner }: Fill,
   report: Report,
   signal: AbortSignal,
 ): Promise<string[]> {
   const { snapshot, path, bytes, isFile = false, hostnames } = saved;
-  const target = { volume, bytes, isFile, mayReplace, isInner, hostnames };
+  const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames };
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
       if (error instanceof Unsure) throw withOutcome(error, unknownOutcome(volume));
@@ -41,6 +43,7 @@ export async function fillVolume(
     },
   );
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  await commandAt(member, { command: 'volumeRestored', volume, since: saved.takenAt });
   await noteMoment(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];
 }

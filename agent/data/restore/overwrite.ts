@@ -107,7 +107,7 @@ async function startRelease(work: Work, definition: Definition, added: string[])
   );
   if (definition.saved.length > 0)
     notes.push(
-      `to undo this restore, run \`shoal stop stack:${stack}\`, revert all of the volumes that it has set aside, and deploy the newer version again`,
+      `to undo this restore, run \`shoal stop stack:${stack}\`, run one of the \`shoal volume revert\` commands above, which takes all named volumes back, and deploy the newer version again`,
     );
   return { notes, services: await start(work, namesOf(running)) };
 }

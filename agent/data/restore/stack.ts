@@ -109,6 +109,7 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   return {
     stack,
     at: secondOf(manifest.at),
+    dataAt: secondOf(dataAtOf(manifest)),
     items: [
       ...steps.map((step) => volumeItem(member, step, isForeign)),
       ...items.map((item) => withLender(item, backup)),

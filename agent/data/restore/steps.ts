@@ -88,6 +88,7 @@ export async function restoreVolumes(
 ): Promise<void> {
   const { member, overwrite, report, cancelled } = work;
   const hosts = new Map<string, HostId>();
+  const batch = Math.floor(Date.now());
   // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has created them.
   for (const { action, name: volume, hostName, isShared } of steps)
     if (
@@ -101,7 +102,7 @@ export async function restoreVolumes(
     if (step.action === 'fill') {
       report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
       const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
-      const fill = { ...step, volume, isInner, mayReplace: overwrite || isInner };
+      const fill = { ...step, volume, isInner, batch, mayReplace: overwrite || isInner };
       for (const note of await fillVolume(member, fill, report, cancelled)) report({ note });
       hosts.set(volume, host);
       filled.push(volume);
@@ -114,14 +115,15 @@ export async function restoreVolumes(
 export async function restoreImages(work: Work, backup: StackBackup): Promise<StackItem[]> {
   const { member, dryRun, report, cancelled } = work;
   const { repository, manifest, definition } = backup;
-  if (dryRun || manifest.images.length === 0) return manifest.images.map(({ image }) => imageItem(image));
+  if (dryRun || manifest.images.length === 0)
+    return manifest.images.map(({ image }) => ({ ...imageItem(image), detail: 'only where it is missing' }));
   const able = (await findData(member, [backup])).readers(backup);
   const built = definition.stored.services.flatMap(({ spec }) =>
     isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
   );
   const items: StackItem[] = [];
   for (const saved of manifest.images) {
-    report({ step: `restoring the image ${saved.image}` });
+    report({ step: `restoring the image ${saved.image} where it is missing` });
     const hosts = built.includes(saved.image) ? [member.identity.host] : able;
     const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
     await Promise.allSettled(loads);

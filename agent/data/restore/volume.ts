@@ -7,6 +7,7 @@ import type { Refill } from '../../../protocol/control/commands/volumes/refill.t
 import { refuseUnnamed } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { findHost } from '../../../protocol/model/services/find.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
+import { lostWorkWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
@@ -62,6 +63,8 @@ export function beginVolumeRestore(
       const { name } = peerOf(member, host);
       const at = secondOf(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });
+      const data = [{ volume, since: saved.takenAt }];
+      for (const note of member.loop.read((state) => lostWorkWarnings(state, data))) report({ note });
       const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
       const kept = await fillVolume(
         member,

@@ -44,6 +44,7 @@ const volumeTarget = z.object({
   mayReplace: z.boolean(),
   /** the present files have just come from the same backup, with an outer bind mount */
   isInner: z.boolean().optional(),
+  batch: z.number().int().nonnegative().optional(),
   hostnames: hostnamesBody.optional(),
 });
 type VolumeTarget = z.infer<typeof volumeTarget>;
@@ -120,7 +121,7 @@ async function restore(
 /** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
 async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
-  const { volume, mayReplace, isInner, hostnames = [] } = into;
+  const { volume, mayReplace, isInner, batch, hostnames = [] } = into;
   const arrival = await beginArrival(member.engine, volume, true);
   const { real } = arrival;
   let isWhole = false;
@@ -133,7 +134,7 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string
     await restore(writing, { ...into, source: freshFolder(real), target });
     const note = await swap(member.engine, volume, arrival, {
       isRestore: true,
-      keeper: isInner ? undefined : member,
+      keeper: isInner ? undefined : { engine: member.engine, loop: member.loop, batch },
       whileStopped() {
         if (mayReplace) return;
         // A task may have written its first files while restic was running.

@@ -12,7 +12,8 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { decide } from '../volumes/decide.ts';
 
-export type Keeper = { engine: Engine; loop: Pick<Loop, 'read' | 'command'> };
+/** `batch` is the same for all volumes of one restore, which a revert takes back together. */
+export type Keeper = { engine: Engine; loop: Pick<Loop, 'read' | 'command'>; batch?: number | undefined };
 
 const SPARE_BYTES = 5 * 1024 ** 3;
 
@@ -47,7 +48,7 @@ export async function prepareAside(
   volume: string,
   real: string,
 ): Promise<(former: string) => Promise<string>> {
-  const { loop } = keeper;
+  const { loop, batch } = keeper;
   const notKept = (error: unknown): string =>
     `the previous files of ${volume} were not kept: ${firstLineOf(error)}`;
   const place = await placeFor(keeper, volume, real).catch(notKept);
@@ -67,7 +68,7 @@ export async function prepareAside(
         ? copyBack(name, volume, hostWord(state, state.self))
         : `\`shoal volume revert ${name}\` goes back to them`,
     );
-    return decide(loop, { command: 'volumeAside', volume: name, of: volume }).then(
+    return decide(loop, { command: 'volumeAside', volume: name, of: volume, batch }).then(
       () =>
         `the previous files of ${volume} are set aside: ${back}, and \`shoal volume rm ${name}\` deletes them`,
       () => where,

@@ -6,6 +6,7 @@ import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
 import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
+import { lostWorkOf } from '../../model/volumes/lost-work.ts';
 import { isUsedBy } from '../../model/volumes/of-slot.ts';
 import {
   endOf,
@@ -35,6 +36,12 @@ export const runsOf = (state: State, job: Service): ClaimBody[] =>
 
 export const isRepeating = (state: State, job: Service): boolean =>
   specifiedSlots(state, job).some((slot) => dueRepeat(state, job, slot));
+
+/** Returns the moment at which the job's present version first succeeded. A run that a failover has repeated brings nothing new. */
+export function firstEndOf(state: State, job: Service): Millis | undefined {
+  const ends = runsOf(state, job).filter(hasSucceeded).map(endOf);
+  return repeatOf(state, job)?.firstEnd ?? (ends.length > 0 ? Math.ceil(Math.max(...ends)) : undefined);
+}
 
 const isMigration = (state: State, job: Service): boolean => !job.schedule && isAwaitedJob(state, job);
 
@@ -66,6 +73,8 @@ export function planRepeats(state: State, taken: readonly Taken[], isUndo: boole
 function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolean {
   // A host of 0.4 would keep the job finished.
   if (meshLevel(state) < LEVEL || isRolledBack(state, job)) return false;
+  // A person has gone back to data without this job, so it may be the damage.
+  if (lostWorkOf(state, job, runsOf(state, job)).length > 0) return false;
   const oldest = Math.min(...taken.map(({ since }) => since));
   // A run that is under way may have done a part of its work on the data that is given up.
   const isLost = (run: ClaimBody): boolean =>
@@ -74,7 +83,7 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
 }
 
 /** A rollback leaves a finished job in its version, while the services that await it go back. */
-function isRolledBack(state: State, job: Service): boolean {
+export function isRolledBack(state: State, job: Service): boolean {
   // The job of a release that was deployed again is at a former version as well.
   if (isRollback(state.table, job)) return false;
   return [...state.services.values()]
@@ -87,6 +96,7 @@ function orderFor(state: State, job: Service, taken: readonly Taken[]): Repeat {
   const stamps = new Map([...earlier, ...taken].map(({ volume, stamp }) => [volume, stamp]));
   return {
     generation: job.generation,
+    firstEnd: firstEndOf(state, job),
     stamp: Math.max(...stamps.values()),
     taken: [...stamps].map(([volume, stamp]) => ({ volume, stamp })),
   };

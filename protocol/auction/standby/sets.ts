@@ -57,10 +57,13 @@ const joined = (a: StandbySettings, b: StandbySettings): StandbySettings => {
   };
 };
 
-export function setOf(state: State, volume: string): VolumeSet {
+export function setOf(state: State, volume: string, specOf = ({ spec }: Service) => spec): VolumeSet {
   const users = usersWith(state, volume);
   const mounted = users.flatMap(({ service, slot }) =>
-    volumesOf(state, service, slot).map((one) => ({ ...one, asked: askedBy(service.spec).get(one.source) })),
+    volumesOf(state, service, slot).map((one) => ({
+      ...one,
+      asked: askedBy(specOf(service)).get(one.source),
+    })),
   );
   const isFixed = (name: string): boolean =>
     isFolder(name) || isOnEachHost(state, name) || mounted.some((one) => one.name === name && one.how.made);

@@ -133,20 +133,26 @@ function explainSeparation(
   return whyApart(state, alike);
 }
 
+/** A release that waits for its migration brings its settings later than the database does. */
+const withNextSettings = (state: State, set: VolumeSet): VolumeSet =>
+  setOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
+
 /** Warns of the volumes of a stack that would fail over to different points in time. */
 export function momentNotes(state: State, stack: string | null): { volumes: string[]; text: string }[] {
   if (stack === null) return [];
-  const sets = copiedInStack(state, stack);
+  const sets = copiedInStack(state, stack)
+    .map((set) => withNextSettings(state, set))
+    .filter(({ settings }) => settings !== null);
   const [first, ...others] = sets;
   if (!first || !ownerOf(state, first)) return [];
   const volume = firstVolume(first);
-  const inSamePause = allCopiedWith(state, volume).volumes;
   return others.flatMap((set) => {
     const other = firstVolume(set);
-    if (ownerOf(state, set) === null || inSamePause.includes(other)) return [];
+    if (ownerOf(state, set) === null) return [];
     // Tasks with the same image are replicas or members of a quorum, which are meant to be apart.
     if (imageOf(state, set) === imageOf(state, first)) return [];
     const why = explainSeparation(state, first, set, sets);
+    if (why === null) return [];
     return {
       volumes: [volume, other],
       text: `${volume} and ${other} would fail over to different points in time, since ${why}`,

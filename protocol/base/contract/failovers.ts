@@ -27,6 +27,8 @@ export interface FailoverPlan {
   volumes: { name: string; host: string }[];
   /** for `keep`: the volumes that failovers have set aside, as far as their hosts are alive */
   setAside: string[];
+  /** for `keep`: the periods whose writes only those volumes have, in words */
+  setAsideWrites?: string[];
   notes: string[];
 }
 

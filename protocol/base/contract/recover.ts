@@ -41,6 +41,8 @@ export interface RestoredStack {
   stack: string;
   /** ISO time at which the backup began */
   at: string;
+  /** ISO time of its newest data; agents of 0.4 leave it out */
+  dataAt?: string;
   items: StackItem[];
   notes: string[];
   /** the stack's services, for a client that waits for their tasks; empty in a dry run */

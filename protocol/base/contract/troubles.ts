@@ -30,6 +30,7 @@ export type TroubleKind =
   | 'began-empty'
   | 'unsaved-data'
   | 'job-failed'
+  | 'job-undone'
   | 'service-fault'
   | 'update-stopped'
   | 'rolled-back'

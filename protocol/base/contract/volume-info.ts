@@ -37,6 +37,8 @@ export interface VolumeInfo {
    * that a `restore` has replaced. It has the writes up to the ISO time `at`.
    */
   aside?: { of: string; kind: 'owner' | 'copy' | 'standby' | 'restore'; at: string };
+  /** Only for a set-aside volume: all volumes that a revert to it takes back, and warnings about the jobs whose work that loses. */
+  revert?: { volumes: string[]; warnings: string[] };
   /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
   lostOn?: string;
   /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */

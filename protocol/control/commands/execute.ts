@@ -57,7 +57,7 @@ import { rollbackService, scaleService, updateService } from './services/update.
 import { keepFailover, undoFailover } from './volumes/after-failover.ts';
 import { acceptTakeover, revertTo } from './volumes/aside.ts';
 import { moveVolumes } from './volumes/move.ts';
-import { loseVolume, restoreSuccessions, settleRestore } from './volumes/restore.ts';
+import { loseVolume, noteRestored, restoreSuccessions, settleRestore } from './volumes/restore.ts';
 import { forgetVolume, useVolume } from './volumes/volumes.ts';
 
 type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
@@ -292,7 +292,14 @@ function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
     case 'revertVolume':
       return revertTo(state, command.volume);
     case 'volumeAside':
-      return noteAside(state, command.volume, { of: command.of, kind: 'restore', at: state.wall });
+      return noteAside(state, command.volume, {
+        of: command.of,
+        kind: 'restore',
+        at: state.wall,
+        ...(command.batch !== undefined && { batch: command.batch }),
+      });
+    case 'volumeRestored':
+      return noteRestored(state, command);
     case 'nameTasks':
       return writeHostnames(state, command.volume, command.hostnames);
     case 'moveVolumes':

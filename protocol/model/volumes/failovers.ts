@@ -1,7 +1,7 @@
 /** Groups the takeovers of volumes into the failovers of stacks (rules D27, D28). */
 import type { State } from '../../base/state.ts';
 import { secondText } from '../../base/words/volume-info.ts';
-import { openTakeovers, type Taken } from './aside.ts';
+import { allAside, openTakeovers, type Taken } from './aside.ts';
 import { failoverNameOf } from './failover-name.ts';
 import { lastTakeover } from './home.ts';
 
@@ -36,6 +36,23 @@ export const isUndoable = (state: State, { volume, stamp, isUndo }: Taken): bool
 export function oldestData(takeovers: readonly Taken[]): number | null {
   const known = takeovers.flatMap(({ since }) => since ?? []);
   return known.length === takeovers.length ? Math.min(...known) : null;
+}
+
+/** Warns if a standby of the moment `since` may have the data that a restore up to `until` has replaced. */
+export function lostRestoreWarnings(
+  state: State,
+  copies: readonly { volume: string; since: number; until: number }[],
+): string[] {
+  const lost = allAside(state)
+    .filter(({ kind }) => kind === 'restore')
+    .filter(({ of, at }) =>
+      copies.some(({ volume, since, until }) => volume === of && since < at && at <= until),
+    );
+  if (lost.length === 0) return [];
+  const last = secondText(Math.max(...lost.map(({ at }) => at)));
+  return [
+    `the standby copy may still have the data that the restore of ${last} replaced, so check the data after the failover, and restore again if so`,
+  ];
 }
 
 /** Words one span that covers the lost writes of all these takeovers. It is rounded outwards, to whole seconds. */

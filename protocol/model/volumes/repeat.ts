@@ -2,7 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { integer, list, object, readStored, text } from '../../base/wire/shape.ts';
+import { integer, list, object, optional, readStored, text } from '../../base/wire/shape.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
@@ -16,6 +16,8 @@ const MARGIN_MS = 60_000;
 
 const shape = object({
   generation: text(80),
+  /** Unix ms at which the job had succeeded before; absent: it was under way */
+  firstEnd: optional(integer()),
   /** tells the runs after this order from those before it */
   stamp: integer(),
   /** the volumes that the job works on, each with the stamp of its takeover */

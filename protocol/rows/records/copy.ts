@@ -27,8 +27,11 @@ const aside = object({
   kind: oneOf('owner', 'copy', 'standby', 'restore'),
   at: integer(0, LAST_DATE_MS),
   takeover: optional(integer()),
+  /** is the same for all volumes that one restore has replaced */
+  batch: optional(integer()),
 });
-export type Aside = Omit<ReturnType<typeof aside>, 'takeover'> & { takeover?: number | undefined };
+type ParsedAside = ReturnType<typeof aside>;
+export type Aside = Omit<ParsedAside, 'takeover' | 'batch'> & Partial<ParsedAside>;
 
 /** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: stamp of the last one before the copy was made (rule F5) */
 const parse = object({

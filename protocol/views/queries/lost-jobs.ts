@@ -3,6 +3,7 @@
 import { claimText, failureText } from '../../auction/claims/texts.ts';
 import { hasEndedBadly } from '../../auction/placement/awaited.ts';
 import { isOneOff } from '../../auction/placement/one-off.ts';
+import { jobsLostBy, type OlderData } from '../../auction/standby/older-data.ts';
 import { isRepeating, runsOf, worksOn } from '../../auction/standby/repeat-jobs.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
@@ -45,6 +46,16 @@ export function jobsAfterLoss(state: State, loss: Loss): LostJobs {
   }
   return found;
 }
+
+/** Words, before an undo or a restore, which jobs `shoal status` would report afterwards. */
+export const lostWorkWarnings = (state: State, data: readonly OlderData[]): string[] =>
+  jobsLostBy(state, data)
+    .map(({ name }) => name)
+    .sort()
+    .map(
+      (job) =>
+        `that data is from before the job ${job} ran, so the services may fail until you run \`shoal update --force ${job}\``,
+    );
 
 /** Many files leave `depends_on` out, so any job of the stack may have worked on its volumes. */
 function servicesNear(state: State, volumes: readonly string[]): Service[] {

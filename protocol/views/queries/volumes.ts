@@ -10,7 +10,7 @@ import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { asideOf, hasLostWrites } from '../../model/volumes/aside.ts';
+import { asideOf, hasLostWrites, type SetAside } from '../../model/volumes/aside.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
@@ -24,7 +24,9 @@ import {
   usersOf,
 } from '../../model/volumes/of-slot.ts';
 import { databasesOf, keptInDrain } from '../../model/volumes/unnamed.ts';
+import { asideWith, dataIn } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
+import { lostWorkWarnings } from './lost-jobs.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
@@ -76,6 +78,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       },
     }),
     ...(aside && { aside: { of: aside.of, kind: aside.kind, at: isoText(aside.at) } }),
+    ...(aside && { revert: revertOf(state, aside) }),
     copies: copies.map(({ host, since }) => ({
       host: hostName(state, host),
       hostId: host,
@@ -135,3 +138,8 @@ export const volumesOutside = (state: State, volumes: readonly string[]): string
         ),
       ),
   );
+
+function revertOf(state: State, aside: SetAside): NonNullable<VolumeInfo['revert']> {
+  const data = asideWith(state, aside).map(dataIn);
+  return { volumes: data.map(({ volume }) => volume).sort(), warnings: lostWorkWarnings(state, data) };
+}

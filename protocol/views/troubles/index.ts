@@ -33,6 +33,7 @@ import { hostSilent } from './host-silent.ts';
 import { hostTooOld } from './host-too-old.ts';
 import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
+import { jobUndone } from './job-undone.ts';
 import { longPause } from './long-pause.ts';
 import { noRoom } from './no-room.ts';
 import { notListening } from './not-listening.ts';
@@ -88,6 +89,7 @@ const OF_SERVICES = {
     failingStarts,
     tasksMissing,
   ],
+  undone: [jobUndone],
   listening: [notListening],
   crashes: [slowCrashes],
   paths: [pathFails],

@@ -1,7 +1,13 @@
 /** The failover of a stack has given up writes, and no person has dealt with that (rules F10, D27). */
 
 import { fewOf } from '../../base/text/few-of.ts';
-import { type Failover, isUndoable, lostWritesText } from '../../model/volumes/failovers.ts';
+import { hlcWall } from '../../base/time.ts';
+import {
+  type Failover,
+  isUndoable,
+  lostRestoreWarnings,
+  lostWritesText,
+} from '../../model/volumes/failovers.ts';
 import { jobsAfterTakeovers } from '../queries/failover.ts';
 import { type Check, shoal } from './finding.ts';
 
@@ -17,6 +23,9 @@ export const takenOver: Check<Failover> = (state, { stack, from, takeovers }) =>
     ? `${from} keeps those writes in ${listed(asides)}`
     : `those writes to ${volumes} are only on ${from}, as are any later ones if that host kept running`;
   const jobs = jobsAfterTakeovers(state, takeovers);
+  const copies = takeovers.flatMap(({ volume, since, stamp, isUndo }) =>
+    isUndo || since === null ? [] : { volume, since, until: hlcWall(stamp) },
+  );
   const ways = [
     `\`${shoal('failover', stack, '--keep')}\` accepts the loss`,
     canUndo ? `\`${shoal('failover', stack, '--undo')}\` goes back to the data of ${from}` : [],
@@ -26,7 +35,7 @@ export const takenOver: Check<Failover> = (state, { stack, from, takeovers }) =>
     kind: isBack ? 'set-aside' : 'taken-over',
     severity: jobs.failures.length > 0 ? 'critical' : 'warning',
     text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${lostWritesText(takeovers)}`,
-    cause: [...jobs.failures, where].join('; '),
+    cause: [...jobs.failures, where, ...lostRestoreWarnings(state, copies)].join('; '),
     done: [...ways.flat(), ...jobs.notes].join('; '),
     command: shoal('volume', 'ls'),
     failover: { stack, actions: canUndo ? ['keep', 'undo'] : ['keep'] },

@@ -50,6 +50,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'began-empty': 'A task has begun without its volume without a name, whose host is lost.',
   'unsaved-data':
     'A task whose named volume has a standby or backups also keeps data in a volume without a name.',
+  'job-undone': 'An undo or a restore has brought back data from before a job, which has not run since.',
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',

@@ -2,9 +2,11 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
+import type { RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
+import { allAside } from '../../../protocol/model/volumes/aside.ts';
 import { backupHosts } from '../../../protocol/views/queries/backup.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import {
@@ -56,6 +58,46 @@ describe('a stack in its own mesh', () => {
     expect(mesh.running()).toEqual(['crm_app v2', 'crm_db v1']);
     expect(mesh.started.join()).not.toContain('migrate');
     expect(notes.join()).toContain('`shoal update --force crm_migrate`');
+    expect(listTroubles(mesh.state()).map(({ kind }) => kind)).toContain('job-undone');
+  });
+
+  it('reports a migration that the restore of one volume has lost, until the next release', async () => {
+    const mesh = await withCrm();
+    async function kindsAfter(volume: string): Promise<string[]> {
+      await mesh.order('POST /volumes/:volume/restore', { overwrite: true }, { volume });
+      return listTroubles(mesh.state()).map(({ kind }) => kind);
+    }
+    expect(await kindsAfter('crm_db')).toEqual([]);
+    await mesh.deploy('crm', crm('v2'));
+    mesh.started.length = 0;
+    expect(await kindsAfter('crm_uploads')).toEqual([]);
+    expect(await kindsAfter('crm_db')).toEqual(['job-undone']);
+    await mesh.backUp('crm');
+    expect(await kindsAfter('crm_db')).toEqual(['job-undone']);
+    expect(mesh.started.join()).not.toContain('migrate');
+    await mesh.deploy('crm', crm('v3'));
+    expect(listTroubles(mesh.state())).toEqual([]);
+  });
+
+  it('reverts all volumes of one restore together, and none of another', async () => {
+    const mesh = await withCrm();
+    await mesh.restore('crm', { overwrite: true });
+    await mesh.restore('crm', { overwrite: true });
+    const volume = allAside(mesh.state())[0]!.name;
+    expect(await mesh.order('POST /volumes/:volume/revert', undefined, { volume })).toMatchObject({
+      volumes: CRM,
+    });
+  });
+
+  it('plans with the moment of the data, which is later than the start of the backup', async () => {
+    const mesh = await withCrm();
+    const { files, paths } = mesh.bed.repository.snapshots!.findLast(({ hostname }) => hostname === 'crm')!;
+    const manifest = JSON.parse(files[paths[0]!]!);
+    manifest.volumes[0].takenAt = manifest.at + 25_000;
+    files[paths[0]!] = JSON.stringify(manifest);
+    const body = { overwrite: true, dryRun: true };
+    const plan = await mesh.order<RestoredStack>('POST /stacks/:stack/restore', body, { stack: 'crm' });
+    expect(Date.parse(plan.dataAt!) - Date.parse(plan.at)).toBe(25_000);
   });
 });
 

@@ -1,17 +1,20 @@
 /** Migrations go with the data: a sync follows them, and only a failover repeats them (rules J9, J10). */
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { planKeep, planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { recordedTakeovers } from '../../../protocol/model/volumes/aside.ts';
+import { failoverProgress } from '../../../protocol/views/queries/failover.ts';
 import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release, service } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
-import { asideOn, FENCED } from './story.ts';
+import { asideOn, FENCED, troublesAt } from './story.ts';
 
 const DONE = 'service_completed_successfully';
 const NONE = { repeating: [], repeated: [], failed: [], named: [] };
@@ -130,6 +133,105 @@ it('tells the last line of a repeated job that fails', () => {
   ]);
 });
 
+it('makes the incident critical while a repeated job has failed', () => {
+  const { mesh, keeper, ending, failOver } = migrated();
+  ending.exitCode = 1;
+  failOver();
+  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ severity: 'warning' }]);
+  runFor(mesh, 30_000);
+  const cause = expect.stringMatching(/`shoal update --force m_migrate`.*no such table/);
+  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ severity: 'critical', cause }]);
+  expect(failoverProgress(stateOf(keeper), 'm')).toMatchObject({ hasFailed: true, waitsFor: cause });
+  ending.exitCode = 0;
+  release(mesh, keeper, stack(3, 300_000), undefined, 'm');
+  runFor(mesh, 20_000);
+  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ severity: 'warning' }]);
+});
+
+describe('an undo that loses a migration', () => {
+  const COMMAND = expect.stringContaining('`shoal update --force m_migrate`');
+  const LOST = ['m_import', 'm_migrate', 'm_seed'];
+  const reported = (host: Host) =>
+    troublesAt(host, 'job-undone')
+      .map(({ subject }) => subject.name)
+      .sort();
+
+  function undone() {
+    const all = migrated();
+    const { mesh, owner, keeper, starts, failOver } = all;
+    failOver();
+    boot(owner);
+    runFor(mesh, 30_000);
+    release(mesh, keeper, stack(3, 300_000), undefined, 'm');
+    runFor(mesh, 20_000);
+    expect(planUndo(stateOf(keeper), 'm')).toMatchObject({ plan: { cost: COMMAND } });
+    expect(volumeInfo(stateOf(keeper), asideOn(owner)[0]!).revert?.warnings).toContainEqual(COMMAND);
+    starts.length = 0;
+    commandOk(mesh, keeper, { command: 'undoFailover', stack: 'm', isForced: false });
+    runFor(mesh, 25_000);
+    expect(reported(owner)).toEqual(LOST);
+    return all;
+  }
+
+  it('is reported until the job has run, and a restart of the application changes nothing', () => {
+    const { mesh, owner, jobStarts } = undone();
+    const specs = stack(3, 300_000);
+    function force(name: string): void {
+      specs.find(({ Name }) => Name === name)!.TaskTemplate.ForceUpdate = 1;
+      release(mesh, owner, structuredClone(specs), undefined, 'm');
+      runFor(mesh, 20_000);
+    }
+    force('m_web');
+    expect(troublesAt(owner, 'job-undone').map(({ done }) => done)).toContainEqual(COMMAND);
+    force('m_migrate');
+    expect([jobStarts(), reported(owner)]).toEqual([['m_migrate'], ['m_import', 'm_seed']]);
+  });
+
+  it('is not repeated by the next failover, whose question to delete names both periods', () => {
+    const { mesh, owner, keeper, jobStarts } = undone();
+    cutPower(owner);
+    runFor(mesh, 60_000);
+    boot(owner);
+    runFor(mesh, 20_000);
+    expect([jobStarts(), reported(keeper)]).toEqual([[], LOST]);
+    const period = expect.stringMatching(/^the writes from .* UTC to .* UTC$/);
+    expect(planKeep(stateOf(keeper), 'm')).toMatchObject({ setAsideWrites: [period, period] });
+  });
+
+  it('is over after a rollback of the service that awaits the job', () => {
+    const { mesh, owner } = undone();
+    commandOk(mesh, owner, { command: 'rollback', service: 'm_web' });
+    runFor(mesh, 5_000);
+    expect(reported(owner)).toEqual(['m_import']);
+  });
+
+  it('is over once the newer data is back', () => {
+    const { mesh, keeper } = undone();
+    commandOk(mesh, keeper, { command: 'revertVolume', volume: asideOn(keeper).at(-1)! });
+    expect(reported(keeper)).toEqual([]);
+  });
+});
+
+it('compares the standby settings of a release that still waits for its migration', () => {
+  const { mesh, owner } = migrated();
+  function notesOf(version: number, dbMs: number, webMs: number): string {
+    const specs = stack(version, dbMs);
+    const web = withStandbys(
+      'm_web',
+      ['uploads'],
+      { ...FENCED, everyMs: webMs },
+      { image: `web:${version}` },
+    );
+    web.Labels = { ...specs.pop()!.Labels, ...web.Labels };
+    const results = release(mesh, owner, [...specs, web], undefined, 'm');
+    runFor(mesh, 20_000);
+    return results.flatMap(({ notes = [] }) => notes).join();
+  }
+  notesOf(3, 300_000, 300_000);
+  expect(notesOf(4, 30_000, 30_000)).not.toContain('their settings differ');
+  expect(notesOf(5, 30_000, 60_000)).toContain('their settings differ');
+});
+
 it('repeats nothing after an undo', () => {
   const { mesh, owner, keeper, jobStarts, failOver } = migrated();
   failOver();
@@ -139,6 +241,8 @@ it('repeats nothing after an undo', () => {
   runFor(mesh, 40_000);
   expect(jobStarts()).toEqual(['m_migrate', 'm_seed']);
   expect(told(keeper)).toEqual({ ...NONE, named: expect.arrayContaining(['m_migrate']) });
+  // The previous primary has the work of the first runs.
+  expect(troublesAt(keeper, 'job-undone')).toEqual([]);
 });
 
 it('repeats nothing after a restore, though a failover has just asked for it', () => {

@@ -18,6 +18,8 @@ import {
 import { isUndoable, lostWritesText, stackOfTakeover } from '../../../model/volumes/failovers.ts';
 import { whyFenceFails } from '../../../model/volumes/fenced.ts';
 import { lastTakeover } from '../../../model/volumes/home.ts';
+import { dataIn } from '../../../model/volumes/way-back.ts';
+import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { closeTakeovers, goBackTo, whyNoWayBack } from './aside.ts';
 import { refuseStack } from './failover.ts';
 
@@ -36,6 +38,13 @@ function leftBehind(state: State, takeovers: Taken[]): SetAside[] {
     if (isGone || kind === 'restore' || !takeovers.some(({ volume }) => volume === of)) return false;
     return kind === 'owner' || at <= hlcWall(lastTakeover(state, of));
   });
+}
+
+/** Words the writes in these set-aside volumes: one span for each failover or undo, the oldest first. */
+function writesIn(asides: readonly SetAside[], takeovers: readonly Taken[]): string[] {
+  const own = takeovers.filter(({ aside }) => asides.some(({ name }) => name === aside?.name));
+  const spans = [...Map.groupBy(own, ({ stamp }) => stamp).values()].map(lostWritesText);
+  return [...new Set(spans)].reverse();
 }
 
 export function planKeep(state: State, stack: string): FailoverPlan | Failure {
@@ -57,6 +66,7 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
     danger: null,
     volumes: [],
     setAside: reached.map(({ name }) => name).sort(),
+    setAsideWrites: writesIn(reached, all),
     notes: [...new Set(notes)],
   };
 }
@@ -107,8 +117,9 @@ export function planUndo(state: State, stack: string): { plan: FailoverPlan; asi
   const names = asides.map(({ of }) => of).sort();
   const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
   const [why] = names.flatMap((volume) => whyFenceFails(state, volume, host) ?? []);
+  const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${secondText(since)}, in ${names.join(', ')}`;
   const plan = {
-    cost: `${stack} goes back to its data on ${there}, and loses the writes since ${secondText(since)}, in ${names.join(', ')}`,
+    cost: [loss, ...lostWorkWarnings(state, asides.map(dataIn))].join('; '),
     danger: why === undefined ? null : forcedText(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],

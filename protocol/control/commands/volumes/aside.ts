@@ -1,12 +1,12 @@
 /** Carries out the decisions about data that a takeover or a restore has given up: to accept that, or to go back to it (rule F10). */
 
 import { whyNoRoom } from '../../../auction/placement/volume-users.ts';
+import { noteOlderData } from '../../../auction/standby/older-data.ts';
 import { setOf } from '../../../auction/standby/sets.ts';
 import { doesFenceHold, takeOverAndTell } from '../../../auction/standby/take-over.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
-import { hlcWall } from '../../../base/time.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hostName, hostState, hostWord } from '../../../membership/verdict/view.ts';
@@ -25,8 +25,10 @@ import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
 import { standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstall } from '../../../model/volumes/takeover.ts';
+import { asideWith, dataIn } from '../../../model/volumes/way-back.ts';
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
+import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 
 export function closeTakeovers(state: State, open: readonly Taken[]): void {
   for (const { aside, ...one } of open)
@@ -49,14 +51,6 @@ export function acceptTakeover(state: State, name: string): { notes: string[] } 
   );
   return { notes };
 }
-
-/** Volumes that one takeover has given up are of one moment, so they go back together. */
-const asideWith = (state: State, first: SetAside): SetAside[] =>
-  first.takeover === undefined
-    ? [first]
-    : allAside(state).filter(
-        (one) => !one.isGone && one.takeover === first.takeover && one.host === first.host,
-      );
 
 export function whyNoWayBack(
   state: State,
@@ -103,9 +97,19 @@ export function revertTo(
   if (why !== undefined) return failure('BUSY', why);
   const notes = [
     `the data with the writes since ${secondText(first.at)} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+    ...lostWorkWarnings(state, all.map(dataIn)),
   ];
   const volumes = all.map(({ of }) => of).sort();
-  return goBackTo(state, all, false) ?? { volumes, host: hostName(state, first.host), notes };
+  const refusal = refuseUnfenced(state, all);
+  if (refusal) return refusal;
+  const byHost = Map.groupBy(all, ({ host }) => host);
+  for (const ofHost of byHost.values()) takeOverWith(state, ofHost);
+  return { volumes, host: [...byHost.keys()].map((host) => hostName(state, host)).join(' and '), notes };
+}
+
+function refuseUnfenced(state: State, all: readonly SetAside[]): Failure | null {
+  const [unsafe] = all.flatMap(({ of, host }) => whyFenceFails(state, of, host) ?? []);
+  return unsafe === undefined ? null : failure('BUSY', `${unsafe}: try again when it is back`);
 }
 
 /** Takes over with set-aside volumes of one host, and closes the takeovers that they come from. The fence holds here too (rule D31). */
@@ -116,8 +120,14 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
       'BUSY',
       `${all.map(({ name }) => name).join(', ')} are on different hosts: move them to one host first`,
     );
-  const [unsafe] = all.flatMap(({ of }) => whyFenceFails(state, of, host) ?? []);
-  if (unsafe !== undefined && !isForced) return failure('BUSY', `${unsafe}: try again when it is back`);
+  const refusal = isForced ? null : refuseUnfenced(state, all);
+  if (!refusal) takeOverWith(state, all);
+  return refusal;
+}
+
+function takeOverWith(state: State, all: readonly SetAside[]): void {
+  const { host } = all[0]!;
+  noteOlderData(state, all.map(dataIn));
   const undone = openTakeovers(state).filter(({ aside }) => all.some(({ name }) => name === aside?.name));
   closeTakeovers(state, undone);
   for (const { name: fromAside, of } of all) {
@@ -134,15 +144,10 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
       by: state.self,
     });
   }
-  takeOverAndTell(
-    state,
-    host,
-    all.map(({ name: fromAside, of, at, takeover }) => ({
-      volume: of,
-      since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),
-      until: state.wall,
-      how: doesFenceHold(state, of, host) ? { fromAside, awaitsLease: true } : { fromAside },
-    })),
-  );
-  return null;
+  const taken = all.map((one) => {
+    const fromAside = one.name;
+    const how = doesFenceHold(state, one.of, host) ? { fromAside, awaitsLease: true } : { fromAside };
+    return { ...dataIn(one), until: state.wall, how };
+  });
+  takeOverAndTell(state, host, taken);
 }

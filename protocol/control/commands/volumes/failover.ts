@@ -13,6 +13,7 @@ import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { failoverNameOf, failoverNameOfService } from '../../../model/volumes/failover-name.ts';
+import { lostRestoreWarnings } from '../../../model/volumes/failovers.ts';
 import { heirsAtHome, isFencedAgainst, seesMajority } from '../../../model/volumes/fenced.ts';
 import { homeOf } from '../../../model/volumes/home.ts';
 import { namesOfVolumes } from '../../../model/volumes/known.ts';
@@ -81,7 +82,11 @@ function costOf(state: State, stack: string, steps: FailoverStep[]): string {
   const taken = steps.filter(({ isResume }) => !isResume);
   const resumed = steps.filter(({ isResume }) => isResume);
   const copies = taken.flatMap(({ volumes, host }) =>
-    volumes.flatMap((volume) => standbysOf(state, volume).filter((one) => one.host === host)),
+    volumes.flatMap((volume) =>
+      standbysOf(state, volume)
+        .filter((one) => one.host === host)
+        .map((one) => ({ ...one, volume })),
+    ),
   );
   const parts = resumed.length > 0 ? [`${stack} resumes on ${hostsOf(resumed)} without fencing`] : [];
   if (taken[0]) {
@@ -89,7 +94,12 @@ function costOf(state: State, stack: string, steps: FailoverStep[]): string {
     const volumes = taken.flatMap((step) => step.volumes).join(', ');
     parts.push(`${stack} fails over to ${hostsOf(taken)}, and loses ${loss}, in ${volumes}`);
   }
-  return parts.join('; ');
+  const moments = copies.map(({ volume, isCurrent, lostMs, takenAt }) => ({
+    volume,
+    since: isCurrent ? state.wall - lostMs : takenAt,
+    until: Number.POSITIVE_INFINITY,
+  }));
+  return [...parts, ...lostRestoreWarnings(state, moments)].join('; ');
 }
 
 function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {

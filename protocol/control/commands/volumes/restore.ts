@@ -3,6 +3,7 @@
 import { writeClaim } from '../../../auction/claims/write.ts';
 import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
 import { specifiedSlots, viewSlot } from '../../../auction/placement/slots.ts';
+import { noteOlderData } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -12,6 +13,7 @@ import { idOfName, isAtStop, type Service } from '../../../model/services/read.t
 import { writeGroup } from '../../../model/services/write.ts';
 import { writeHome, writeSharing } from '../../../model/volumes/home.ts';
 import { lostHome } from '../../../model/volumes/lost.ts';
+import { writeLostWork } from '../../../model/volumes/lost-work.ts';
 import { SUCCEEDS_GROUP } from '../../../model/volumes/writers.ts';
 import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
@@ -25,6 +27,9 @@ export function loseVolume(
   if (isShared !== undefined) writeSharing(state, volume, isShared);
   return null;
 }
+
+export const noteRestored = (state: State, restored: Extract<Command, { command: 'volumeRestored' }>): null =>
+  noteOlderData(state, [restored]);
 
 /** Call this in the batch that creates the services. Otherwise both would start on one volume, as services of one file. */
 export function restoreSuccessions(state: State, succeeds: Readonly<Record<string, string[]>> = {}): void {
@@ -52,6 +57,7 @@ export function settleRestore(
 }
 
 function recordFinished(state: State, job: Service): void {
+  writeLostWork(state, job, []);
   for (const slot of specifiedSlots(state, job)) {
     if (wantedClaims(state, job, slot).some(({ body }) => body.finished)) continue;
     writeClaim(state, slot, job.generation, {

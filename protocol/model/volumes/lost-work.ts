@@ -1,0 +1,32 @@
+/** The record that an undo or a restore has brought back data from before a job's end (rule J10). */
+
+import type { State } from '../../base/state.ts';
+import { integer, list, object, readStored, text } from '../../base/wire/shape.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+import type { Service } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
+import { writeGroup } from '../services/write.ts';
+import { endOf, hasSucceeded } from './repeat.ts';
+
+/** A group of the past is no part of the specification, so it makes neither a release nor an event. */
+const GROUP = 'Former.lost-work';
+
+/** `at`: Unix ms since which the volume lacks the job's work */
+const loss = object({ volume: text(4_096), at: integer() });
+const shape = object({ generation: text(80), losses: list(loss, 1_000) });
+export type LostWork = ReturnType<typeof loss>;
+
+export function recordedLosses(state: State, job: Service): LostWork[] {
+  const stored = groupRow(state.table, job.id, GROUP)?.body.value;
+  const record = stored ? readStored(shape, stored, GROUP) : undefined;
+  return record?.generation === job.generation ? record.losses : [];
+}
+
+/** Returns the losses that none of these runs has made up for. */
+export const lostWorkOf = (state: State, job: Service, runs: readonly ClaimBody[]): LostWork[] =>
+  recordedLosses(state, job).filter(({ at }) => !runs.some((run) => hasSucceeded(run) && endOf(run) > at));
+
+export function writeLostWork(state: State, job: Service, losses: LostWork[]): void {
+  if (losses.length > 0) writeGroup(state, job.id, GROUP, { generation: job.generation, losses });
+  else if (recordedLosses(state, job).length > 0) writeGroup(state, job.id, GROUP, null);
+}

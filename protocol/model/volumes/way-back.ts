@@ -1,0 +1,22 @@
+/** Tells which data comes back with a set-aside volume (rule F10). */
+
+import type { State } from '../../base/state.ts';
+import { hlcWall, type Millis } from '../../base/time.ts';
+import { allAside, type SetAside } from './aside.ts';
+
+/** Volumes that one takeover or one restore has given up are of one moment, so they go back together. */
+export function asideWith(state: State, first: SetAside): SetAside[] {
+  const { batch, takeover, host } = first;
+  if (batch === undefined && takeover === undefined) return [first];
+  return allAside(state)
+    .filter(({ isGone }) => !isGone)
+    .filter((one) =>
+      batch === undefined ? one.takeover === takeover && one.host === host : one.batch === batch,
+    );
+}
+
+/** `since`: the moment from which the volume's present data has writes that this one lacks */
+export const dataIn = ({ of, at, takeover }: SetAside): { volume: string; since: Millis } => ({
+  volume: of,
+  since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),
+});
