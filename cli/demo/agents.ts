@@ -1,10 +1,12 @@
 /** Starts the three agents, each a process with its own folder, socket and ports, and joins them to one mesh. */
+
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createClient } from '../client/client.ts';
 import { freePorts } from './ports.ts';
 import { type Host, NAMES, noteRun, type Run } from './run.ts';
+import { releasePort } from './silence.ts';
 import { until } from './wait.ts';
 
 export const ROOT = dirname(dirname(import.meta.dirname));
@@ -31,6 +33,7 @@ export const startAgents = async (run: Run, signal: AbortSignal, onEnd: OnEnd): 
 
 /** Starts the agent of a host, at first or after a power loss, and waits until it answers. */
 export const powerOn = async (run: Run, host: Host, signal: AbortSignal, onEnd: OnEnd): Promise<void> => {
+  await releasePort(host.meshPort);
   // Start nothing once the run is being cleaned up.
   signal.throwIfAborted();
   host.powered = true;

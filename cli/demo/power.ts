@@ -1,15 +1,25 @@
 /** Simulates the power loss of a host and cleans up a run, by killing agents and everything they run. */
+
 import { rmSync } from 'node:fs';
 import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, containersWith, type Docker, dockerAt, volumesWith } from './docker.ts';
 import { commandLine, containedIn, killHard } from './processes.ts';
 import type { Host, Run } from './run.ts';
+import { releasePort, silencePort } from './silence.ts';
 import { until } from './wait.ts';
 
 const END_MS = 10_000;
 
-/** Kills the host's agent and containers, and returns the number of containers. */
+/** Kills the host's agent and containers, silences its port, and returns the number of containers. */
 export const cutPower = async (run: Run, host: Host): Promise<number> => {
+  const count = await killHost(run, host);
+  await until(`the port of ${host.name} is free`, END_MS, never, () =>
+    silencePort(host.meshPort).then(() => true),
+  );
+  return count;
+};
+
+const killHost = async (run: Run, host: Host): Promise<number> => {
   const docker = dockerOf(run);
   // List the containers before the agent dies, so that all end at nearly the same moment.
   const doomed =
@@ -34,6 +44,7 @@ export const clearRun = async (run: Run): Promise<void> => {
     await Promise.all(volumes.map((name) => callDocker(docker, 'DELETE', `/volumes/${name}`)));
   }
   await Promise.all(run.hosts.map(agentEnds));
+  await Promise.all(run.hosts.map(({ meshPort }) => releasePort(meshPort)));
   rmSync(run.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
 };
 

@@ -37,7 +37,6 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
   onTestFinished(() => browser.close());
   const page = await openLink(browser, LINK.exec(out)![1]!);
   expect(await servingHost(page)).toBe('ant');
-  // On one machine the kernel still answers for a host without power, so only its tasks show the loss.
   // A busy host may bid too late for all replicas, so a global service gives it a task.
   const { data: web } = await client.call('GET /services/:service', { params: { service: 'demo_web' } });
   const everywhere = { ...web.spec, Name: 'everywhere', Labels: {}, Mode: { Global: {} } };
@@ -48,6 +47,9 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
   await expect.poll(() => servingHost(page)).not.toBe('ant');
   await expect(ping()).rejects.toThrow();
   await page.locator('[aria-label="ant"].is-lost').waitFor();
+  const survivor = createClient(SOCKET.exec(out)![1]!.replace('ant.sock', `${await servingHost(page)}.sock`));
+  const hosts = async () => (await survivor.call('GET /hosts', {})).data;
+  await expect.poll(hosts).toContainEqual(expect.objectContaining({ name: 'ant', state: 'failed' }));
   const serving = page.locator('.box:not(.is-lost) [data-task^="demo_web."] .tone-ok');
   await expect.poll(() => serving.count()).toBe(3);
 
