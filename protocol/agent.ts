@@ -118,6 +118,7 @@ export function createAgent(
     absence: null,
     nextToken: restored.nextToken ?? 1,
     lastEvent: 0,
+    futureTimes: new Map(),
     out: { put: new Map(), remove: new Set(), mustPersist: false, written: [], effects: [] },
   };
   for (const row of restored.rows) mergeRow(state.table, row);

@@ -33,10 +33,11 @@ import { continueHostProbes, pingUnknownHosts } from './membership/verdict/accus
 import { seekMissing } from './membership/verdict/discovery.ts';
 import { isUnsettled } from './membership/verdict/doubtful.ts';
 import { probeEndpoints } from './membership/verdict/endpoints.ts';
+import { forgetReachedTimes } from './membership/verdict/past.ts';
 import { publishLinks } from './membership/verdict/publish.ts';
 import { refreshView } from './membership/verdict/refresh.ts';
 import { refute } from './membership/verdict/refute.ts';
-import { publishDisk, republishOwn } from './membership/verdict/self.ts';
+import { publishClock, publishDisk, republishOwn } from './membership/verdict/self.ts';
 import { noteAbsence } from './model/objects/files/absence.ts';
 import { endUnneeded } from './model/objects/files/needed.ts';
 import { shareKeys } from './model/objects/readers.ts';
@@ -288,6 +289,7 @@ function advanceAll(state: State, touched: Set<string>): void {
 /** Runs the periodic work: verdicts, probes, repair and timeouts. */
 export function tick(state: State): void {
   state.out.mustPersist = state.out.put.size > 0 || state.out.remove.size > 0;
+  publishClock(state);
   releaseAside(state);
   retryOrphans(state);
   obeyRevocations(state);
@@ -348,6 +350,7 @@ function review(state: State): void {
   for (const container of keepFences(state)) onContainer(state, container);
   reviewChecks(state);
   reviewRuns(state);
+  forgetReachedTimes(state);
   if (isUnsettled(state)) state.dirty.all = true;
 }
 

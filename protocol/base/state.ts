@@ -67,6 +67,8 @@ export interface State {
   meta: Meta;
   now: Millis;
   wall: Millis;
+  /** recorded times that lie in the future, each with the `now` at which it was first met (rule R19) */
+  futureTimes: Map<Millis, Millis>;
   random: Random;
   table: Table;
   gossip: GossipState;

@@ -12,6 +12,7 @@ import { decode } from '../base/wire/codec.ts';
 import { bytes, object } from '../base/wire/shape.ts';
 import { agreedWall } from '../membership/verdict/clocks.ts';
 import { isRevoked, isUnlistedRow, isVoidChain } from '../membership/verdict/revoked.ts';
+import { acceptedUpTo } from '../membership/verdict/set-back.ts';
 import { hearOwnHost } from '../membership/verdict/twin.ts';
 import { noteChanged } from '../membership/verdict/view.ts';
 import { noteChange, queuePersist, queueRemove } from '../rows/records/changed.ts';
@@ -77,11 +78,12 @@ function applyRow(state: State, row: Row, from: HostId, isFromRevoked: boolean):
 }
 
 /**
- * True if the row's stamp is further ahead than two clocks may differ (rule R13). Only operators' rows are
+ * True if the row's stamp is further ahead than two clocks may differ (rules R13, R18). Only operators' rows are
  * set aside for this, since only they are ordered by stamps.
  */
 const isAhead = (state: State, row: Row): boolean =>
-  hlcWall(row.hlc) > agreedWall(state) + state.config.tunables.maxClockSkewMs;
+  hlcWall(row.hlc) > agreedWall(state) + state.config.tunables.maxClockSkewMs &&
+  hlcWall(row.hlc) > acceptedUpTo(state, state.self) + state.config.tunables.maxClockSkewMs;
 
 function join(state: State, row: Row): boolean {
   makeWayFor(state, row);

@@ -1,6 +1,7 @@
 import type { State } from '../../protocol/base/state.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
 import { clockOffsets } from '../../protocol/membership/verdict/clocks.ts';
+import { acceptedUpTo } from '../../protocol/membership/verdict/set-back.ts';
 import { isKind, KINDS } from '../../protocol/rows/records/index.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
@@ -24,7 +25,7 @@ const recall = remembering(() => new Set<Host>());
 export const aheadIsAside: Check = {
   name: 'rows stamped far ahead are held aside',
   when: 'anytime',
-  source: 'rule R13',
+  source: 'rules R13, R18',
   look: (mesh, memory) => {
     const trueWall = TRUE_WALL_MS + mesh.world.now;
     for (const { host, state } of begun(mesh)) {
@@ -36,7 +37,7 @@ export const aheadIsAside: Check = {
   wrote: (mesh, memory, { host, state, rows }) => {
     const skewMs = state.config.tunables.maxClockSkewMs + NEIGHBOURS_OFF_MS;
     const trueWall = TRUE_WALL_MS + mesh.world.now;
-    const limit = Math.max(state.wall, trueWall) + skewMs;
+    const limit = Math.max(state.wall, trueWall, acceptedUpTo(state, host.id)) + skewMs;
     const ahead = rows.filter(
       ({ kind, origin, hlc }) =>
         hlcWall(hlc) > limit && origin !== host.id && isKind(kind) && KINDS[kind].writer === 'operator',

@@ -40,7 +40,9 @@ export const runBeginsOnce: Check = {
         isNear(other) &&
         running(other.engine).some(({ claim }) => splitClaimId(claim).slot === slot),
     );
-    const isEarly = at < (state.services.get(slotService(slot))?.createdAt ?? 0);
+    const createdAt = state.services.get(slotService(slot))?.createdAt ?? 0;
+    // The stamp of a deploy does not tell its time once the clocks are set back (rule R19).
+    const isEarly = at < createdAt && !state.futureTimes.has(createdAt);
     return [
       isKnown && 'whose end it knows',
       twice && `which ${twice.host.name} has begun before`,

@@ -107,7 +107,7 @@ export function makeInvite(
       role: options.role,
       issuer: crypto.publicKey,
       serial: inviteSerial(options.rotation ?? 0, newSerial()),
-      notBefore: Math.max(options.wall, own.notBefore),
+      notBefore: options.wall,
       notAfter: options.wall + options.lifetimeMs,
       ...(options.uses !== undefined && { uses: options.uses }),
     },

@@ -120,14 +120,11 @@ function judge(
 }
 
 /**
- * Returns the time for checking certificates: this host's clock, unless its own certificate is from the future. A
- * machine without a clock battery starts in 1970, and then the peer's certificate gives the time.
+ * Returns the time for checking certificates: this host's clock, unless a certificate is from the future. A machine
+ * without a clock battery starts in 1970, and a peer may have joined while the clocks were ahead (rule R20).
  */
-function judgedAt(welcoming: Welcoming, chain: Certificate[]): number {
-  const wall = welcoming.wall();
-  const own = welcoming.chain[0]?.notBefore ?? 0;
-  return wall >= own ? wall : Math.max(own, chain[0]?.notBefore ?? 0);
-}
+const judgedAt = (welcoming: Welcoming, chain: Certificate[]): number =>
+  Math.max(welcoming.wall(), welcoming.chain[0]?.notBefore ?? 0, chain[0]?.notBefore ?? 0);
 
 function refuse(welcoming: Welcoming, guest: Guest, error: unknown): void {
   const why = error instanceof Error ? error : new Error(String(error));

@@ -2,6 +2,7 @@
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { isAtStop, isJob, type Service } from '../../model/services/read.ts';
 import { isOneOff } from './one-off.ts';
@@ -55,7 +56,7 @@ function isAway(state: State, service: Service): boolean {
   const slots = desiredSlots(state, service);
   // A service that stays off must not hide failures for ever.
   if (isAtStop(service) || slots.length === 0)
-    return Math.abs(state.wall - service.updatedAt) < state.config.tunables.trialMs;
+    return Math.abs(state.wall - pastTime(state, service.updatedAt)) < state.config.tunables.trialMs;
   const warmUpMs = keepsData(state, service) ? WARM_UP_MS : 0;
   const isReady = (slot: Slot): boolean => {
     if (endsOnPurpose(viewSlot(state, service, slot))) return true;

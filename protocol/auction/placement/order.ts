@@ -9,6 +9,7 @@ import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, ranTerm } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
@@ -46,7 +47,7 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   const seen = state.order.releases.get(service.id);
   if (first && seen !== null && !hasRun(state, service, service.generation)) return seen ?? waitFor(first);
   const missing = service.dependsOn.find((one) => one.required && !state.order.standings.has(one.service));
-  const leftMs = Math.min(ARRIVAL_MS, service.createdAt + ARRIVAL_MS - state.wall);
+  const leftMs = Math.min(ARRIVAL_MS, pastTime(state, service.createdAt) + ARRIVAL_MS - state.wall);
   if (!missing || leftMs <= 0) return awaitedByKnown(state, service);
   lookAgainAt(state, service.id, state.now + leftMs);
   return { ...waitFor(missing), isMissing: true };

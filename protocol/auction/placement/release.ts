@@ -6,6 +6,7 @@
 import type { Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict/view.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
@@ -99,7 +100,7 @@ function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry
   // The version that a rollback restores gets as long to start as it had at its deploy.
   const isReturn = body.isNotListening && service && isRollback(state.table, service);
   const waitMs = isReturn ? state.config.tunables.startDeadlineMs : LISTEN_MS;
-  const leftMs = body.since + waitMs - state.wall;
+  const leftMs = pastTime(state, body.since) + waitMs - state.wall;
   if (!body.isNotListening || own.body.run !== RUN.healthy || own.body.isNotListening || leftMs <= 0)
     return false;
   lookAgainAt(state, slotService(row.id), state.now + leftMs);

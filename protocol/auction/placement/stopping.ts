@@ -4,6 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Reason } from '../../base/reasons/reason.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { hostState, sortedNames } from '../../membership/verdict/view.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
@@ -58,7 +59,7 @@ function stoppedDependants({ order, services }: State, service: Service): Servic
 export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): Reason | null {
   if (body.finished) return null;
   const dependants = body.container === null ? [] : stoppedDependants(state, service);
-  const isInTime = state.wall < (service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
+  const isInTime = state.wall < pastTime(state, service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
   if (!isInTime || !dependants.some((one) => isStopping(state, one))) return { kind: 'stopped' };
   lookAgainAt(state, service.id, state.now + LOOK_MS);
   return null;

@@ -10,11 +10,8 @@ import { limited } from '../../base/formats/rights.ts';
 import type { Command, RequestId } from '../../base/input.ts';
 import { invariant } from '../../base/invariants.ts';
 import { emit, type State } from '../../base/state.ts';
-import { hlcTick, hlcWall } from '../../base/time.ts';
-import { clockOffsets } from '../../membership/verdict/clocks.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { hostName } from '../../membership/verdict/view.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { beginCommand } from '../../model/services/write.ts';
 import { noteArrived } from '../../model/volumes/arrived.ts';
@@ -25,6 +22,7 @@ import { chooseHomes } from '../change/homes.ts';
 import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts';
 import { refuseChanges } from '../users/changes.ts';
 import { awaitStored } from './ack.ts';
+import { clockRefusal } from './clock-refusal.ts';
 import { copyOf } from './copy-state.ts';
 import { deploy } from './deploy/deploy.ts';
 import { editService } from './deploy/edit-service.ts';
@@ -144,29 +142,6 @@ const changesOwnRowsOnly = (command: Command['command']): boolean =>
     'setGuest',
     'recordRequest',
   ].includes(command);
-
-/** Refuses a command if neighbours would refuse its stamp, because the clock is off or was ahead lately (rule R13). */
-function clockRefusal(state: State): Failure | null {
-  const { maxClockSkewMs } = state.config.tunables;
-  const offsets = clockOffsets(state);
-  const aheadMs = hlcWall(hlcTick(state.meta.hlc, state.wall)) - state.wall;
-  const off = offsets.filter((offset) => Math.max(Math.abs(offset), aheadMs - offset) > maxClockSkewMs);
-  const [first] = off;
-  if (first === undefined || off.length * 2 <= offsets.length) return null;
-  const name = hostName(state, state.self);
-  const seconds = (ms: number): number => Math.round(ms / 1000);
-  if (Math.abs(first) > maxClockSkewMs) {
-    return failure(
-      'CLOCK_OFF',
-      `the clock of ${name} differs from the clocks of other hosts by ${seconds(-first)} s: correct it first`,
-    );
-  }
-  const ahead = `the clock of ${name} was ahead, and its timestamps are still ahead by ${seconds(aheadMs - first)} s`;
-  return failure(
-    'CLOCK_OFF',
-    `${ahead}: other hosts would not accept them, so run the command on another host`,
-  );
-}
 
 function execute(state: State, command: Decision): unknown | Failure {
   if (!changesOwnRowsOnly(command.command)) beginCommand(state);

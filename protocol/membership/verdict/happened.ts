@@ -2,10 +2,13 @@
  * Makes events. No decision reads an event, and gossip carries none: each host keeps its own (agent/loop/events.ts), and a reader gathers
  * them from all live hosts.
  */
+
 import { EVENT_KINDS, type EventKind, type Subject } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
 import { emit, type State } from '../../base/state.ts';
-import { type Hlc, hlcTick } from '../../base/time.ts';
+import { type Hlc, hlcTick, hlcWall } from '../../base/time.ts';
+import { agreedWall } from './clocks.ts';
+import { isFuture } from './past.ts';
 import { hostName } from './view.ts';
 
 /** One event as it is stored and sent. Fields without a value are null, so the keys are always the same. */
@@ -71,7 +74,7 @@ export function happened(state: State, happening: Happening): void {
     from: happening.from ?? null,
     detail: happening.detail ?? null,
   };
-  const stamp = shared?.stamp ?? nextStamp(state);
+  const stamp = shared && !isAhead(state, shared.stamp) ? shared.stamp : nextStamp(state);
   const who = by === null ? null : hostName(state, by);
   const words = EVENT_KINDS[kind].words({ ...subject, detail: happening.change ?? subject.detail });
   const why = words.endsWith('.') ? ` (${cause})` : `: ${cause}`;
@@ -99,8 +102,13 @@ export function happened(state: State, happening: Happening): void {
   });
 }
 
+/** People read the stamp of an event as its time, so it follows clocks that were set back (rule R19). */
+const isAhead = (state: State, stamp: Hlc): boolean =>
+  isFuture(state, hlcWall(stamp)) && isFuture(state, hlcWall(stamp), agreedWall(state));
+
 /** Returns a stamp from a separate clock, so that events do not change the stamps of operators' writes. */
 function nextStamp(state: State): Hlc {
-  state.lastEvent = hlcTick(Math.max(state.lastEvent, state.meta.hlc), state.wall);
+  const earlier = [state.lastEvent, state.meta.hlc].filter((stamp) => !isAhead(state, stamp));
+  state.lastEvent = hlcTick(Math.max(0, ...earlier), state.wall);
   return state.lastEvent;
 }

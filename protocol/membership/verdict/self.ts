@@ -10,6 +10,7 @@ import type { Entry } from '../../rows/records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
+import { setBackToRecord } from './set-back.ts';
 import { boundedWall, nonceOf } from './twin.ts';
 import { hostBody, knownHosts } from './view.ts';
 
@@ -45,6 +46,11 @@ export function publishDisk(state: State): void {
     sameValue(diskToRecord(state), held?.fullDisk) &&
     sameValue(dataDisksToRecord(state, held), held?.fullDataDisks);
   if (!isSame) publishHost(state);
+}
+
+export function publishClock(state: State): void {
+  const held = hostBody(state, state.self)?.setBack;
+  if (!sameValue(setBackToRecord(state, held), held)) publishHost(state);
 }
 
 function describeHost(state: State, held: HostBody | undefined): HostBody {
@@ -85,6 +91,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     pathReports: state.local.requests.pathReports.length > 0 ? state.local.requests.pathReports : undefined,
     missingVolumes: missingOf(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
+    setBack: setBackToRecord(state, held?.setBack),
   };
 }
 

@@ -6,6 +6,7 @@
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis, stampedAt } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
 import { changedAt } from '../services/auto-release.ts';
 import { previousVersion } from '../services/history.ts';
@@ -29,7 +30,7 @@ export function dueTasks(state: State, service: Service, slots: readonly Slot[])
   const { schedule } = service;
   if (!schedule || isAtStop(service)) return [];
   const now = jobTime(state);
-  const job = { service, schedule, now, since: scheduledSince(state, service, schedule) };
+  const job = { service, schedule, now, since: scheduledSince(state, service, schedule, now) };
   const runs = runsOf(state, service, now);
   if (!isGlobal(service.spec)) return dueAmong(state, job, slots.slice(0, MAX_RUN_TASKS), runs);
   const byHost = Map.groupBy(runs, ({ index }) => index);
@@ -95,12 +96,14 @@ function requestedAt({ table, config }: State, { service, now, since }: Job): Mi
 const HANDOVER_MS = 60_000;
 
 /** Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have ended a pause (rule J2). */
-function scheduledSince({ table }: State, service: Service, { expression, zone }: Schedule): Millis {
-  const deployedAt = service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation));
+function scheduledSince(state: State, service: Service, { expression, zone }: Schedule, now: Millis): Millis {
+  const { table } = state;
+  const past = (at: Millis): Millis => pastTime(state, at, now);
+  const deployedAt = past(service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation)));
   const former = previousVersion(table, service.id);
   const before = former && scheduleOf(former.task);
   const isKept = before?.expression === expression && before.zone === zone;
-  const scaledAt = hlcWall(groupRow(table, service.id, GROUPS.mode)?.row.hlc ?? 0);
-  const since = isKept ? Math.max(service.createdAt, deployedAt - HANDOVER_MS) : deployedAt;
-  return Math.max(since, scaledAt - HANDOVER_MS, stopChangedAt(table, service.id));
+  const scaledAt = past(hlcWall(groupRow(table, service.id, GROUPS.mode)?.row.hlc ?? 0));
+  const since = isKept ? Math.max(past(service.createdAt), deployedAt - HANDOVER_MS) : deployedAt;
+  return Math.max(since, scaledAt - HANDOVER_MS, past(stopChangedAt(table, service.id)));
 }

@@ -21,7 +21,7 @@ export interface Run extends Omit<RunRecord, 'result'> {
   result: JobRun['result'];
 }
 
-/** Lists the tasks of the known runs, the newest run first. Runs from the future are left out until their time (rule J4). */
+/** Lists the tasks of the known runs, the newest run first. Runs from the future are left out until their time, unless they still run (rules J4, J11). */
 export function runsOf(state: State, service: Service, now: Millis): Run[] {
   const horizon = now + state.config.tunables.maxClockSkewMs;
   const overdueAt = now - (service.schedule?.timeoutMs ?? 0) - STOP_MS;
@@ -30,12 +30,17 @@ export function runsOf(state: State, service: Service, now: Millis): Run[] {
     if (isGone(state, host)) return run.result ?? 'lost';
     return run.startedAt < overdueAt ? (run.result ?? 'timed-out') : 'running';
   };
-  return entriesOf(state.table, 'rollout', service.id)
-    .flatMap(({ row: { origin: host }, body: { runs = [] } }) =>
-      runs
-        .filter(({ at, startedAt, endedAt = 0 }) => Math.max(at, startedAt, endedAt) <= horizon)
-        .map((run) => ({ ...run, host, result: judge(host, run) })),
-    )
+  const all = entriesOf(state.table, 'rollout', service.id).flatMap(
+    ({ row: { origin: host }, body: { runs = [] } }) =>
+      runs.map((run): Run => ({ ...run, host, result: judge(host, run) })),
+  );
+  const running = new Set(all.filter(({ result }) => result === 'running').map(({ at }) => at));
+  // A task that has ended by a clock that was ahead has used up its own tick, and no later one.
+  const withPastEnd = (run: Run): Run =>
+    (run.endedAt ?? 0) > horizon ? { ...run, startedAt: run.at, endedAt: run.at } : run;
+  return all
+    .filter(({ at }) => at <= horizon || running.has(at))
+    .map(withPastEnd)
     .sort((a, b) => b.at - a.at || a.startedAt - b.startedAt || (a.host < b.host ? -1 : 1));
 }
 

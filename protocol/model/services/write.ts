@@ -2,7 +2,8 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { hlcTick, stampText } from '../../base/time.ts';
+import { hlcFromWall, hlcTick, hlcWall, stampText } from '../../base/time.ts';
+import { isFuture } from '../../membership/verdict/past.ts';
 import { REMOVED } from '../../rows/records/service.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { writeAt } from '../../rows/records/write.ts';
@@ -12,6 +13,8 @@ import { GROUPS, hostPortsOf, otherKeysOf, sharedPortsOf } from './read.ts';
 
 /** Call this once before the writes of a command: they all share one stamp. */
 export function beginCommand(state: State): void {
+  // Readers tell commands apart by their milliseconds, which a clock that was set back does not raise.
+  if (isFuture(state, hlcWall(state.meta.hlc))) state.meta.hlc += hlcFromWall(1);
   state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
 }
 

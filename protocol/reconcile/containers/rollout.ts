@@ -184,7 +184,9 @@ function goBack(state: State, service: Service, { why }: UpdateFailures): void {
 /** Writes that the service returns from the version in its rows to a former one. */
 export function writeReturn(state: State, service: Service, to: Generation, why: string): void {
   const times = nextReturn(state.table, service.id);
-  const back = { from: currentGeneration(state.table, service.id), to, why, times, at: state.wall };
+  // The rollback must be later than the change that it takes back, whose stamp may be ahead of the clock.
+  const at = Math.max(state.wall, service.updatedAt);
+  const back = { from: currentGeneration(state.table, service.id), to, why, times, at };
   writeUpdate(state, service, { back });
 }
 

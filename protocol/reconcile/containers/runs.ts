@@ -13,6 +13,7 @@ import { shorten } from '../../base/text/shorten.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { happened } from '../../membership/verdict/happened.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { oldestKept, ownRun, ownRuns, runsOf } from '../../model/schedules/runs.ts';
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
@@ -123,7 +124,7 @@ function watchRun(
       state.dirty.slots.add(slot);
       return patchRun(state, service, run, { result: 'failed', why: 'was stopped by `shoal stop`' });
     }
-    if (now < run.startedAt + timeoutMs) return;
+    if (now < pastTime(state, run.startedAt, now) + timeoutMs) return;
     patchRun(state, service, run, { result: 'timed-out', why: `was stopped after ${timeoutMs / 1_000} s` });
     giveUp(state, claim);
   } else if (isRunning(state, slot)) return;

@@ -163,6 +163,8 @@ export function verifyChain(
   if (chain.length > MAX_CHAIN) return refuse(`chain of ${chain.length} certificates, at most ${MAX_CHAIN}`);
   let judgedAt = wall;
   for (const [i, certificate] of chain.entries()) {
+    // A host that got its certificate by a clock that was ahead can invite others at once (rule R20).
+    if (i > 0 && certificate.kind === 'host') judgedAt = Math.max(judgedAt, certificate.notBefore);
     const why = linkFault(certificate, chain[i + 1], mesh, crypto) ?? timeFault(certificate, judgedAt);
     if (why) return refuse(`${certificate.kind} certificate ${certificate.serial}: ${why}`);
     judgedAt = certificate.notBefore;

@@ -3,6 +3,7 @@
 import type { State } from '../../base/state.ts';
 import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
 import { flag, integer, list, nullable, object, optional, text } from '../../base/wire/shape.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { whyHeld } from '../../model/objects/mesh-backup.ts';
 import { read } from '../../model/objects/store.ts';
@@ -65,8 +66,11 @@ export const firstSeen = ({ members, isOfMesh, since }: BackupPlan): Millis =>
   isOfMesh ? since : Math.min(...members.map(({ service }) => service.updatedAt));
 
 /** Ticks up to this time need no backup. A stack that was removed and deployed again makes up for none. */
-const coveredUntil = (plan: BackupPlan, memory: BackupMemory | null): Millis =>
-  Math.max(memory?.since ?? firstSeen(plan), memory?.last?.at ?? 0, plan.since);
+function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
+  const now = jobTime(state);
+  const times = [memory?.since ?? firstSeen(plan), memory?.last?.at ?? 0, plan.since];
+  return Math.max(...times.map((at) => pastTime(state, at, now)));
+}
 
 export const memoryOf = ({ table }: State, plan: Subject): BackupMemory | null =>
   readDuty(table, BACKUPS, plan)?.memory ?? null;
@@ -76,7 +80,7 @@ export function demandOf(state: State, plan: BackupPlan) {
   const memory = memoryOf(state, plan);
   const latest = read(state, backupRequest, plan.name);
   const request = latest?.plan === plan.id && latest.id !== memory?.asked ? latest : null;
-  return { request, isDue: ticksOf(state, plan).latest > coveredUntil(plan, memory) };
+  return { request, isDue: ticksOf(state, plan).latest > coveredUntil(state, plan, memory) };
 }
 
 /** The mesh's own snapshot comes last, but a stack that fails or is late does not hold it up (rule U12). */
@@ -93,9 +97,10 @@ const MAX_GRACE_MS = 3_600_000;
 const deadlines = new WeakMap<Calendar, Map<string, { key: string; at: Millis }>>();
 
 /** A backup is late an hour after its tick, or three intervals if that is less, plus twice the time that the last one took. */
-function lateAt({ calendar }: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
+function lateAt(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
+  const { calendar } = state;
   const { expression, zone } = scheduleOf(plan);
-  const covered = coveredUntil(plan, memory);
+  const covered = coveredUntil(state, plan, memory);
   const known = deadlines.get(calendar) ?? new Map<string, { key: string; at: Millis }>();
   deadlines.set(calendar, known);
   const key = `${zone} ${expression} ${covered}`;

@@ -7,6 +7,7 @@ import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, stampedAt } from '../../base/time.ts';
 import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
+import { isFuture } from '../../membership/verdict/past.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { newestOf } from '../../model/objects/files/versions.ts';
 import { whyHeld } from '../../model/objects/mesh-backup.ts';
@@ -79,7 +80,9 @@ export function trialOf(state: State, plan: BackupPlan): BackupTrial & { tried: 
     tried,
   });
   if (whyHeld(state, to) !== null) return is('waiting');
-  const succeededAt = memoryOf(state, plan)?.last?.at ?? 0;
+  const lastAt = memoryOf(state, plan)?.last?.at ?? 0;
+  // A backup from before the clocks were set back proves nothing about later settings and trials.
+  const succeededAt = isFuture(state, lastAt) && !isFuture(state, tried?.at ?? 0) ? 0 : lastAt;
   const error = tried && tried.at >= succeededAt ? tried.error : null;
   const { request } = demandOf(state, plan);
   const isAsked = request !== null && request.id !== tried?.asked && (request.mayInit || error !== null);

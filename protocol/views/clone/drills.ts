@@ -8,6 +8,7 @@ import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { dictionary, integer, list, object, oneOf, optional, text } from '../../base/wire/shape.ts';
+import { isFuture } from '../../membership/verdict/past.ts';
 import { list as listObjects, read } from '../../model/objects/store.ts';
 import { drillResult } from '../../model/objects/types/drill-result.ts';
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
@@ -73,7 +74,8 @@ export const stackSince = ({ services }: State, stack: string): Millis =>
 /** A result from before the stack was removed says nothing about the present one. */
 export function lastDrill(state: State, stack: string): DrillInfo['last'] {
   const held = read(state, drillResult, stack);
-  if (!held || held.at < stackSince(state, stack)) return null;
+  const since = stackSince(state, stack);
+  if (!held || (held.at < since && !isFuture(state, since))) return null;
   return { at: isoText(held.at), figures: held.figures, error: held.error };
 }
 

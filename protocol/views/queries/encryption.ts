@@ -6,6 +6,7 @@ import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hlcWall } from '../../base/time.ts';
 import { ENCRYPT_COMMAND, WIREGUARD_PORT } from '../../base/words/encryption.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { isStarting } from '../../membership/verdict/unproven.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { leasesOf } from '../../model/leases.ts';
@@ -70,7 +71,10 @@ export function encryptionFault(state: State, host: HostId): Fault | null {
     return { isCutOff: true, text, cause: unableText(state, [host]) };
   }
   const others = open.get(host)?.filter((other) => isDue(state, other)) ?? [];
-  if (others.length === 0 || state.wall - hlcWall(list(state, encryption)[0]?.stamp ?? 0) < PATIENCE_MS)
+  if (
+    others.length === 0 ||
+    state.wall - pastTime(state, hlcWall(list(state, encryption)[0]?.stamp ?? 0)) < PATIENCE_MS
+  )
     return null;
   return {
     isCutOff: false,

@@ -13,6 +13,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { jobFault, lastEnded } from '../../base/words/job-words.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
@@ -161,6 +162,6 @@ export function updateWaitMs(state: State, service: Service): Millis {
   if (serviceInfo(state, service).update === null) return 0;
   const moved = desiredSlots(state, service)
     .map((slot) => viewSlot(state, service, slot).holder)
-    .flatMap((holder) => (holder?.body.run === RUN.healthy ? [holder.body.since] : []));
-  return Math.max(0, state.wall - Math.max(service.updatedAt, ...moved));
+    .flatMap((holder) => (holder?.body.run === RUN.healthy ? [pastTime(state, holder.body.since)] : []));
+  return Math.max(0, state.wall - Math.max(pastTime(state, service.updatedAt), ...moved));
 }

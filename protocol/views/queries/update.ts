@@ -23,6 +23,7 @@ import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -170,7 +171,8 @@ function stepOf(
 /** Returns how long a claim has been as it is, by the clock of its host as far as that is known here. */
 export function ageOf(state: State, { row, body }: ClaimEntry): Millis {
   const peer = state.membership.peers.get(row.origin);
-  return Math.max(0, Math.round(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - body.since));
+  const now = state.wall + ((peer && clockOffset(state, peer)) ?? 0);
+  return Math.max(0, Math.round(now - pastTime(state, body.since, now)));
 }
 
 const seconds = (ms: Millis): string => `${Math.round(ms / 100) / 10} s`;

@@ -11,6 +11,7 @@ import type { SlotView } from '../../auction/placement/slots.ts';
 import { awaitsTurn, viewsOf } from '../../auction/placement/watch.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { changedAt } from '../../model/services/auto-release.ts';
 import { lastEdit } from '../../model/services/last-edit.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
@@ -49,7 +50,7 @@ export function updateStatus(
   const [word, prefix] = isRollback ? ['rollback', 'rollback_'] : ['update', ''];
   const status = (State: string, Message: string): UpdateStatus => ({
     State,
-    StartedAt: dateText(startedAt),
+    StartedAt: dateText(pastTime(state, startedAt)),
     Message,
   });
   const isDone =
@@ -59,7 +60,8 @@ export function updateStatus(
   const why = isDone ? null : whyPaused(state, service, views, update === 'paused');
   // Until the steward has noted a failure, the progress only counts the replaced tasks.
   if (why !== null) return status(`${prefix}paused`, update === 'paused' ? (progress ?? why) : why);
-  const completedAt = Math.max(startedAt, ...firstHealthyAt(views)) + SETTLE_MS;
+  const steps = [startedAt, ...firstHealthyAt(views)].map((at) => pastTime(state, at));
+  const completedAt = Math.max(...steps) + SETTLE_MS;
   if (!isDone || state.wall < completedAt)
     return status(isRollback ? 'rollback_started' : 'updating', progress ?? `${word} in progress`);
   return {

@@ -1,4 +1,5 @@
 /** Tells tasks that are late from tasks that are only on their way, as after each deploy. */
+
 import { claimStatus } from '../../auction/claims/status.ts';
 import { formerRunOf } from '../../auction/placement/former-runs.ts';
 import { awaitedInSlot } from '../../auction/placement/order.ts';
@@ -7,6 +8,7 @@ import { hasQueue } from '../../auction/placement/turns.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -45,7 +47,10 @@ export function isLate(state: State, service: Service, task: TaskInfo): boolean 
   if (formerRunOf(state, service)) return false;
   // A task that has yet to listen fails by itself when its time is up (rule C57).
   const limitMs = Math.max(START_MS, task.hasHealthCheck ? 0 : (task.startLimitMs ?? 0));
-  const ages = [Math.abs(state.wall - service.updatedAt), ...claims.map((claim) => ageOf(state, claim))];
+  const ages = [
+    Math.abs(state.wall - pastTime(state, service.updatedAt)),
+    ...claims.map((claim) => ageOf(state, claim)),
+  ];
   return !isQueued(state, service, task) && Math.min(...ages) > limitMs;
 }
 

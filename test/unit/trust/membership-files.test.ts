@@ -51,6 +51,20 @@ test('a host can join offline, and every member can verify it', () => {
   expect(loadIdentity(joiner)).toEqual(joined);
 });
 
+test('a host that made its mesh by a clock that was ahead invites others once it is corrected (rule R20)', () => {
+  const { identity, node } = meshWithInvite();
+  const wall = WALL - 2 * HOUR_MS;
+  const { text } = makeInvite(identity, node, {
+    role: 'worker',
+    lifetimeMs: HOUR_MS,
+    addresses: ['10.0.0.1:7946'],
+    wall,
+  });
+  const { chain } = joinMesh(folder(), text, wall).identity;
+  expect(verifyChain(chain, identity.mesh, crypto, wall)).toMatchObject({ ok: true });
+  expect(() => joinMesh(folder(), text, WALL)).toThrow(/expired/);
+});
+
 test('a second `init`, a second `join` and invites of workers are refused in one line', () => {
   const { dataDir, text } = meshWithInvite('worker');
   const joiner = folder();

@@ -168,6 +168,7 @@ function host(): Bodies['host'] {
     failingDomains: undefined,
     pathReports: undefined,
     ipv6: undefined,
+    setBack: undefined,
   };
 }
 

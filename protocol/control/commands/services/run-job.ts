@@ -7,6 +7,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { hlcWall, isoText } from '../../../base/time.ts';
 import { stoppedText } from '../../../base/words/stopped.ts';
+import { pastTime } from '../../../membership/verdict/past.ts';
 import { runsOf } from '../../../model/schedules/runs.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
@@ -33,7 +34,11 @@ export function runJob(state: State, given: string): JobRequested | Failure {
     return failure('BUSY', `${name} is running, and runs never overlap: wait for it to finish`);
   const now = jobTime(state);
   // A request counts only if it is later than the deploy and the last run, whose clocks may have been ahead.
-  const at = Math.max(now, hlcWall(state.meta.hlc), (runsOf(state, service, now)[0]?.at ?? 0) + 1);
+  const at = Math.max(
+    now,
+    pastTime(state, hlcWall(state.meta.hlc), now),
+    (runsOf(state, service, now)[0]?.at ?? 0) + 1,
+  );
   writeGroup(state, id, RUN_NOW_GROUP, at);
   return { service: name, id, scheduledAt: isoText(at) };
 }

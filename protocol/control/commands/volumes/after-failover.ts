@@ -17,7 +17,7 @@ import {
 } from '../../../model/volumes/aside.ts';
 import { isUndoable, lostWritesText, stackOfTakeover } from '../../../model/volumes/failovers.ts';
 import { whyFenceFails } from '../../../model/volumes/fenced.ts';
-import { lastTakeover } from '../../../model/volumes/home.ts';
+import { homeSince, lastTakeover } from '../../../model/volumes/home.ts';
 import { dataIn } from '../../../model/volumes/way-back.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { closeTakeovers, goBackTo, whyNoWayBack } from './aside.ts';
@@ -36,7 +36,9 @@ const takeoversOf = (state: State, stack: string): Taken[] =>
 function leftBehind(state: State, takeovers: Taken[]): SetAside[] {
   return allAside(state).filter(({ of, kind, at, isGone }) => {
     if (isGone || kind === 'restore' || !takeovers.some(({ volume }) => volume === of)) return false;
-    return kind === 'owner' || at <= hlcWall(lastTakeover(state, of));
+    // The stamp is later than the takeover if the clocks had been set back (rule R18).
+    const latestAt = homeSince(state, of) + state.config.tunables.maxClockSkewMs;
+    return kind === 'owner' || at <= Math.min(hlcWall(lastTakeover(state, of)), latestAt);
   });
 }
 

@@ -1,9 +1,11 @@
 /** Sends the messages of alerts to one target, in order, or calls a watcher. Each target has a duty of its own (rule U7). */
+
 import type { AlertMessage } from '../../../base/contract/notify.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { type Hlc, hlcWall, LAST_DATE_MS, type Millis } from '../../../base/time.ts';
 import { flag, integer, list, object, text } from '../../../base/wire/shape.ts';
+import { pastTime } from '../../../membership/verdict/past.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { hasKey } from '../../../model/objects/keys.ts';
 import { pausedUntil, pauseEndOf } from '../../../model/objects/pauses.ts';
@@ -115,7 +117,7 @@ const signOfLife = (state: State): AlertMessage => ({
  */
 function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): Told[] {
   const { messages } = journalOf(state);
-  const listensSince = Math.max(hlcWall(stamp), pauseEndOf(state, name));
+  const listensSince = Math.max(pastTime(state, hlcWall(stamp)), pauseEndOf(state, name));
   const got = new Map(sent?.receipts.map((one) => [one.incident, one]));
   let wrong: Set<string> | undefined;
   const isStillTrue = (told: Told): boolean => {

@@ -1,6 +1,7 @@
 /** Begins the drill of a stack after each tick. A drill that fails has ended too; one whose host dies is begun again (rule Q6). */
 
 import { integer, object } from '../../../base/wire/shape.ts';
+import { pastTime } from '../../../membership/verdict/past.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import { type DrillPlan, drillTicks, scheduledDrills, stackSince } from '../../../views/clone/drills.ts';
 import type { Duty } from '../duty.ts';
@@ -21,7 +22,10 @@ export const drill: Duty<DrillPlan, { covered: number }, DrillAction, null> = {
 
   look(state, { subject: plan, memory: held }) {
     const memory = held ?? { covered: Math.floor(plan.changedAt) };
-    const isDue = drillTicks(state, plan).latest > Math.max(memory.covered, stackSince(state, plan.name));
+    const covered = [memory.covered, stackSince(state, plan.name)].map((at) =>
+      pastTime(state, at, jobTime(state)),
+    );
+    const isDue = drillTicks(state, plan).latest > Math.max(...covered);
     return isDue ? { memory, action: { stack: plan.name } } : { memory };
   },
 

@@ -7,6 +7,7 @@ import { type Hlc, hlcWall, type Millis } from '../../../base/time.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { integer, object } from '../../../base/wire/shape.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
+import { pastTime } from '../../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
 import { list } from '../../../model/objects/store.ts';
@@ -82,7 +83,10 @@ export const expiry: Duty<
     const [volumes, now] = [trueVolumes(state, subject), jobTime(state)];
     const isThere = [...state.services.values()].some((one) => one.stack === stack);
     const isSettled =
-      Math.min(state.now - (notes.wholeSince ?? state.now), now - hlcWall(subject.stamp)) >= CATCH_UP_MS;
+      Math.min(
+        state.now - (notes.wholeSince ?? state.now),
+        now - pastTime(state, hlcWall(subject.stamp), now),
+      ) >= CATCH_UP_MS;
     const due = isThere || volumes.length > 0 ? subject.expiry : null;
     if (isSettled && !sameValue([volumes, due], [subject.volumes, subject.expiry])) {
       beginCommand(state);

@@ -1,7 +1,9 @@
 /** Tries new backup settings. All backups with one address share this duty, so only one host at a time creates a repository (rules U10, U11). */
 
+import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { LEVEL, levelOf } from '../../../membership/verdict/level.ts';
+import { pastTime } from '../../../membership/verdict/past.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import { ERROR_LENGTH, type Subject } from '../../../rows/records/duty.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
@@ -30,8 +32,8 @@ const FIRST_PAUSE_MS = 60_000;
 const MAX_PAUSE_MS = 1_800_000;
 const MAX_REMEMBERED_HOSTS = 200;
 
-const retryAt = ({ at, tries }: Tried): number =>
-  at + Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
+const retryAt = (state: State, { at, tries }: Tried): number =>
+  pastTime(state, at, jobTime(state)) + Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
 
 export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemory, TrialAction, TrialResult> =
   {
@@ -49,7 +51,7 @@ export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemor
       const trials = subject.plans.map((plan) => ({ plan, ...trialOf(state, plan) }));
       const fresh = trials.filter((one) => one.state === 'running');
       const failed = trials.filter(
-        (one) => one.state === 'failed' && one.tried && jobTime(state) >= retryAt(one.tried),
+        (one) => one.state === 'failed' && one.tried && jobTime(state) >= retryAt(state, one.tried),
       );
       for (const { plan, id, tried } of [...fresh, ...failed]) {
         const hosts = hostsToTry(state, plan) ?? [];
