@@ -42,7 +42,7 @@ export const runBeginsOnce: Check = {
     );
     const createdAt = state.services.get(slotService(slot))?.createdAt ?? 0;
     // The stamp of a deploy does not tell its time once the clocks are set back (rule R19).
-    const isEarly = at < createdAt && !state.futureTimes.has(createdAt);
+    const isEarly = at < createdAt && [...state.futureTimes.keys()].every((time) => time < createdAt);
     return [
       isKnown && 'whose end it knows',
       twice && `which ${twice.host.name} has begun before`,

@@ -28,6 +28,8 @@ export function runsOf(state: State, service: Service, now: Millis): Run[] {
   const judge = (host: HostId, run: RunRecord): Run['result'] => {
     if (run.endedAt !== undefined) return run.result ?? 'lost';
     if (isGone(state, host)) return run.result ?? 'lost';
+    // A clock that jumps ahead must leave this host the time to stop its task, or the next run would adopt it.
+    if (host === state.self && state.local.engine) return 'running';
     return run.startedAt < overdueAt ? (run.result ?? 'timed-out') : 'running';
   };
   const all = entriesOf(state.table, 'rollout', service.id).flatMap(

@@ -163,6 +163,15 @@ describe('a scheduled job', () => {
     expect(idsOf(mesh)).not.toEqual(running);
   });
 
+  it('ends a task that a jump of the clock takes past its timeout, and goes on', () => {
+    const mesh = jobMesh(1);
+    deploy(mesh, hostOf(mesh, 1), jobSpec(EVERY_20, 'job:999', { timeout: 15 }));
+    until(mesh, 23);
+    setClocks(mesh, AHEAD_MS);
+    until(mesh, 45);
+    expect(ticksOn(mesh.hosts)).toEqual([20, 7_240]);
+  });
+
   it('does not repeat a run that has ended while the clocks were ahead', () => {
     const mesh = jobMesh(2);
     deploy(mesh, hostOf(mesh, 1), jobSpec('0 17 * * * *', 'job:3'));
