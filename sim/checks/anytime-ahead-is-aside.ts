@@ -1,10 +1,9 @@
 import type { State } from '../../protocol/base/state.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
 import { clockOffsets } from '../../protocol/membership/verdict/clocks.ts';
-import { acceptedUpTo } from '../../protocol/membership/verdict/set-back.ts';
 import { isKind, KINDS } from '../../protocol/rows/records/index.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
-import { TRUE_WALL_MS } from '../machine/clocks.ts';
+import { TRUE_WALL_MS, wall } from '../machine/clocks.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
@@ -18,6 +17,15 @@ const NEIGHBOURS_OFF_MS = 30_000;
  */
 const recall = remembering(() => new Set<Host>());
 
+/** The latest time that each host's clock has shown. */
+const shown = remembering(() => new Map<Host, Millis>());
+
+/** Returns the latest time that more than half of the operator hosts' clocks have shown. */
+function shownByMost(latest: Map<Host, Millis>): Millis {
+  const times = [...latest].filter(([{ role }]) => role === 'operator').map(([, at]) => at);
+  return times.sort((a, b) => b - a)[times.length >> 1] ?? 0;
+}
+
 /**
  * A host does not merge operators' rows that are stamped further ahead than clocks may differ. Such a row
  * would win over every later write.
@@ -28,6 +36,8 @@ export const aheadIsAside: Check = {
   source: 'rules R13, R18',
   look: (mesh, memory) => {
     const trueWall = TRUE_WALL_MS + mesh.world.now;
+    const latest = shown(memory);
+    for (const host of mesh.hosts) latest.set(host, Math.max(latest.get(host) ?? 0, wall(host)));
     for (const { host, state } of begun(mesh)) {
       if (isMisledByMost(state, trueWall)) recall(memory).add(host);
       else if (state.commands.readOnly === null) recall(memory).delete(host);
@@ -37,7 +47,8 @@ export const aheadIsAside: Check = {
   wrote: (mesh, memory, { host, state, rows }) => {
     const skewMs = state.config.tunables.maxClockSkewMs + NEIGHBOURS_OFF_MS;
     const trueWall = TRUE_WALL_MS + mesh.world.now;
-    const limit = Math.max(state.wall, trueWall, acceptedUpTo(state, host.id)) + skewMs;
+    const latest = shown(memory);
+    const limit = Math.max(state.wall, trueWall, latest.get(host) ?? 0, shownByMost(latest)) + skewMs;
     const ahead = rows.filter(
       ({ kind, origin, hlc }) =>
         hlcWall(hlc) > limit && origin !== host.id && isKind(kind) && KINDS[kind].writer === 'operator',

@@ -5,6 +5,7 @@ import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
 import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
+import { placesTaken } from './ahead.ts';
 import { LOCKED, NO_REPOSITORY, ResticFailed } from './failure.ts';
 import {
   dataAtOf,
@@ -164,7 +165,10 @@ async function deleteOld(
   }
   try {
     if (keep && own.length > 0) {
-      const rules = Object.entries(keep).flatMap(([rule, count]) => (count ? `--keep-${rule}=${count}` : []));
+      const extra = placesTaken(all, run.at);
+      const rules = Object.entries(keep).flatMap(([rule, count]) =>
+        count ? `--keep-${rule}=${count + extra}` : [],
+      );
       const kinds = new Set(own.map(({ kind }) => kind));
       // restic applies the rules to each host name by itself.
       const filter = [

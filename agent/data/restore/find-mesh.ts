@@ -5,7 +5,15 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Snapshot } from '../backups/layout.ts';
 import { type MeshManifest, readMeshManifest } from '../backups/mesh-manifest.ts';
 import { readDefinition } from './definition.ts';
-import { choose, type FoundBackup, floored, hasMesh, secondOf, snapshotsIn } from './find.ts';
+import {
+  choose,
+  type FoundBackup,
+  floored,
+  hasMesh,
+  refuseUnknownOrder,
+  secondOf,
+  snapshotsIn,
+} from './find.ts';
 import type { StackBackup, Work } from './steps.ts';
 
 interface Subject {
@@ -58,6 +66,7 @@ export async function findMesh(
 ): Promise<FoundMesh> {
   report({ step: `reading the backups in ${from.to}` });
   const all = (await snapshotsIn(member, from, cancelled)).filter(({ isManifest }) => isManifest);
+  if (!Number.isFinite(atMs)) refuseUnknownOrder(all, Date.now());
   const early = all.filter(({ at }) => floored(at) <= atMs);
   const mesh = early.at(-1)?.mesh;
   if (mesh === undefined) {

@@ -13,6 +13,7 @@ import {
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
+import { isAhead } from '../backups/ahead.ts';
 import {
   dataAtOf,
   listSnapshots,
@@ -35,6 +36,17 @@ export const secondOf = (ms: number): string => `${new Date(ms).toISOString().sl
 
 export const floored = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
+/** Throws one line if the dates cannot tell which backup is the newest. `all`: the oldest first. */
+export function refuseUnknownOrder(all: readonly Pick<Snapshot, 'at'>[], now: number): void {
+  const ahead = all.findLast((one) => isAhead(one, now));
+  const past = all.findLast((one) => !isAhead(one, now));
+  if (!ahead || !past) return;
+  throw new ApiError(
+    'BAD_REQUEST',
+    `a backup is dated in the future, so it may not be the newest: restore it with --at ${secondOf(ahead.at)}, or the last one before now with --at ${secondOf(past.at)}`,
+  );
+}
+
 /**
  * Reads the newest of these backups whose data is of `atMs` or before, or whose start is that very second (rule G9). Only the manifest
  * has the moment of each volume. `of`: the volumes that count.
@@ -45,6 +57,7 @@ export async function choose<One extends Snapshot & { repository: Repository }>(
   { atMs = Number.POSITIVE_INFINITY, of }: { atMs?: number | undefined; of?: string },
   signal: AbortSignal,
 ): Promise<(One & { manifest: Manifest }) | null> {
+  if (!Number.isFinite(atMs)) refuseUnknownOrder(all, Date.now());
   for (const one of all.filter(({ at, dataAt = at }) => floored(Math.min(at, dataAt)) <= atMs).reverse()) {
     const manifest = await readManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));

@@ -31,7 +31,7 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
   if (home === null || !best || !isLostHost(trial, home)) return null;
   const takenAt = times.get(best.host)?.get(volume);
   if (times.has(best.host) && takenAt === undefined) return null;
-  const ageMs = takenAt === undefined ? best.lostMs : Math.max(0, trial.wall - takenAt);
+  const ageMs = takenAt === undefined ? best.lostMs : Math.abs(trial.wall - takenAt);
   const copy = `its standby on ${hostName(trial, best.host)} is ${takenAt === undefined ? 'at most ' : ''}${ageText(ageMs)} old`;
   const set = setOf(trial, volume);
   const { settings } = set;

@@ -33,7 +33,10 @@ export function setBackToRecord(state: State, held: SetBack): SetBack {
   if (meshLevel(state) < LEVEL) return undefined;
   // Each command raises the stamps a little.
   const current = held && reached - held.upTo < maxClockSkewMs / 2 ? held : undefined;
-  return { upTo: current?.upTo ?? reached, isAgreed: current?.isAgreed || isHalfSetBack(state) };
+  return {
+    upTo: current?.upTo ?? reached,
+    isAgreed: current?.isAgreed || haveMostReached(state, reached - maxClockSkewMs),
+  };
 }
 
 /** True if more than half of the clocks that this host knows, its own included, show its time. */
@@ -43,10 +46,11 @@ function isClockConfirmed(state: State): boolean {
   return state.wall >= MIN_WALL_MS && alike.length * 2 > offsets.length;
 }
 
-function isHalfSetBack(state: State): boolean {
+/** True if more than half of the operator hosts were set back from this time or a later one. */
+function haveMostReached(state: State, time: Millis): boolean {
   const all = operators(state);
   const setBack = all.filter(
-    (host) => host === state.self || (hostBody(state, host)?.setBack?.upTo ?? 0) > state.wall,
+    (host) => host === state.self || (hostBody(state, host)?.setBack?.upTo ?? 0) >= time,
   );
-  return setBack.length * 2 >= all.length;
+  return setBack.length * 2 > all.length;
 }

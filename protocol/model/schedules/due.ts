@@ -30,7 +30,8 @@ export function dueTasks(state: State, service: Service, slots: readonly Slot[])
   const { schedule } = service;
   if (!schedule || isAtStop(service)) return [];
   const now = jobTime(state);
-  const job = { service, schedule, now, since: scheduledSince(state, service, schedule, now) };
+  const since = scheduledSince(state, service, schedule, (at) => pastTime(state, at, now));
+  const job = { service, schedule, now, since };
   const runs = runsOf(state, service, now);
   if (!isGlobal(service.spec)) return dueAmong(state, job, slots.slice(0, MAX_RUN_TASKS), runs);
   const byHost = Map.groupBy(runs, ({ index }) => index);
@@ -86,19 +87,25 @@ function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly
 }
 
 /** Returns the time of the latest run that an operator has asked for; 0: there is none. */
-function requestedAt({ table, config }: State, { service, now, since }: Job): Millis {
-  const at = groupRow(table, service.id, RUN_NOW_GROUP)?.body.value;
-  if (typeof at !== 'number' || !Number.isSafeInteger(at)) return 0;
-  return at >= since && at <= now + config.tunables.maxClockSkewMs ? at : 0;
+function requestedAt(state: State, { service, schedule, now, since }: Job): Millis {
+  const request = groupRow(state.table, service.id, RUN_NOW_GROUP);
+  const at = request?.body.value;
+  if (!request || typeof at !== 'number' || !Number.isSafeInteger(at)) return 0;
+  // While stamps are ahead, each restart moves `since`, but the stamps keep their order (rule R19).
+  const isStampedLater = hlcWall(request.row.hlc) > scheduledSince(state, service, schedule, (time) => time);
+  return (at >= since || isStampedLater) && at <= now + state.config.tunables.maxClockSkewMs ? at : 0;
 }
 
 /** A tick survives an update that keeps the schedule for this long, since its task may still pull its image. */
 const HANDOVER_MS = 60_000;
 
 /** Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have ended a pause (rule J2). */
-function scheduledSince(state: State, service: Service, { expression, zone }: Schedule, now: Millis): Millis {
-  const { table } = state;
-  const past = (at: Millis): Millis => pastTime(state, at, now);
+function scheduledSince(
+  { table }: State,
+  service: Service,
+  { expression, zone }: Schedule,
+  past: (at: Millis) => Millis,
+): Millis {
   const deployedAt = past(service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation)));
   const former = previousVersion(table, service.id);
   const before = former && scheduleOf(former.task);

@@ -43,7 +43,7 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
     // The row of a keeper that is away tells nothing about the time since.
     const isHeard = liveHosts(state).includes(host);
     const isValid = isHeard && (held.isCurrent || (home !== null && isLostHost(state, home)));
-    const lostMs = (isValid ? held.lostMs : null) ?? Math.max(0, Math.ceil(state.wall - held.takenAt));
+    const lostMs = (isValid ? held.lostMs : null) ?? Math.ceil(Math.abs(state.wall - held.takenAt));
     return { ...held, host, lostMs };
   });
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));

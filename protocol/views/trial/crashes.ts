@@ -4,6 +4,7 @@ import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { trialPeriodOf } from './period.ts';
@@ -36,11 +37,12 @@ export function crashesOf(state: State, service: Service): Crashes | undefined {
     .filter((claims) => !claims.some(({ body }) => body.finished))
     .flatMap((claims) => claims.flatMap(({ body }) => body.lastExit ?? []));
   const times = exits.flatMap(timesOf).sort((a, b) => a - b);
-  const latest = times.at(-1) ?? 0;
+  // A crash from before the clocks were set back must not hide those since (rule R19).
+  const latest = times.toSorted((a, b) => pastTime(state, a) - pastTime(state, b)).at(-1) ?? 0;
   const last = exits.find((exit) => timesOf(exit).includes(latest));
   if (!last) return undefined;
   const calmMs = calmNeeded(times);
-  const recoversAt = calmMs === undefined ? 0 : latest + (last.pauseMs ?? 0) + calmMs;
+  const recoversAt = calmMs === undefined ? 0 : pastTime(state, latest) + (last.pauseMs ?? 0) + calmMs;
   const blamedUntil = endOfBlame(
     state,
     service,

@@ -3,6 +3,7 @@
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
 import { changedAt } from '../../model/services/auto-release.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
 import type { RolloutBody } from '../../rows/records/rollout.ts';
@@ -27,10 +28,12 @@ export const notesOnRelease = (state: State, { id, generation }: Service): Rollo
 export function trialPeriodOf(state: State, service: Service): TrialPeriod | undefined {
   if (service.back || service.schedule || isOneOff(service) || isAtStop(service)) return undefined;
   const { trialMs } = state.config.tunables;
-  const deployedAt = changedAt(state.table, service.id, stampedAt(service.generation));
-  const ends = notesOnRelease(state, service).flatMap(({ completedAt }) => completedAt ?? []);
+  const deployedAt = pastTime(state, changedAt(state.table, service.id, stampedAt(service.generation)));
+  const ends = notesOnRelease(state, service)
+    .flatMap(({ completedAt }) => completedAt ?? [])
+    .map((at) => pastTime(state, at));
   const from = ends.length > 0 ? Math.min(...ends) : deployedAt + FIRST_DEPLOY_SHARE * trialMs;
-  // A clock that was set back must not make the trial last for hours.
+  // A clock that was never set must not make the trial last for years.
   return from > state.wall + trialMs
     ? undefined
     : { from, until: from + trialMs, isEstimated: ends.length === 0 };

@@ -1,7 +1,12 @@
 /** The mesh goes on after clocks that were ahead are corrected (rules R18, R19, J11). */
 import { describe, expect, it } from 'vitest';
+import { placesTaken } from '../../../agent/data/backups/ahead.ts';
+import { refuseUnknownOrder } from '../../../agent/data/restore/find.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { hlcWall, isOfOneCommand } from '../../../protocol/base/time.ts';
+import { acceptedUpTo } from '../../../protocol/membership/verdict/set-back.ts';
+import { crashesOf } from '../../../protocol/views/trial/crashes.ts';
+import { trialEndOf } from '../../../protocol/views/trial/period.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
@@ -182,6 +187,60 @@ describe('a scheduled job', () => {
     until(mesh, 50);
     expect(ticksOn(mesh.hosts)).toEqual([20]);
   });
+});
+
+it('a first deploy after the correction is on trial', () => {
+  const [mesh, h1] = meshAhead(1);
+  deploy(mesh, h1, serviceSpec('other', 0));
+  setClocks(mesh, 0);
+  deploy(mesh, h1, web('first'));
+  const state = stateOf(h1);
+  const service = [...state.services.values()].find(({ name }) => name === 'web')!;
+  expect(trialEndOf(state, service)).toBeLessThan(state.wall + 700_000);
+});
+
+it('crashes from before the correction do not count for hours', () => {
+  const [mesh, h1] = meshAhead(1);
+  deploy(mesh, h1, serviceSpec('web', 1, { TaskTemplate: { ContainerSpec: { Image: 'bad:2' } } }));
+  const crashes = () => crashesOf(stateOf(h1), serviceOn(h1)!);
+  runUntilTrue(mesh, 90_000, () => crashes() !== undefined);
+  setClocks(mesh, 0);
+  expect(crashes()?.until).toBeLessThan(stateOf(h1).wall + 700_000);
+});
+
+it.each([2, 3])('one of %i hosts cannot raise what the others accept', (hosts) => {
+  const [mesh, h1] = meshAhead(hosts);
+  const h2 = hostOf(mesh, 2);
+  deploy(mesh, h1, web('ahead'));
+  setClocks(mesh, 0);
+  killAgent(h1);
+  h1.clockOffsetMs = 10 * AHEAD_MS;
+  startAgent(h1);
+  runFor(mesh, 8_000);
+  setClocks(mesh, 0);
+  expect(acceptedUpTo(stateOf(h1), h1.id)).toBeGreaterThan(stateOf(h1).wall + 2 * AHEAD_MS);
+  expect(acceptedUpTo(stateOf(h2), h2.id)).toBeLessThan(stateOf(h2).wall + 2 * AHEAD_MS);
+});
+
+it('a requested run waits for its host to boot', () => {
+  const [mesh, h1] = meshAhead();
+  const spec = jobSpec('0 0 12 * * *', 'job:1');
+  spec.TaskTemplate.Placement = { Constraints: ['node.hostname==h3'] };
+  deploy(mesh, h1, spec);
+  setClocks(mesh, 0);
+  cutPower(hostOf(mesh, 3));
+  commandOk(mesh, h1, { command: 'runJob', service: 'report' });
+  runFor(mesh, 5_000);
+  boot(hostOf(mesh, 3));
+  runFor(mesh, 30_000);
+  expect(ticksOn(mesh.hosts)).toHaveLength(1);
+});
+
+it('a backup from the future takes no place in `keep`, and is not restored unasked', () => {
+  const all = [0, AHEAD_MS].map((at) => ({ at, name: 'shop', isManifest: true }));
+  expect([placesTaken(all, 0), placesTaken(all, AHEAD_MS)]).toEqual([1, 0]);
+  expect(() => refuseUnknownOrder(all, 0)).toThrow(/--at 1970-01-01T02:00:00Z.*--at 1970-01-01T00:00:00Z/);
+  expect(() => refuseUnknownOrder(all, AHEAD_MS)).not.toThrow();
 });
 
 it('backups come once for each tick, and alerts are sent', () => {

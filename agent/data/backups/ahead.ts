@@ -1,0 +1,16 @@
+/** Finds the backups that were made by a clock that was ahead. They seem newer than those made since (rule R19). */
+import type { Snapshot } from './layout.ts';
+
+const CLOCK_SKEW_MS = 60_000;
+
+export const isAhead = ({ at }: Pick<Snapshot, 'at'>, now: number): boolean => at > now + CLOCK_SKEW_MS;
+
+/** Returns how many places of a `keep` rule such backups can take from one stack or volume. */
+export function placesTaken(
+  all: readonly Pick<Snapshot, 'at' | 'name' | 'isManifest'>[],
+  now: number,
+): number {
+  const ahead = all.filter((one) => one.isManifest && isAhead(one, now));
+  const byName = Map.groupBy(ahead, ({ name }) => name);
+  return Math.max(0, ...[...byName.values()].map(({ length }) => length));
+}
