@@ -21,6 +21,7 @@ import {
   noteRepaired,
   startRepair,
 } from './gossip/repair.ts';
+import { onLinkProbed } from './gossip/unlinked.ts';
 import type { HeartbeatReport } from './membership/heartbeat/types.ts';
 import { onHostProbed, onLinkLost } from './membership/verdict/accuse.ts';
 import { hearAnnouncement, noteLinkedAt } from './membership/verdict/discovery.ts';
@@ -95,6 +96,7 @@ function onReport(state: State, report: HeartbeatReport): void {
 function onProbed(state: State, probe: number, outcome: ProbeOutcome): void {
   const target = answeredProbe(state, probe);
   if (target?.about === 'host') onHostProbed(state, target.host, outcome);
+  else if (target?.about === 'link') onLinkProbed(state, target.host, outcome);
   else if (target?.about === 'endpoint') onEndpointProbed(state, target.host, target.claim, outcome);
   else if (target?.about === 'rival') onRivalProbed(state, target.claim, outcome);
 }

@@ -29,6 +29,7 @@ import { forgetRemoved } from './gossip/removed.ts';
 import { startDueRepairs } from './gossip/repair.ts';
 import { obeyRevocations, revokeRemoved } from './gossip/revoke.ts';
 import { spread } from './gossip/spread.ts';
+import { reviewLinks } from './gossip/unlinked.ts';
 import { continueHostProbes, pingUnknownHosts } from './membership/verdict/accuse.ts';
 import { seekMissing } from './membership/verdict/discovery.ts';
 import { isUnsettled } from './membership/verdict/doubtful.ts';
@@ -342,6 +343,7 @@ function review(state: State): void {
   endQuarantines(state);
   seekMissing(state);
   pingUnknownHosts(state);
+  reviewLinks(state);
   moveContainers(state);
   rejoin(state);
   publishDisk(state);

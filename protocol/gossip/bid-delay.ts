@@ -29,6 +29,9 @@ export function noteStored(state: State, from: HostId, { seqs, unopposed }: Stor
 const floodOf = ({ floods }: State['gossip'], row: Row): (typeof floods)[number] | undefined =>
   floods.findLast(({ seqs }) => seqs.has(row.seq));
 
+export const isConfirmedBy = ({ gossip }: State, row: Row, host: HostId): boolean =>
+  floodOf(gossip, row)?.heard.has(host) ?? false;
+
 /**
  * True while one of `hosts` is a neighbour and has not confirmed this own row. An earlier bid of that
  * neighbour may then still be in transit (rule C15).

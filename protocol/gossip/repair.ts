@@ -20,6 +20,7 @@ const MAX_PAUSE_MS = 60_000;
 
 export const createPeerGossip = (address?: string): PeerGossip => ({
   address,
+  hasAnswered: false,
   differsSince: null,
   nextRepairAt: 0,
   synced: false,
@@ -28,9 +29,11 @@ export const createPeerGossip = (address?: string): PeerGossip => ({
 
 /** Notes the digest in a peer's heartbeat. */
 export function noteDigest(state: State, host: HostId, digest: Digest): void {
+  const isSame = isSameDigest(digest, state.table.digest);
+  if (isSame) state.gossip.inStepAt.set(host, state.now);
   const peer = state.gossip.peers.get(host);
   if (!peer) return;
-  if (isSameDigest(digest, state.table.digest)) {
+  if (isSame) {
     peer.differsSince = null;
     peer.pauseMs = 0;
     noteSynced(state, host);
@@ -43,6 +46,7 @@ function noteSynced(state: State, host: HostId): void {
   // Containers of unknown services may be stopped from now on (rule R14).
   if (!state.gossip.synced) state.dirty.works = true;
   state.gossip.synced = true;
+  state.gossip.inStepAt.set(host, state.now);
   const peer = state.gossip.peers.get(host);
   if (!peer || peer.synced) return;
   peer.synced = true;
@@ -93,6 +97,8 @@ export function answerBuckets(state: State, from: HostId, theirs: Uint32Array): 
  * has all that the peer holds.
  */
 export function answerHeld(state: State, from: HostId, message: Extract<Message, { type: 'held' }>): void {
+  const peer = state.gossip.peers.get(from);
+  if (peer) peer.hasAnswered = true;
   if (message.buckets.length === 0) return noteSynced(state, from);
   const theirs = new Map(
     message.buckets.map(({ bucket, prints }) => [bucket, new Set(prints.map(printKey))]),

@@ -2,6 +2,7 @@
 import type { Budget } from '../base/budget.ts';
 import type { HostId } from '../base/identity.ts';
 import type { Millis } from '../base/time.ts';
+import type { MissingLink } from '../rows/records/host.ts';
 import type { Row, RowKey } from '../rows/records/row.ts';
 import type { MemberIdentity } from '../rows/trust/members.ts';
 
@@ -11,6 +12,11 @@ export interface GossipState {
   lastFloodAt: Millis;
   /** connected hosts */
   peers: Map<HostId, PeerGossip>;
+  /** when this host last had all rows of each neighbour */
+  inStepAt: Map<HostId, Millis>;
+  /** neighbours that are heard without a working link, and those of them that this host reports (rule V29) */
+  outages: Map<HostId, Outage>;
+  unlinked: MissingLink[];
   /** rows whose origin has no member row here yet */
   orphans: Map<RowKey, Row>;
   /** size of the orphans' bodies */
@@ -40,7 +46,15 @@ export interface GossipState {
   counters: GossipCounters;
 }
 
+export interface Outage {
+  since: Millis;
+  probedAt: Millis;
+  isPortOpen: boolean;
+}
+
 export interface PeerGossip {
+  /** true once the peer has answered a repair, whose first message fills a packet of the usual size */
+  hasAnswered: boolean;
   /** address of the other end; unknown if the connection is older than this agent's memory */
   address: string | undefined;
   /** when the peer's digest began to differ; null while it is equal */
@@ -65,6 +79,9 @@ export const createGossip = (): GossipState => ({
   outbox: new Map(),
   lastFloodAt: Number.NEGATIVE_INFINITY,
   peers: new Map(),
+  inStepAt: new Map(),
+  outages: new Map(),
+  unlinked: [],
   orphans: new Map(),
   orphanBytes: 0,
   budgets: new Map(),

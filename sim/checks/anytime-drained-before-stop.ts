@@ -5,7 +5,7 @@ import { isServedWithout } from '../../protocol/reconcile/containers/gates/make-
 import { isRemovedService } from '../../protocol/rows/records/service.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
-import { isOpenBothWays } from '../network/paths.ts';
+import { carries } from '../network/paths.ts';
 import type { Check } from './check.ts';
 import { isWell, steadyMs } from './steady.ts';
 import { answered, isBegun } from './truth.ts';
@@ -52,7 +52,7 @@ function namedBy(mesh: Mesh, host: Host, address: string | undefined): string[] 
   const flooded = floodedBy(mesh, host);
   return mesh.hosts
     .filter((other) => other !== host && isQuick(mesh, other) && isBegun(other) && !hasLeft(other))
-    .filter((other) => flooded.has(other.id) && isOpenBothWays(mesh.net.paths, host.id, other.id))
+    .filter((other) => flooded.has(other.id) && carries(mesh.net.paths, host.id, other.id))
     .filter((other) =>
       [...answered(other)].some(({ task }) => task.host === host.id && task.containerAddress === address),
     )

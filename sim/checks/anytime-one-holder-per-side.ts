@@ -3,7 +3,7 @@ import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
-import { isOpenBothWays } from '../network/paths.ts';
+import { carries } from '../network/paths.ts';
 import { type Check, remembering } from './check.ts';
 import { isCutFromMost, overdue, sidesOf } from './steady.ts';
 import { serving } from './truth.ts';
@@ -68,4 +68,4 @@ const isReadLater = (hosts: Host[], claim: ClaimId): boolean => {
  * (rule C10).
  */
 const areLinked = ({ net: { paths } }: Mesh, hosts: Host[]): boolean =>
-  hosts.every((a) => hosts.every((b) => isOpenBothWays(paths, a.id, b.id)));
+  hosts.every((a) => hosts.every((b) => carries(paths, a.id, b.id)));

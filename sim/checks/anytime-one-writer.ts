@@ -6,7 +6,7 @@ import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import { runningPlans } from '../engine/writers.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
-import { isOpenBothWays } from '../network/paths.ts';
+import { carries } from '../network/paths.ts';
 import { ALONE_LABEL } from '../workload/deploy-store.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { isCutFromMost, overdue, sidesOf } from './steady.ts';
@@ -69,4 +69,4 @@ function slotsTwice(mesh: Mesh, memory: Memory): string[] {
 
 const areTogether = ({ net: { paths } }: Mesh, sides: Map<string, number>, hosts: Host[]): boolean =>
   new Set(hosts.map(({ id }) => sides.get(id))).size === 1 &&
-  hosts.every((a) => hosts.every((b) => isOpenBothWays(paths, a.id, b.id)));
+  hosts.every((a) => hosts.every((b) => carries(paths, a.id, b.id)));

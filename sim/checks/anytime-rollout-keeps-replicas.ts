@@ -33,6 +33,7 @@ export const rolloutKeepsReplicas: Check = {
     if (
       !first ||
       mesh.net.paths.cuts.size > 0 ||
+      mesh.net.paths.blocked.size > 0 ||
       !mesh.hosts.every((host) => isWell(host) && isBegun(host))
     ) {
       recall(memory).clear();

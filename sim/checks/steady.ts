@@ -7,7 +7,7 @@ import type { Millis } from '../../protocol/base/time.ts';
 import { addressOf, hostBody } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
-import { isOpen, isOpenBothWays } from '../network/paths.ts';
+import { carries, isOpen } from '../network/paths.ts';
 import { lasting, type Memory, remembering } from './check.ts';
 import { isDoubled } from './truth.ts';
 
@@ -66,7 +66,7 @@ export const isReachedFrom = (
   sides: Map<HostId, number>,
   by: HostId,
   other: HostId,
-): boolean => [...sides].some(([id, side]) => side === sides.get(by) && isOpenBothWays(paths, other, id));
+): boolean => [...sides].some(([id, side]) => side === sides.get(by) && carries(paths, other, id));
 
 /**
  * True if the side of `by` gets heartbeats from `other`, or from a host that once objected for it, but nobody
@@ -95,11 +95,12 @@ export const isWell = (host: Host): boolean =>
   host.agent.process.frozen === null &&
   host.agent.process.stalledUntil <= host.world.now;
 
-export const isWhole = (mesh: Mesh): boolean => mesh.net.paths.cuts.size === 0 && mesh.hosts.every(isWell);
+export const isWhole = (mesh: Mesh): boolean =>
+  mesh.net.paths.cuts.size === 0 && mesh.net.paths.blocked.size === 0 && mesh.hosts.every(isWell);
 
 /** How many other hosts this one cannot reach in both directions. */
 export const cutsOf = (mesh: Mesh, host: Host): number =>
-  mesh.hosts.filter((other) => other !== host && !isOpenBothWays(mesh.net.paths, host.id, other.id)).length;
+  mesh.hosts.filter((other) => other !== host && !carries(mesh.net.paths, host.id, other.id)).length;
 
 /**
  * True if most other hosts cannot reach this host, and so judge it failed. One host that reaches both sides may be
@@ -133,6 +134,7 @@ function describe({ hosts, twins, retired, net: { paths, floodLoss } }: Mesh): u
     twins.size,
     retired.size,
     ...paths.cuts,
+    ...paths.blocked.keys(),
     ...paths.clogs.keys(),
     ...paths.lossy.keys(),
   );
@@ -161,7 +163,7 @@ function divide(mesh: Mesh): Pick<Steady, 'sides' | 'hasStrangers'> {
     sides.set(host.id, number);
     for (let next = queue.pop(); next; next = queue.pop()) {
       for (const other of well) {
-        if (sides.has(other.id) || !isOpenBothWays(mesh.net.paths, next.id, other.id)) continue;
+        if (sides.has(other.id) || !carries(mesh.net.paths, next.id, other.id)) continue;
         if (!knows(next, other) && !knows(other, next)) {
           hasStrangers = true;
           continue;

@@ -1,10 +1,12 @@
 /** Lists all faults. To add one, write its file and add a line here. */
+
 import type { Action } from '../run/event.ts';
 import { address } from './address.ts';
 import { agent } from './agent.ts';
 import { allMoved } from './all-moved.ts';
 import { badLink } from './bad-link.ts';
 import { blink } from './blink.ts';
+import { blockedLink } from './blocked-link.ts';
 import { bootHost } from './boot.ts';
 import { clock } from './clock.ts';
 import { clockAhead } from './clock-ahead.ts';
@@ -86,4 +88,5 @@ export const FAULTS: Record<string, Action> = {
   'floods-lost': floodsLost,
   'all-moved': allMoved,
   upgrade,
+  'blocked-link': blockedLink,
 };

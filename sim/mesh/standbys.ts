@@ -11,7 +11,7 @@ import { runningPlans, writingPlans } from '../engine/writers.ts';
 import { hasAll, type Writes, write, writesIn } from '../engine/writes.ts';
 import { wall } from '../machine/clocks.ts';
 import type { Agent, Host } from '../machine/host.ts';
-import { isOpenBothWays } from '../network/paths.ts';
+import { carries } from '../network/paths.ts';
 import { countRare } from '../run/counters.ts';
 import { after } from '../world/world.ts';
 import type { Mesh } from './mesh.ts';
@@ -22,7 +22,7 @@ const SYNC_MS = 300;
 const followed = new WeakMap<Agent, StandbySend[]>();
 
 export const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
-  isOpenBothWays(net.paths, from.id, to.id) &&
+  carries(net.paths, from.id, to.id) &&
   [from, to].every(
     ({ agent, engine }) =>
       agent?.process.frozen === null &&

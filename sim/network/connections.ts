@@ -12,7 +12,7 @@ import type { Agent, Host } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
 import { after } from '../world/world.ts';
 import { count, hostAt, type Network, receive, typeOf } from './fabric.ts';
-import { isOpenBothWays, sendReliably } from './paths.ts';
+import { blockBetween, carries, connects, sendReliably } from './paths.ts';
 
 /** One end of a connection, at one agent. */
 export interface End {
@@ -52,6 +52,8 @@ const TEND_MS = 1_000;
 const IDLE_MS = 30_000;
 /** A kernel gives up a connection that could not deliver for this long. */
 const STUCK_MS = 20_000;
+/** An agent replaces a blocked link after this time, also an idle one (rule V28). */
+const BLOCKED_MS = 9_000;
 
 export const createLinks = (): Links => ({
   ring: new Map(),
@@ -113,14 +115,12 @@ export function dial(
   if (!agent) return;
   const finish = (ms: Millis, act: () => void): void => after(net.world, ms, () => enter(agent.process, act));
   const peer = hostAt(net, target.address);
-  if (!peer?.hasPower || !isOpenBothWays(net.paths, host.id, peer.id))
-    return finish(DIAL_MS, () => done(false));
+  if (!peer?.hasPower || !connects(net.paths, host.id, peer.id)) return finish(DIAL_MS, () => done(false));
   const ms = HANDSHAKES * sendReliably(net.paths, host.id, peer.id);
   finish(ms, () => {
     const theirs = peer.agent;
     const answers = theirs && !theirs.process.frozen && theirs.process.stalledUntil <= net.world.now;
-    if (!answers || target.port !== peer.port || !isOpenBothWays(net.paths, host.id, peer.id))
-      return done(false);
+    if (!answers || target.port !== peer.port || !connects(net.paths, host.id, peer.id)) return done(false);
     if (linksOf(net, host)?.ends.has(peer.id)) return done(true);
     connect(net, { host, agent }, { host: peer, agent: theirs });
     done(true);
@@ -188,14 +188,13 @@ function transmit(
       net.world.now + sendReliably(net.paths, end.host.id, other.host.id),
     );
     after(net.world, end.arrivesAt[lane] - net.world.now, () => {
-      if (connection.isOpen && isOpenBothWays(net.paths, end.host.id, other.host.id))
+      if (connection.isOpen && carries(net.paths, end.host.id, other.host.id))
         enter(other.agent.process, () => arrive(other));
       else if (connection.isOpen) stick(net, end, carry);
     });
   };
   count(net, typeOf(message), message);
-  if (end.waiting.length > 0 || !isOpenBothWays(net.paths, end.host.id, other.host.id))
-    stick(net, end, carry);
+  if (end.waiting.length > 0 || !carries(net.paths, end.host.id, other.host.id)) stick(net, end, carry);
   else carry();
 }
 
@@ -256,7 +255,7 @@ export function tend(net: Network): void {
 function tendEnd(net: Network, end: End): void {
   const { connection, other } = end;
   if (!connection.isOpen) return;
-  const open = isOpenBothWays(net.paths, end.host.id, other.host.id);
+  const open = carries(net.paths, end.host.id, other.host.id);
   const ends = [end, other];
   if (open && ends.some((e) => !e.agent.process.isAlive && e.host.hasPower)) {
     for (const e of ends) fail(net, e);
@@ -266,7 +265,10 @@ function tendEnd(net: Network, end: End): void {
     connection.stuckSince = null;
     for (const e of ends) for (const carry of e.waiting.splice(0)) carry();
   }
-  const stuck = connection.stuckSince !== null && net.world.now - connection.stuckSince > STUCK_MS;
+  const isBlocked = blockBetween(net.paths, end.host.id, other.host.id) !== undefined;
+  if (isBlocked) connection.stuckSince ??= net.world.now;
+  const limitMs = isBlocked ? BLOCKED_MS : STUCK_MS;
+  const stuck = connection.stuckSince !== null && net.world.now - connection.stuckSince > limitMs;
   if (stuck || isIdle(net, end)) for (const e of ends) fail(net, e);
 }
 

@@ -12,7 +12,7 @@ import { enter } from '../machine/process.ts';
 import { after, streamOf, type World } from '../world/world.ts';
 import { broadcast, closeAll, createLinks, dial, send, setRing, tend } from './connections.ts';
 import { count, hostAt, type Network } from './fabric.ts';
-import { createPaths, isOpenBothWays, sendDatagram, sendReliably } from './paths.ts';
+import { connects, createPaths, isOpenBothWays, sendDatagram, sendReliably } from './paths.ts';
 
 export type { Network };
 
@@ -110,7 +110,8 @@ function probe(
   count(net, 'probe', 'probe');
   const to = hostAt(net, address) ?? hostOfPortless(net, address, port);
   const ms = to ? sendReliably(net.paths, from.id, to.id) + sendReliably(net.paths, to.id, from.id) : 0;
-  if (!to?.hasPower || ms > timeoutMs || !isOpenBothWays(net.paths, from.id, to.id)) {
+  const passes = port === to?.port ? connects : isOpenBothWays;
+  if (!to?.hasPower || ms > timeoutMs || !passes(net.paths, from.id, to.id)) {
     after(net.world, timeoutMs, () => done('timeout'));
     return;
   }

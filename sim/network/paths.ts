@@ -14,6 +14,8 @@ export interface Paths {
   reordered: number;
   /** `FROM>TO` for links that carry nothing */
   cuts: Set<string>;
+  /** pairs of hosts between whose agents TCP fails while datagrams pass, with the step at which it fails */
+  blocked: Map<string, 'connects' | 'data'>;
   /** `FROM>TO` for clogged links, with the delay that they add */
   clogs: Map<string, Millis>;
   /** `FROM>TO` for links with their own share of loss */
@@ -28,6 +30,7 @@ export const createPaths = (random: Random): Paths => ({
   duplicates: 0,
   reordered: 0,
   cuts: new Set(),
+  blocked: new Map(),
   clogs: new Map(),
   lossy: new Map(),
   random,
@@ -37,6 +40,17 @@ export const isOpen = ({ cuts }: Paths, from: HostId, to: HostId): boolean =>
   cuts.size === 0 || !cuts.has(`${from}>${to}`);
 export const isOpenBothWays = (paths: Paths, a: HostId, b: HostId): boolean =>
   isOpen(paths, a, b) && isOpen(paths, b, a);
+
+export const pairOf = (a: HostId, b: HostId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
+
+export const blockBetween = ({ blocked }: Paths, a: HostId, b: HostId) =>
+  blocked.size === 0 ? undefined : blocked.get(pairOf(a, b));
+
+/** True if a connection between the agents of two hosts opens, and if it carries messages. */
+export const connects = (paths: Paths, a: HostId, b: HostId): boolean =>
+  isOpenBothWays(paths, a, b) && blockBetween(paths, a, b) !== 'connects';
+export const carries = (paths: Paths, a: HostId, b: HostId): boolean =>
+  isOpenBothWays(paths, a, b) && !blockBetween(paths, a, b);
 
 export const cutOneWay = (paths: Paths, from: HostId, to: HostId): void =>
   void paths.cuts.add(`${from}>${to}`);
@@ -52,7 +66,10 @@ export function partition(paths: Paths, groups: HostId[][]): void {
   }
 }
 
-export const mend = (paths: Paths): void => paths.cuts.clear();
+export function mend(paths: Paths): void {
+  paths.cuts.clear();
+  paths.blocked.clear();
+}
 
 const OVERTAKEN_MS = 1_500;
 

@@ -49,6 +49,11 @@ const STORES = Object.keys(ON_STORES);
 const STANDBYS = Object.keys(ON_STANDBYS);
 const JOBS = Object.keys(ON_JOBS);
 
+/** Every fifth seed above this one has blocked links. Lower seeds replay unchanged. */
+const BLOCKED_ABOVE = 1_000;
+const BLOCKED = 'blocked-link';
+const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => name !== BLOCKED);
+
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
   names.filter(() => nextFraction(random) < share);
@@ -90,7 +95,10 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     chaosMs: MIN_MS + Math.round(nextFraction(random) ** 3 * (MAX_MS - MIN_MS)),
     commandEveryMs: (1_000 + nextBelow(random, 8_000)) * spread,
     faultEveryMs: (2_000 + nextBelow(random, 15_000)) * spread,
-    faults: possible(someOf(random, Object.keys(FAULTS), 0.5), older, moves),
+    faults: [
+      ...possible(someOf(random, USUAL_FAULTS, 0.5), older, moves),
+      ...(seed > BLOCKED_ABOVE && seed % 5 === 0 ? [BLOCKED] : []),
+    ],
     older,
     operations: [
       ...operations,

@@ -5,7 +5,7 @@ import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { volumesToFind } from '../../protocol/model/volumes/search.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
-import { isOpenBothWays } from '../network/paths.ts';
+import { carries } from '../network/paths.ts';
 
 export function withFindings(mesh: Mesh, host: Host, command: Command): Command {
   if (command.command !== 'deploy' && command.command !== 'scale') return command;
@@ -14,7 +14,7 @@ export function withFindings(mesh: Mesh, host: Host, command: Command): Command 
   if (names.length === 0) return command;
   const asked = mesh.hosts.filter(({ id }) => !['failed', 'left'].includes(hostState(state, id)));
   const answers = (other: Host): boolean =>
-    other.agent !== null && other.engine.isUp && isOpenBothWays(mesh.net.paths, host.id, other.id);
+    other.agent !== null && other.engine.isUp && carries(mesh.net.paths, host.id, other.id);
   const holdersOf = (name: string): string[] =>
     asked.filter((other) => answers(other) && other.engine.volumes.has(name)).map(({ id }) => id);
   return {

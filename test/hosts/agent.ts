@@ -28,7 +28,7 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
     SHOAL_CHALLENGE_DELAY: '0',
     ...launch.env,
   };
-  const argv = [join(cwd, 'cli/shoal'), 'agent', ...flagsOf(host), ...launch.extraFlags];
+  const argv = [join(cwd, 'cli/shoal'), 'agent', ...flagsOf(host, launch), ...launch.extraFlags];
   const pid = await startInside(initPid, {
     argv,
     logFile: host.logFile,
@@ -47,13 +47,13 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
   });
 }
 
-function flagsOf(host: Host): string[] {
+function flagsOf(host: Host, { findsAddress }: AgentLaunch): string[] {
   const flags = {
     'data-dir': host.dataDir,
     'run-dir': '/run/shoal',
     name: host.name,
     listen: '0.0.0.0:7946',
-    advertise: host.address,
+    ...(!findsAddress && { advertise: host.address }),
     engine: `unix://${host.dockerSocket}`,
     socket: host.shoalSocket,
     http: '127.0.0.1:7080',

@@ -20,6 +20,8 @@ const launch = z.object({
   env: z.record(z.string(), z.string()),
   /** folder of the sources it runs from. Default: this project. */
   tree: z.string().optional(),
+  /** true: it gets no --advertise */
+  findsAddress: z.boolean().optional(),
 });
 
 /** Debian's newest Docker with the containerd or the classic image store, or the old Docker of this machine. */

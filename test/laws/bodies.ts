@@ -176,6 +176,8 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       locks: fc.constantFrom(undefined, [1]),
       proxyImage: fc.constantFrom(undefined, 'no image'),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
+      unlinked: fc.constantFrom(undefined, [{ host: 'other', isPortOpen: true, isApart: false }]),
+      narrow: fc.constantFrom(undefined, [700_416]),
       failingDomains: fc.constantFrom(undefined, ['a.test']),
       pathReports: fc.constantFrom(undefined, [
         { domain: 'a.test', path: 'GET /', release: '1', good: 0, failed: 5, before: { good: 9, failed: 0 } },

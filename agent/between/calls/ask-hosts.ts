@@ -4,6 +4,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { unlessSilent } from './hurry.ts';
 import type { Peer } from './opening.ts';
 import { inTime } from './patience.ts';
 import { peerOf, type Reaching, reach } from './reach.ts';
@@ -19,6 +20,8 @@ export interface Asking extends Reaching {
 interface Ways<T> {
   here(): Promise<T>;
   there(stream: CallStream, peer: Peer): Promise<T>;
+  /** The caller can do without an answer, so it does not wait for a host that is probably lost (rule N24). */
+  isOptional?: boolean;
 }
 
 /** Leaves out the hosts that have not answered. */
@@ -36,7 +39,8 @@ export const askHosts = <T>(
   ways: Ways<T>,
 ): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, ways)));
 
-async function ask<T>(member: Asking, host: HostId, ms: number, { here, there }: Ways<T>): Promise<Asked<T>> {
+async function ask<T>(member: Asking, host: HostId, ms: number, ways: Ways<T>): Promise<Asked<T>> {
+  const { here, there, isOptional } = ways;
   if (member.loop.read((state) => hostState(state, host)) === 'failed')
     return { host, reason: 'it has failed' };
   const over = new AbortController();
@@ -45,7 +49,8 @@ async function ask<T>(member: Asking, host: HostId, ms: number, { here, there }:
       ? here()
       : there(await reach(member, host, over.signal), peerOf(member, host));
   try {
-    return { host, answer: await inTime(member, host, ms, answer) };
+    const answered = inTime(member, host, ms, answer);
+    return { host, answer: await (isOptional ? unlessSilent(member, host, answered) : answered) };
   } catch (error) {
     over.abort();
     return { host, reason: textOf(error) };

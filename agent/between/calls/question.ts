@@ -29,8 +29,15 @@ export const question = <Parts, Wanted extends object, Answer>({
       (answer) => reply(stream, key ? { [key]: answer } : answer),
       (error) => refuse(stream, 'NOT_RUNNING', firstLineOf(error)),
     ),
-  ask: (member: Asking & Parts, hosts: HostId[], ms: number, wanted: Wanted): Promise<Asked<Answer>[]> =>
+  ask: (
+    member: Asking & Parts,
+    hosts: HostId[],
+    ms: number,
+    wanted: Wanted,
+    { isOptional = false } = {},
+  ): Promise<Asked<Answer>[]> =>
     askHosts(member, hosts, ms, {
+      isOptional,
       here: () => here(member, wanted),
       async there(stream, peer) {
         await begin(stream, call, wanted, peer);

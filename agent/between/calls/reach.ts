@@ -9,7 +9,7 @@ import { inTime } from './patience.ts';
 
 /** The parts of a member that calls to other hosts use. */
 export interface Reaching {
-  mesh: Pick<Mesh, 'call'>;
+  mesh: Pick<Mesh, 'call'> & Partial<Pick<Mesh, 'overdueMs'>>;
   loop: Pick<Loop, 'read'>;
 }
 

@@ -17,8 +17,7 @@ export const askForProject = (
   member: Finding,
   stack: string,
   hosts = presentHosts(member),
-  ms = ASK_MS,
-): Promise<Asked<Presence>[]> => projectCall.ask(member, hosts, ms, { stack });
+): Promise<Asked<Presence>[]> => projectCall.ask(member, hosts, ASK_MS, { stack });
 
 export const hostsWith = (asked: readonly Asked<Presence>[], count: keyof Presence): HostId[] =>
   asked.flatMap((one) => ('answer' in one && one.answer[count] > 0 ? one.host : []));
@@ -55,7 +54,8 @@ export async function besideCompose(member: Finding, stack: string | null): Prom
     isNew: ![...state.services.values()].some((service) => service.stack === stack),
   }));
   if (stack === null || !isNew) return [];
-  const hosts = hostsWith(await askForProject(member, stack, live, NOTE_MS), 'running');
+  const asked = await projectCall.ask(member, live, NOTE_MS, { stack }, { isOptional: true });
+  const hosts = hostsWith(asked, 'running');
   if (hosts.length === 0) return [];
   return [
     `the Compose project ${stack} is running on ${hostNames(member, hosts)}: \`shoal deploy --replace-compose\` replaces it`,

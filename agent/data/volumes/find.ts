@@ -45,7 +45,7 @@ async function findFolders(
     };
   });
   if (paths.length === 0) return {};
-  const asked = await foldersCall.ask(member, hosts, SEARCH_MS, { paths, services });
+  const asked = await foldersCall.ask(member, hosts, SEARCH_MS, { paths, services }, { isOptional: true });
   return {
     folders: answersOf(asked).map(({ host, answer }) => ({ ...answer, host })),
     unjudged: asked.flatMap((one) => ('reason' in one ? one.host : [])),
@@ -59,7 +59,13 @@ async function findWriters(
 ): Promise<NonNullable<VolumeFindings['writers']>> {
   const names = member.loop.read((state) => volumesDeployed(state, wanted));
   if (names.length === 0) return [];
-  const asked = await writersCall.ask(member, [...member.loop.read(liveHosts)], SEARCH_MS, { names });
+  const asked = await writersCall.ask(
+    member,
+    [...member.loop.read(liveHosts)],
+    SEARCH_MS,
+    { names },
+    { isOptional: true },
+  );
   return answersOf(asked).flatMap(({ host, answer }) => answer.map((writer) => ({ ...writer, host })));
 }
 

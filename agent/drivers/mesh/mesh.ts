@@ -12,6 +12,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { boundUnread, countedCall } from './call-streams.ts';
 import { type Cutoff, checkNewLink, endRevoked, ofMember, type Standing } from './cutoff.ts';
+import { isDead, overdueMs, probeWhenIdle } from './dead-links.ts';
 import { addressDialler } from './dial-address.ts';
 import {
   createDialler,
@@ -50,6 +51,7 @@ import { createNode, listeningPort, startNode } from './node.ts';
 import { createOutbox, FRAMES_PROTOCOL, forgetStream, type Outbox, post } from './outbox.ts';
 import { endReplaced } from './replaced.ts';
 import type { Expected } from './second-connection.ts';
+import { loadTcpInfo } from './tcp-info.ts';
 import { answerGreeting, type Welcoming, welcome } from './welcome.ts';
 
 export type { CallStream } from './frame-stream.ts';
@@ -92,6 +94,8 @@ export interface Mesh {
   call(host: HostId, signal: AbortSignal): Promise<CallStream>;
   /** Ends every connection to that host now. A neighbour is dialled again. */
   drop(host: HostId): void;
+  /** For how long the host's kernel has owed an acknowledgement; 0 without a link. Exact only if it is called often. */
+  overdueMs(host: HostId): number;
   close(): Promise<void>;
   /** the port in use, once started */
   readonly address: { port: number };
@@ -161,6 +165,10 @@ export function createMesh(options: MeshOptions): Mesh {
     },
     call: (host, signal) => openCall(parts, host, signal),
     drop: (host) => dropHost(parts.table, host),
+    overdueMs: (host) => {
+      const link = activeLink(parts.table, host);
+      return link ? overdueMs(link) : 0;
+    },
     close: () => close(parts),
     address: {
       get port() {
@@ -220,6 +228,7 @@ function assemble(options: MeshOptions): Parts {
 async function start(parts: Parts): Promise<void> {
   const { options, gossip, welcoming, table, expected } = parts;
   const { seed } = options.identity.signing;
+  await loadTcpInfo();
   const node = await createNode({
     seed,
     mesh: options.mesh,
@@ -286,6 +295,7 @@ function setLinks(parts: Parts, targets: readonly LinkTarget[]): void {
 }
 
 function linkUp(parts: Parts, link: Link): void {
+  probeWhenIdle(link);
   if (isNeighbour(parts.dialler, link.host)) attach(parts.gossip, link);
   tellUp(parts, link);
 }
@@ -297,6 +307,7 @@ function tellUp({ options, cutoff }: Parts, link: Link): void {
 }
 
 function linkReplaced(parts: Parts, old: Link, link: Link): void {
+  probeWhenIdle(link);
   detach(parts.gossip, old);
   forgetStream(parts.outbox, old);
   void endReplaced(old);
@@ -313,12 +324,17 @@ function linkDown(parts: Parts, link: Link): void {
   if (!parts.closed) parts.options.events.peerDown(link.host);
 }
 
-/** Repairs the flood, and closes revoked links and idle on-demand links. */
+/** Repairs the flood, and closes revoked links, dead links and idle on-demand links. */
 function mend(parts: Parts): void {
   endRevoked(parts.cutoff);
   mendFlood(parts.gossip);
   const now = performance.now();
   for (const link of parts.table.active.values()) {
+    if (isDead(link)) {
+      parts.log(`the connection to host ${link.host} carries nothing: it is replaced`);
+      link.connection.abort(new Error('the connection to the host was lost'));
+      continue;
+    }
     const needed =
       isNeighbour(parts.dialler, link.host) || carriesFlood(parts.gossip, link) || link.calls > 0;
     if (needed || now - link.usedAt < (parts.options.idleMs ?? IDLE_MS)) continue;

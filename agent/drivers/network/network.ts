@@ -42,6 +42,7 @@ const GATHER_MS = 50;
 const PATH_NEWS: Record<PathNews, string> = {
   reached: 'can be reached again',
   silent: 'do not answer',
+  narrow: 'get no large packets: see `shoal doctor --network`',
   blocked: `can be reached through published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
   routed: 'can be reached through published ports only: this host has another route to those addresses',
 };
@@ -146,6 +147,7 @@ export function openNetwork(options: NetworkOptions): Network {
       ...wireGuard.news(),
       mtu: underlay.mtu(),
       lost: paths.lost(),
+      narrow: paths.narrow(),
       ...(blocked.length > 0 && { blocked }),
       ...(hasIpv6() && { hasIpv6: true }),
     };

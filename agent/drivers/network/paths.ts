@@ -1,11 +1,14 @@
 /**
  * Finds hosts whose containers cannot be reached: a firewall may let agents pass but not the tunnel. It connects to
- * each host's agent at its address on the overlay network, where a refusal counts as an answer too.
+ * each host's agent at its address on the overlay network, where a refusal counts as an answer too. A packet of full size
+ * then shows a wrong MTU.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { probeTcp } from '../mesh/probe.ts';
+import { sendFullPacket } from './full-packet.ts';
 
 const ANSWER_MS = 2_000;
 /** A new host is still programming its own end. */
@@ -17,15 +20,19 @@ const LOST_MS = 5_000;
 const MISSES = 2;
 /** Further failures, each while the host's agent has its port open, before a cause is named. That host may just have booted. */
 const MISSES_TO_BLAME = 8;
+/** Checks in a row that lose only the large packet, before that counts as more than chance. */
+const MISSES_OF_LARGE = 3;
 
-/** A change of a path. `silent`: the cause is not known yet. `routed`: this host already had another route there, which stays. */
-export type PathNews = 'reached' | 'silent' | 'blocked' | 'routed';
+/** A change of a path. `silent`: the cause is not known yet. `routed`: this host already had another route there, which stays. `narrow`: only small packets pass. */
+export type PathNews = 'reached' | 'silent' | 'blocked' | 'routed' | 'narrow';
 
 export interface Paths {
   /** sets the hosts to watch; new ones count as reached until a check fails */
   follow(peers: readonly NetworkPeer[], routed: readonly NetworkPeer[]): void;
   /** blocks of hosts whose containers cannot be reached, sorted */
   lost(): Block[];
+  /** blocks of hosts to which large packets are lost, sorted */
+  narrow(): Block[];
   close(): void;
 }
 
@@ -33,10 +40,12 @@ export interface Paths {
 export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void): Paths {
   const watched = new Map<string, AbortController>();
   const lost = new Map<string, Block>();
+  const narrow = new Map<string, Block>();
   const end = (key: string): void => {
     watched.get(key)?.abort();
     watched.delete(key);
     lost.delete(key);
+    narrow.delete(key);
   };
 
   const lose = (key: string, peer: NetworkPeer, news: PathNews): void => {
@@ -47,16 +56,23 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
   const watch = async (key: string, peer: NetworkPeer, signal: AbortSignal): Promise<void> => {
     const pause = (ms: number) => sleep(ms, undefined, { signal, ref: false });
     await pause(FIRST_MS);
-    for (let misses = 0, blamed = 0; ; ) {
-      const outcome = await probeTcp(addressIn(peer.block, 1), peer.port, ANSWER_MS);
+    for (let misses = 0, blamed = 0, largeMisses = 0; ; ) {
+      const outcome = await sendFullPacket({ ...peer, address: addressIn(peer.block, 1) }, ANSWER_MS);
       if (signal.aborted) return;
-      misses = outcome === 'open' || outcome === 'refused' ? 0 : misses + 1;
+      misses = outcome === 'silent' ? misses + 1 : 0;
+      largeMisses = outcome === 'narrow' ? largeMisses + 1 : 0;
+      if (outcome === 'reached' && narrow.delete(key)) changed(peer, 'reached');
+      if (largeMisses === MISSES_OF_LARGE) {
+        narrow.set(key, peer.block);
+        changed(peer, 'narrow');
+      }
       if (misses === 0 && lost.delete(key)) changed(peer, 'reached');
       if (misses === MISSES) lose(key, peer, 'silent');
       const isUp = misses > MISSES && (await probeTcp(peer.address, peer.port, ANSWER_MS)) === 'open';
       blamed = isUp ? blamed + 1 : 0;
       if (blamed === MISSES_TO_BLAME && !signal.aborted) changed(peer, 'blocked');
-      await pause(misses === 0 ? REACHED_MS : misses < MISSES ? AGAIN_MS : LOST_MS);
+      const isSure = misses >= MISSES || largeMisses >= MISSES_OF_LARGE;
+      await pause(outcome === 'reached' ? REACHED_MS : isSure ? LOST_MS : AGAIN_MS);
     }
   };
 
@@ -74,6 +90,7 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
       }
     },
     lost: () => [...lost.values()].sort((a, b) => a - b),
+    narrow: () => [...narrow.values()].sort((a, b) => a - b),
     close: () => {
       for (const key of [...watched.keys()]) end(key);
     },

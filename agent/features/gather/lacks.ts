@@ -28,6 +28,12 @@ export const lacksCall = question({
 
 export async function findLacks(member: Asking & Checking, requirements: Requirement[]): Promise<Lacks> {
   if (requirements.length === 0) return new Map();
-  const asked = await lacksCall.ask(member, [...member.loop.read(liveHosts)], ASK_MS, { requirements });
+  const asked = await lacksCall.ask(
+    member,
+    [...member.loop.read(liveHosts)],
+    ASK_MS,
+    { requirements },
+    { isOptional: true },
+  );
   return new Map(asked.map((one) => [one.host, 'answer' in one ? one.answer.requirements : null]));
 }

@@ -122,7 +122,7 @@ async function askAll(member: Inspecting, images: string[]): Promise<Asked<HostP
   const { alive = [], away = [] } = member.loop.read((state) =>
     Object.groupBy(presentHosts(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
   );
-  const asked = await platformsCall.ask(member, alive, HOSTS_MS, { images });
+  const asked = await platformsCall.ask(member, alive, HOSTS_MS, { images }, { isOptional: true });
   return [...asked, ...away.map((host) => ({ host, reason: 'it is unreachable' }))];
 }
 

@@ -25,6 +25,8 @@ export interface Work {
   inherited?: string[] | undefined;
   /** the time from which the task may create volumes that a failed host may have (rule D23) */
   createsAt?: Millis;
+  /** when the bid for a scheduled task first looked for a majority (rule V30) */
+  countedAt?: Millis;
   /** the time from which a late run of a scheduled job begins without its neighbours' rows (rule J7) */
   beginsBy?: Millis;
   /** what the task waits for at a gate that writes no reason into its claim */

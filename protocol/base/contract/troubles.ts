@@ -14,6 +14,8 @@ export type TroubleKind =
   | 'unencrypted'
   | 'proxy-fault'
   | 'overlay-fault'
+  | 'no-link'
+  | 'large-packets'
   | 'tasks-missing'
   | 'crashing'
   | 'unhealthy'

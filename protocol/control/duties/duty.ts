@@ -32,6 +32,8 @@ export interface Duty<
   longestPauseMs: Millis;
   /** True if it changes services. It is then suspended while a member is too old (rule K6). */
   changesServices?: boolean;
+  /** True if hosts that hear each other but exchange no rows each do it for their own side (rule V30). */
+  isForEachSide?: boolean;
   /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
   subjects(state: State): readonly About[];
   /** Narrows the operator hosts that may do it, such as to those with a key. */

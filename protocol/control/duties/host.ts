@@ -2,6 +2,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { hostsApart } from '../../gossip/unlinked.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
@@ -20,8 +21,10 @@ export const doesDuties = (state: State, host: HostId): boolean =>
  * since one host may be unable to reach the outside.
  */
 export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {
+  const apart = duty.isForEachSide ? hostsApart(state) : [];
   const able = liveHosts(state).filter(
-    (host) => doesDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true),
+    (host) =>
+      doesDuties(state, host) && !apart.includes(host) && (duty.isAble?.(state, subject, host) ?? true),
   );
   const [last] = turnsOf(state.table, duty.type, subject);
   const failure = last?.body.failure;

@@ -3,9 +3,9 @@ import type { Address, HostId } from '../../base/identity.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 
-/** The subject of a probe: a host, the endpoint of a claim there, or a rival that runs the same slot. */
+/** The subject of a probe: a host, a missing link to it, the endpoint of a claim there, or a rival that runs the same slot. */
 export type ProbeTarget =
-  { about: 'host'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
+  { about: 'host' | 'link'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
 
 export function connect(state: State, to: Address, timeoutMs: Millis, target: ProbeTarget): void {
   const probe = state.membership.nextProbe++;

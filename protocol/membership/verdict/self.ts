@@ -4,7 +4,7 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { RUN } from '../../rows/records/claim.ts';
-import { type HostBody, shortenLacks } from '../../rows/records/host.ts';
+import { type HostBody, MAX_BAD_PATHS, shortenLacks } from '../../rows/records/host.ts';
 import type { Bodies } from '../../rows/records/index.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
@@ -80,6 +80,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     lacks: lacksOf(state),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     noOverlay: state.network.failure?.slice(0, 300),
+    unlinked: state.gossip.unlinked.length > 0 ? state.gossip.unlinked : undefined,
+    narrow: state.network.up?.narrow?.length ? state.network.up.narrow.slice(0, MAX_BAD_PATHS) : undefined,
     fullDisk: diskToRecord(state),
     fullDataDisks: dataDisksToRecord(state, held),
     proxyFails: state.local.proxyFault !== null || undefined,

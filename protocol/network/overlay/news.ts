@@ -29,6 +29,7 @@ export function onNetwork(state: State, { up, failure }: Event & { kind: 'networ
   if ((up?.former ?? []).join() !== (network.up?.former ?? []).join()) network.planned = null;
   if ((up?.greeted ?? []).join() !== (network.up?.greeted ?? []).join()) network.planned = null;
   const hasNews =
+    (up?.narrow ?? []).join() !== (network.up?.narrow ?? []).join() ||
     (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join() ||
     failure !== network.failure ||
     hasOtherIpv6(state, up);

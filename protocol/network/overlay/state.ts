@@ -28,6 +28,8 @@ export interface HostNetwork {
   former: Block[];
   /** blocks of other hosts whose containers this host reaches only by published ports */
   lost: Block[];
+  /** blocks of other hosts to which large packets are lost */
+  narrow?: Block[];
   /** one line for each port of a service that this host cannot open */
   blocked?: string[];
   /** present if clients can reach this host by IPv6 */

@@ -14,7 +14,8 @@ import { type SlotView, unheardHolders, viewSlot } from '../../auction/placement
 import type { HostId } from '../../base/identity.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { answeredBy, isUnconfirmedBy } from '../../gossip/bid-delay.ts';
+import { answeredBy, isConfirmedBy, isUnconfirmedBy } from '../../gossip/bid-delay.ts';
+import { isOutnumbered, wasInStep } from '../../gossip/unlinked.ts';
 import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -114,6 +115,10 @@ function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEnt
     work.dueAt = state.now + state.config.tunables.batchMs;
     return;
   }
+  if (service.schedule && mayRunElsewhere(state, work, entry, view)) {
+    work.dueAt = state.now + LOOK_AGAIN_MS;
+    return;
+  }
   const refusal = firstRefusal(ownCandidate(state), itemOf(service, work.slot));
   if (refusal) {
     release(state, entry, { kind: 'refused', text: refusal.reason });
@@ -135,6 +140,15 @@ function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEnt
     address: promisedAddress(state, service, entry.row.id),
   });
   pull(state, service, work);
+}
+
+/** True if a rival may not know of this bid, and this host is on the smaller side of links that carry nothing (rule V30). */
+function mayRunElsewhere(state: State, work: Work, { row }: ClaimEntry, view: SlotView): boolean {
+  work.countedAt ??= state.now;
+  const { countedAt } = work;
+  const knowsBid = (host: HostId): boolean =>
+    isConfirmedBy(state, row, host) || wasInStep(state, host, countedAt);
+  return !rivalsOf(state, work, view).every(knowsBid) && isOutnumbered(state, knowsBid);
 }
 
 /** Called when a host has confirmed rows. The planned bid delay comes from earlier floods, and the hosts may be much faster now (rule C6). */

@@ -53,6 +53,12 @@ export const PATH_FIELDS = {
 const pathReport = object({ ...PATH_FIELDS, before: object({ good: integer(), failed: integer() }) });
 export type PathReport = ReturnType<typeof pathReport>;
 
+export const MAX_BAD_PATHS = 20;
+
+/** `isPortOpen`: a TCP connect succeeds; `isApart`: no third host passes rows on either */
+const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag });
+export type MissingLink = ReturnType<typeof missingLink>;
+
 const parse = object({
   name: text(253),
   address: text(253),
@@ -96,6 +102,10 @@ const parse = object({
   shut: optional(list(text(300), 50)),
   /** why this host has no overlay network */
   noOverlay: optional(text(300)),
+  /** neighbours whose heartbeats arrive while no link to them works (rule V29) */
+  unlinked: optional(list(missingLink, MAX_BAD_PATHS)),
+  /** blocks of the hosts to which the overlay network loses large packets (rule V31) */
+  narrow: optional(list(integer(), MAX_BAD_PATHS)),
   /** the fullest disk while it is nearly full, in a mesh too large for heartbeats to tell all hosts */
   fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
   /** the further disks with data that are nearly full, the fullest first (rule R11) */

@@ -18,6 +18,7 @@ import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccess, serviceAccess } from './access.ts';
 import { backupTrouble } from './backups.ts';
+import { largePackets, noLink } from './bad-paths.ts';
 import { certificate } from './certificate.ts';
 import { crashing, slowCrashes } from './crashing.ts';
 import { dataDiskFull, diskFull } from './disk-full.ts';
@@ -136,10 +137,11 @@ export function listTroubles(
       }
       return [];
     });
+  const ofHosts = { ...OF_HOSTS, link: [noLink(state)], packets: [largePackets(state)] };
   const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
   return [
     ...presentHosts(state).flatMap((host) =>
-      find(OF_HOSTS, host, host, { type: 'host', name: hostName(state, host) }),
+      find(ofHosts, host, host, { type: 'host', name: hostName(state, host) }),
     ),
     // `shoal run` tells its caller how the command has ended, and a drill has a result of its own.
     ...reports

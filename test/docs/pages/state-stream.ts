@@ -31,6 +31,10 @@ const TROUBLES: Record<TroubleKind, string> = {
   'proxy-fault': 'The proxy of a host is not running as planned.',
   'overlay-fault':
     'A host has no overlay network, or the answering host cannot reach the containers of another host over it. It tries each path once a minute.',
+  'no-link':
+    'The heartbeats of a host arrive, but another host has had no working TCP connection to it for 15 seconds.',
+  'large-packets':
+    'The overlay network loses large packets between two hosts. Each path is tried once a minute.',
   'cut-off': 'Encryption is on, and a host cannot encrypt. Its containers reach no other host.',
   unencrypted:
     'Encryption is on and a pair of hosts has not changed over within 20 s, or it is off and the network of a service asks for it.',

@@ -165,6 +165,8 @@ function host(): Bodies['host'] {
     proxyImage: undefined,
     locks: undefined,
     missingVolumes: undefined,
+    unlinked: undefined,
+    narrow: undefined,
     failingDomains: undefined,
     pathReports: undefined,
     ipv6: undefined,

@@ -17,6 +17,8 @@ const EFFECTS: readonly TroubleKind[] = ['tasks-missing', 'waits-for-data', 'dom
 const SHARED: readonly TroubleKind[] = [
   'host-failed',
   'host-silent',
+  'no-link',
+  'large-packets',
   'proxy-fault',
   'no-room',
   'taken-over',

@@ -14,6 +14,7 @@ export const alerts: Duty<Subject, Journal, never, never, Sightings> = {
   subjects: meshWithTargets,
   // A host of the previous release would not report that a member is too old.
   isAble: (state, _, host) => levelOf(state, host) >= LEVEL || !hasTooOldHost(state),
+  isForEachSide: true,
   newNotes: createSightings,
   look(state, { memory, notes }) {
     observe(state, notes);

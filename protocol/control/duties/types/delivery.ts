@@ -53,6 +53,7 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
   longestPauseMs: 60_000,
   subjects: (state) => listObjects(state, target),
   isAble: (state, { id }, host) => hasKey(state, id, host),
+  isForEachSide: true,
   newNotes: () => ({ calledAt: null }),
   look(state, { subject, memory, notes: { calledAt } }) {
     const { value } = subject;

@@ -1,0 +1,42 @@
+/**
+ * Finds links that carry nothing (rule V28). Only the acknowledgements of the other host's kernel count. They also come
+ * while its agent is busy or a long queue drains, and from hosts of any version.
+ */
+import { Socket } from 'node:net';
+import type { Link } from './links.ts';
+import { type TcpInfo, tcpInfo } from './tcp-info.ts';
+
+/** The kernel probes an idle link after this time, which wakes neither agent. */
+const KEEPALIVE_MS = 5_000;
+const DEAD_MS = 8_000;
+
+/** The acknowledged bytes of each link that waits, and when that number was first seen. */
+const waits = new WeakMap<Link, { ackedBytes: number; since: number }>();
+
+function socketOf({ connection }: Link): Socket {
+  const socket: unknown = Reflect.get(connection, 'maConn')?.socket;
+  if (!(socket instanceof Socket)) throw new Error('libp2p has changed: its connection has no socket');
+  return socket;
+}
+
+export function probeWhenIdle(link: Link): void {
+  socketOf(link).setKeepAlive(true, KEEPALIVE_MS);
+}
+
+/** Returns for how long an acknowledgement has been overdue, counted from the first call that saw the link wait. */
+export function overdueMs(link: Link, info: TcpInfo | null = tcpInfo(socketOf(link))): number {
+  if (!info?.isWaiting) {
+    waits.delete(link);
+    return 0;
+  }
+  const wait = waits.get(link);
+  if (wait?.ackedBytes === info.ackedBytes)
+    return Math.max(0, performance.now() - wait.since - info.roundTripMs);
+  waits.set(link, { ackedBytes: info.ackedBytes, since: performance.now() });
+  return 0;
+}
+
+/** Call this once a second. */
+export function isDead(link: Link, info: TcpInfo | null = tcpInfo(socketOf(link))): boolean {
+  return overdueMs(link, info) >= DEAD_MS && info?.isRepeating === true;
+}

@@ -1,0 +1,54 @@
+/** Paths between live hosts that carry only small packets. The hosts at their ends report them in their records (rules V29, V31). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { addressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { blockOf } from '../../model/leases.ts';
+import { type Check, shoal } from './finding.ts';
+
+const namesOf = (state: State, reports: { by: HostId }[]): string =>
+  fewOf(reports.map(({ by }) => hostName(state, by)).sort());
+
+export function noLink(state: State): Check<HostId> {
+  const all = liveHosts(state).flatMap(
+    (by) => hostBody(state, by)?.unlinked?.map((report) => ({ ...report, by })) ?? [],
+  );
+  return (_, host) => {
+    const reports = all.filter((report) => report.host === host);
+    const at = reports.length > 0 && hostState(state, host) === 'alive' && addressOf(state, host);
+    if (!at) return null;
+    const isApart = reports.every((report) => report.isApart);
+    return {
+      kind: 'no-link',
+      severity: isApart ? 'critical' : 'warning',
+      text: `${hostName(state, host)} sends heartbeats, but has no working connection to ${namesOf(state, reports)}`,
+      cause: reports.some(({ isPortOpen }) => isPortOpen)
+        ? 'connections open but carry no data, so the network between the hosts probably has a smaller MTU than their interfaces'
+        : `a firewall or NAT probably blocks TCP port ${at.port} of ${at.address}`,
+      done: isApart
+        ? 'its tasks keep running, but changes do not reach it, and only the larger side runs scheduled jobs'
+        : 'other hosts pass changes on, but logs, images and volumes need a direct connection',
+      command: shoal('doctor', '--network'),
+    };
+  };
+}
+
+export function largePackets(state: State): Check<HostId> {
+  const all = liveHosts(state).flatMap(
+    (by) => hostBody(state, by)?.narrow?.map((block) => ({ block, by })) ?? [],
+  );
+  return (_, host) => {
+    const reports = all.filter(({ block }) => block === blockOf(state, host));
+    if (reports.length === 0 || hostState(state, host) !== 'alive') return null;
+    return {
+      kind: 'large-packets',
+      severity: 'critical',
+      text: `large packets from ${namesOf(state, reports)} to the containers of ${hostName(state, host)} are lost`,
+      cause:
+        'the network between the hosts has a smaller MTU than configured: start their agents with a lower --mtu, such as 1400',
+      done: null,
+      command: shoal('doctor', '--network'),
+    };
+  };
+}

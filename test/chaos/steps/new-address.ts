@@ -1,0 +1,23 @@
+// A running host gets a new address, and later its old one again. Its agent is first restarted without --advertise.
+import { setTimeout as pause } from 'node:timers/promises';
+import { moveAway, moveBack } from '../../hosts/links.ts';
+import type { Step } from '../step.ts';
+import { launchOf } from '../world.ts';
+
+/** Time for the new agent to connect. The step cannot wait for that, since another fault may have taken the other hosts. */
+const CONNECT_MS = 3_000;
+
+export default {
+  by: 'world',
+  on: 'host',
+  takes: ['network'],
+  effect: 'cut',
+  may: ({ older }) => older.size === 0,
+  async play({ bed, host }) {
+    await bed.stopAgent(host.index);
+    await bed.startAgent(host.index, { ...launchOf(false), findsAddress: true });
+    await pause(CONNECT_MS);
+    await moveAway(bed, host);
+  },
+  end: ({ bed, host }) => moveBack(bed, host),
+} satisfies Step;
