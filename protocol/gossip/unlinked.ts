@@ -10,6 +10,7 @@ import { publishHost } from '../membership/verdict/self.ts';
 import { isHeard } from '../membership/verdict/verdict.ts';
 import { addressOf, hostBody, liveHosts } from '../membership/verdict/view.ts';
 import { MAX_BAD_PATHS } from '../rows/records/host.ts';
+import { isWorker } from '../rows/records/member.ts';
 import { startRepair } from './repair.ts';
 import type { Outage } from './state.ts';
 
@@ -72,9 +73,10 @@ export function onLinkProbed({ gossip }: State, host: HostId, outcome: ProbeOutc
 export const hasNoLink = ({ gossip }: State, host: HostId): boolean =>
   gossip.unlinked.some((one) => one.host === host);
 
-/** Returns the other hosts with which no rows are exchanged, not even by way of a third host. */
+/** Returns the other hosts with which no rows are exchanged, not even by way of a third host. Reports of workers do not count. */
 export const hostsApart = (state: State): HostId[] =>
   liveHosts(state)
+    .filter((host) => !isWorker(state.table, host))
     .flatMap((host) => hostBody(state, host)?.unlinked ?? [])
     .flatMap(({ host, isApart }) => (isApart && host !== state.self ? host : []));
 

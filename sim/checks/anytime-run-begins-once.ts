@@ -1,11 +1,15 @@
 import { slotIndex, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { isoText, type Millis } from '../../protocol/base/time.ts';
+import { liveHosts } from '../../protocol/membership/verdict/view.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
 import { scheduledAtOf } from '../workload/schedule.ts';
 import { type Check, remembering } from './check.ts';
-import { FAR_MS, sidesOf, steadyMs } from './steady.ts';
+import { FAR_MS, isWell, sidesOf, steadyMs } from './steady.ts';
+
+/** Up to this size all hosts are neighbours, so blocked links make no second side (rule V30). */
+const MAX_NEIGHBOURHOOD = 5;
 
 /** The starts that agents have asked for, by slot and time of the run. */
 const recall = remembering(() => new Map<string, { host: Host; name: string; askedAt: Millis }[]>());
@@ -17,7 +21,7 @@ const recall = remembering(() => new Map<string, { host: Host; name: string; ask
 export const runBeginsOnce: Check = {
   name: 'a scheduled task begins once on each side, and never beside its last run',
   when: 'anytime',
-  source: 'rules J1, J2, J3',
+  source: 'rules J1, J2, J3, V30',
   look: () => [],
   asked: (mesh, memory, { host, state, op }) => {
     const at = op.op === 'start' ? scheduledAtOf(op.container.env) : undefined;
@@ -33,7 +37,13 @@ export const runBeginsOnce: Check = {
     const isKnown = entriesOf(state.table, 'rollout', slotService(slot)).some(({ body }) =>
       body.runs?.some((run) => run.at === at && run.index === slotIndex(slot) && run.endedAt !== undefined),
     );
-    const twice = started.find((one) => isNear(one.host) && now - one.askedAt < calmMs);
+    const { blocked, cuts } = mesh.net.paths;
+    const isOnlyBlocked =
+      blocked.size > 0 &&
+      cuts.size === 0 &&
+      mesh.hosts.length <= MAX_NEIGHBOURHOOD &&
+      mesh.hosts.every((one) => isWell(one) && liveHosts(state).includes(one.id));
+    const twice = started.find((one) => (isOnlyBlocked || isNear(one.host)) && now - one.askedAt < calmMs);
     const beside = mesh.hosts.find(
       (other) =>
         calmMs > 0 &&

@@ -34,7 +34,7 @@ const othersOf = (bed: Bed, host: Host): string[] =>
 /** Moves a running host to its second address. The first one goes on serving clients, but no agents. */
 export function moveAway(bed: Bed, host: Host): Promise<void> {
   const address = secondAddress(host);
-  const ofAgents = [...DROPPED.connections, 'udp dport 7946'];
+  const ofAgents = [...DROPPED.connections, 'udp dport { 7946, 7948, 7949 }'];
   return sh(bed, host, [
     `ip address add ${address}/24 dev eth0`,
     ...othersOf(bed, host).map((other) => `ip route add ${other} dev eth0 src ${address}`),

@@ -45,7 +45,7 @@ async function findFolders(
     };
   });
   if (paths.length === 0) return {};
-  const asked = await foldersCall.ask(member, hosts, SEARCH_MS, { paths, services }, { isOptional: true });
+  const asked = await foldersCall.ask(member, hosts, SEARCH_MS, { paths, services });
   return {
     folders: answersOf(asked).map(({ host, answer }) => ({ ...answer, host })),
     unjudged: asked.flatMap((one) => ('reason' in one ? one.host : [])),

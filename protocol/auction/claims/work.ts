@@ -25,7 +25,7 @@ export interface Work {
   inherited?: string[] | undefined;
   /** the time from which the task may create volumes that a failed host may have (rule D23) */
   createsAt?: Millis;
-  /** when the bid for a scheduled task first looked for a majority (rule V30) */
+  /** when the bid for the task of a job first looked for a majority (rule V30) */
   countedAt?: Millis;
   /** the time from which a late run of a scheduled job begins without its neighbours' rows (rule J7) */
   beginsBy?: Millis;

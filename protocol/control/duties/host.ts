@@ -2,7 +2,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hostsApart } from '../../gossip/unlinked.ts';
+import { hostsApart, isOutnumbered } from '../../gossip/unlinked.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
@@ -21,13 +21,16 @@ export const doesDuties = (state: State, host: HostId): boolean =>
  * since one host may be unable to reach the outside.
  */
 export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {
-  const apart = duty.isForEachSide ? hostsApart(state) : [];
+  const [last] = turnsOf(state.table, duty.type, subject);
+  const failure = last?.body.failure;
+  // A host that gets no rows would never learn that it is next, so the larger side chooses among its own (rule V30).
+  const apart = duty.isForEachSide || !last || failure ? hostsApart(state) : [];
+  const isOnSmallerSide = apart.length > 0 && isOutnumbered(state, (host) => !apart.includes(host));
+  if (isOnSmallerSide && !duty.isForEachSide) return undefined;
   const able = liveHosts(state).filter(
     (host) =>
       doesDuties(state, host) && !apart.includes(host) && (duty.isAble?.(state, subject, host) ?? true),
   );
-  const [last] = turnsOf(state.table, duty.type, subject);
-  const failure = last?.body.failure;
   return responsibleFor(
     dutyId(duty.type, subject),
     able,

@@ -7,6 +7,7 @@ import { containerName, release } from '../../auction/placement/auction.ts';
 import { itemOf, ownCandidate, ownCandidateNow } from '../../auction/placement/candidates.ts';
 import { firstRefusal } from '../../auction/placement/constraints/index.ts';
 import { room } from '../../auction/placement/constraints/room.ts';
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import { fetchImage, isSeen, noteFetched } from '../../auction/placement/images.ts';
 import { awaitedByKnown } from '../../auction/placement/order.ts';
 import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
@@ -115,7 +116,7 @@ function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEnt
     work.dueAt = state.now + state.config.tunables.batchMs;
     return;
   }
-  if (service.schedule && mayRunElsewhere(state, work, entry, view)) {
+  if ((service.schedule || runsToEnd(state, service)) && mayRunElsewhere(state, work, entry, view)) {
     work.dueAt = state.now + LOOK_AGAIN_MS;
     return;
   }

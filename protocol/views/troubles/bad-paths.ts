@@ -27,7 +27,7 @@ export function noLink(state: State): Check<HostId> {
         ? 'connections open but carry no data, so the network between the hosts probably has a smaller MTU than their interfaces'
         : `a firewall or NAT probably blocks TCP port ${at.port} of ${at.address}`,
       done: isApart
-        ? 'its tasks keep running, but changes do not reach it, and only the larger side runs scheduled jobs'
+        ? 'its tasks keep running, but changes do not reach it, and only the larger side starts jobs'
         : 'other hosts pass changes on, but logs, images and volumes need a direct connection',
       command: shoal('doctor', '--network'),
     };

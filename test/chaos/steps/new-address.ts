@@ -1,4 +1,5 @@
-// A running host gets a new address, and later its old one again. Its agent is first restarted without --advertise.
+// A running host gets a new address, and later its old one again. Its agent is first restarted without --advertise,
+// and stays so until its next start.
 import { setTimeout as pause } from 'node:timers/promises';
 import { moveAway, moveBack } from '../../hosts/links.ts';
 import type { Step } from '../step.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
-import { troublesAt } from '../../hosts/findings.ts';
+import { doctorAt, troublesAt } from '../../hosts/findings.ts';
 import { block, moveAway, moveBack, secondAddress, unblock } from '../../hosts/links.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -65,6 +65,7 @@ describe.skipIf(!available().ok)('links between agents', () => {
     await moveAway(bed, host);
     scene.measured('exec after a new address', await scene.timed(untilExec));
     await poll(addresses).toContain(secondAddress(host));
+    await poll(() => doctorAt(bed.host(1), '--network')).toMatchObject({ code: 0 });
     await moveBack(bed, host);
     scene.measured('exec after the loss of that address', await scene.timed(untilExec));
     await poll(troubles).toEqual([]);

@@ -75,7 +75,7 @@ it('one blocked link is a warning on every host, and each tick runs once', () =>
 });
 
 it.each([1, 2, 3])(
-  'each side alerts for itself while h%i has no link, and other duties keep one host',
+  'each side alerts for itself while h%i has no link, and a new duty goes to the larger side',
   (index) => {
     const mesh = readyMesh(3);
     const apart = hostOf(mesh, index);
@@ -85,12 +85,14 @@ it.each([1, 2, 3])(
     runFor(mesh, 60_000);
     const chosenFor = (type: string) => {
       const duty = DUTIES.find((one) => one.type === type)!;
-      const subject = duty.subjects(stateOf(apart))[0] ?? { id: 'any', name: 'any' };
+      const subject = duty.subjects(stateOf(apart))[0] ?? { id: 'new', name: 'new' };
       return mesh.hosts.map((host) => hostOfDuty(stateOf(host), duty, subject));
     };
     for (const type of ['alerts', 'delivery'])
       expect(chosenFor(type).map((id) => id === apart.id)).toEqual(mesh.hosts.map((host) => host === apart));
-    expect(new Set(chosenFor('room')).size).toBe(1);
+    const chosen = chosenFor('backup');
+    const doers = mesh.hosts.filter(({ id }, at) => chosen[at] === id);
+    expect(doers.map((host) => host === apart)).toEqual([false]);
   },
 );
 
