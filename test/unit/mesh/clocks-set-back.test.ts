@@ -14,6 +14,7 @@ import {
   command,
   commandOk,
   deploy,
+  heal,
   type Mesh,
   type MeshOptions,
   runFor,
@@ -213,11 +214,16 @@ it.each([2, 3])('one of %i hosts cannot raise what the others accept', (hosts) =
   const h2 = hostOf(mesh, 2);
   deploy(mesh, h1, web('ahead'));
   setClocks(mesh, 0);
+  // Only a host that hears no other clock accepts a command by its own.
+  split(mesh, [h1], mesh.hosts.slice(1));
   killAgent(h1);
   h1.clockOffsetMs = 10 * AHEAD_MS;
   startAgent(h1);
-  runFor(mesh, 8_000);
+  runFor(mesh, 30_000);
+  deploy(mesh, h1, web('further'));
   setClocks(mesh, 0);
+  heal(mesh);
+  runFor(mesh, 30_000);
   expect(acceptedUpTo(stateOf(h1), h1.id)).toBeGreaterThan(stateOf(h1).wall + 2 * AHEAD_MS);
   expect(acceptedUpTo(stateOf(h2), h2.id)).toBeLessThan(stateOf(h2).wall + 2 * AHEAD_MS);
 });
