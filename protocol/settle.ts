@@ -61,6 +61,7 @@ import { rejoin } from './reconcile/containers/rejoin.ts';
 import { driveRollout } from './reconcile/containers/rollout.ts';
 import { leaveRuledOut } from './reconcile/containers/ruled-out.ts';
 import { reviewRuns } from './reconcile/containers/runs.ts';
+import { reviewShutdown } from './reconcile/containers/shutdown.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/containers/sweep.ts';
 import { advanceWorks } from './reconcile/containers/work.ts';
 import { reviewRequests } from './views/requests/judge.ts';
@@ -348,6 +349,7 @@ function review(state: State): void {
   rejoin(state);
   publishDisk(state);
   runDuties(state);
+  reviewShutdown(state);
   reviewStandbys(state, carryOut);
   for (const container of keepFences(state)) onContainer(state, container);
   reviewChecks(state);

@@ -1,6 +1,7 @@
 /** `shoal hosts`: lists hosts with the columns that show trouble at a glance. `shoal host inspect` has the rest. */
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
+import { SHUTDOWN_WORDS } from '../../protocol/base/words/shutdown.ts';
 import { type Context, show } from '../context.ts';
 import { mille, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
@@ -36,9 +37,12 @@ const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
   return `clock ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 };
 
-const stateOf = ({ state, availability, engine, load, encryption }: HostInfo, clock: string): string => {
+const stateOf = (
+  { state, shutdown, availability, engine, load, encryption }: HostInfo,
+  clock: string,
+): string => {
   const parts = [
-    state,
+    shutdown ? SHUTDOWN_WORDS[shutdown] : state,
     availability === 'drain' ? 'drained' : '',
     availability === 'pause' ? 'paused' : '',
     engine === 'gone' ? 'no engine' : '',

@@ -258,6 +258,7 @@ export const COMMANDS = {
     whenUnheard: 0,
     load: () => import('./connect.ts'),
   },
+  __shutdown: { summary: '', isHidden: true, isHere: true, load: () => import('./shutdown.ts') },
   __complete: { summary: '', isHidden: true, load: () => import('./complete.ts') },
 } satisfies Record<string, CommandEntry>;
 

@@ -20,6 +20,7 @@ OPT=/opt/shoal
 PREVIOUS=$OPT/.previous
 LINK=/usr/local/bin/shoal
 UNIT=/etc/systemd/system/shoal.service
+SHUTDOWN_UNIT=/etc/systemd/system/shoal-shutdown.service
 SETTINGS=/etc/default/shoal
 LOG=/var/log/shoal.log
 # The home of the account by which users come in.
@@ -209,9 +210,33 @@ write_unit() {
   has_systemd || return 0
   cp "$OPT/current/cli/install/shoal.service" "$UNIT.new"
   put_in_place "$UNIT"
+  # Programs before 0.5 have no step for a shutdown.
+  if [ -f "$OPT/current/cli/install/shoal-shutdown.service" ]; then
+    cp "$OPT/current/cli/install/shoal-shutdown.service" "$SHUTDOWN_UNIT.new"
+    put_in_place "$SHUTDOWN_UNIT"
+  else
+    remove_shutdown_unit
+  fi
   systemctl daemon-reload
   systemctl --quiet enable shoal.service
+  # Only a unit that has been started is stopped at the next shutdown.
+  if [ -f "$SHUTDOWN_UNIT" ]; then systemctl --quiet --no-block enable --now shoal-shutdown.service; fi
   flush "$UNIT"
+}
+
+remove_shutdown_unit() {
+  [ -f "$SHUTDOWN_UNIT" ] || return 0
+  systemctl --quiet disable --now shoal-shutdown.service
+  rm -f "$SHUTDOWN_UNIT"
+}
+
+# The stop step of shoal-shutdown.service. It does nothing if only that unit is stopped.
+prepare_shutdown() {
+  [ "$(systemctl is-system-running)" = stopping ] || return 0
+  load_settings
+  power_off=
+  if systemctl list-jobs --no-legend | grep -Eq ' (poweroff|halt)\.target +start'; then power_off=--power-off; fi
+  exec "$LINK" __shutdown $power_off
 }
 
 # A docker command on another machine runs `docker system dial-stdio` here by ssh. This line leads only that command to the agent.
@@ -418,6 +443,7 @@ uninstall() {
   remove_network
   remove_ssh_line || true
   if has_systemd && [ -f "$UNIT" ]; then
+    remove_shutdown_unit
     systemctl --quiet disable shoal.service
     rm -f "$UNIT"
     systemctl daemon-reload
@@ -454,6 +480,10 @@ main() {
       --installed) installed=1 ;;
       --uninstall) remove=1 ;;
       --keep) keep=1 ;;
+      --shutdown)
+        prepare_shutdown
+        exit
+        ;;
       --help | -h)
         echo "$USAGE"
         exit

@@ -74,6 +74,10 @@ export const EVENT_KINDS = {
     when: "A user's request was refused. `detail` is its route. A host records at most ten a minute for each user.",
     words: () => 'a request was refused',
   },
+  'host.shutdown': {
+    when: 'A host has begun an orderly shutdown. `detail` is `reboot` or `power-off`.',
+    words: (it) => `${it.host} is shutting down for a ${it.detail}`,
+  },
   'host.drained': {
     when: 'The availability of a host was set to `drain`.',
     words: (it) => `${it.host} is drained: its tasks move to other hosts`,

@@ -180,6 +180,8 @@ type Order =
    * V18)
    */
   | { command: 'goodbye' }
+  /** this machine is about to go down; may be repeated (rule V24) */
+  | { command: 'shutDown'; isPowerOff: boolean }
   /** `force`: leave even if no other host is alive. `withdrawn`: this host's join has failed */
   | { command: 'leave'; force?: boolean; withdrawn?: boolean };
 

@@ -138,13 +138,13 @@ function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
 type Taken = { copy: HeldCopy; writes: Writes }[];
 
 /** Takes all volumes at one moment. Their containers write before and after it. */
-function freeze(from: Host, { volumes, line }: StandbySend): Taken | string {
+function freeze(from: Host, { volumes, line, finalMarks }: StandbySend): Taken | string {
   const { engine } = from;
   const missing = volumes.find((volume) => !engine.volumes.has(volume));
   if (missing !== undefined) return `${missing} is missing`;
   const takenAt = Math.floor(wall(from));
-  const taken = volumes.map((volume) => ({
-    copy: { volume, from: from.id, line, takenAt },
+  const taken = volumes.map((volume, at) => ({
+    copy: { volume, from: from.id, line, takenAt, finalMark: finalMarks?.[at] ?? undefined },
     writes: writesIn(engine, volume),
   }));
   for (const plan of writingPlans(engine)) write(engine, plan);

@@ -72,9 +72,11 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   completion: 'bash',
   __complete: '2 shoal ps',
   __connect: '',
+  // A real one would stop the task that the other commands need.
+  __shutdown: '--help',
 };
 /** commands without --json: their output is for a shell, or comes from another program */
-const PLAIN = ['agent', 'completion', '__complete', '__connect', 'exec'];
+const PLAIN = ['agent', 'completion', '__complete', '__connect', '__shutdown', 'exec'];
 const rows = Object.entries(LINES);
 
 const withJson = rows.filter(([name]) => !PLAIN.includes(name));

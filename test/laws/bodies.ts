@@ -174,6 +174,12 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       proxyFails: fc.option(fc.boolean(), { nil: undefined }),
       proxyFault: fc.constantFrom(undefined, 'no image'),
       locks: fc.constantFrom(undefined, [1]),
+      shutdown: fc.constantFrom(undefined, {
+        since: 1,
+        isPowerOff: false,
+        isStopping: true,
+        backAt: undefined,
+      }),
       proxyImage: fc.constantFrom(undefined, 'no image'),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       unlinked: fc.constantFrom(undefined, [{ host: 'other', isPortOpen: true, isApart: false }]),
@@ -268,6 +274,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
         }),
       ),
       accepts: fc.option(few),
+      finalMark: fc.constantFrom(undefined, 1),
       held: fc.option(
         fc.record({
           from: host,
@@ -276,6 +283,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
           takenAt: few,
           lostMs: fc.option(few),
           waits: fc.option(word),
+          finalMark: fc.constantFrom(undefined, 1),
           fault: word,
         }),
       ),

@@ -21,10 +21,13 @@ export const listHeld = async (
 export function reportHeld(member: Keeping): Promise<HeldCopy[]> {
   const { standby } = member;
   const report = standby.report.then(async () => {
-    const copies = (await listHeld(member)).map(({ volume, origin: { from, line }, takenAt }): HeldCopy => {
-      const orphan = standby.orphans.get(volume);
-      return { volume, from, line, takenAt, ...(orphan?.takenAt === takenAt && orphan) };
-    });
+    const copies = (await listHeld(member)).map(
+      ({ volume, origin: { from, line, sources }, takenAt }): HeldCopy => {
+        const orphan = standby.orphans.get(volume);
+        const { finalMark } = sources.get(volume) ?? {};
+        return { volume, from, line, takenAt, finalMark, ...(orphan?.takenAt === takenAt && orphan) };
+      },
+    );
     member.loop.command({ command: 'standbyHeld', copies }, () => undefined);
     watch(member, copies.length > 0);
     return copies;

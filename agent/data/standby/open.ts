@@ -1,6 +1,6 @@
 /** The memory of one agent about standby copies. A host without any has no timer and no child for them. */
 import { join } from 'node:path';
-import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
+import type { HeldCopy, StandbySend } from '../../../protocol/base/contract/standby.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { Core } from '../../loop/core.ts';
@@ -15,6 +15,7 @@ export interface Sending {
   maxPauseMs: number | undefined;
   line: number;
   jobEndedAt: number | undefined;
+  finalMarks: StandbySend['finalMarks'];
   stop: AbortController;
   /** ends the wait for the next sync */
   hurry: AbortController;

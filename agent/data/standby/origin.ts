@@ -11,6 +11,7 @@ interface Source {
   /** the folder that a restore or `shoal host volumes` has replaced by this one; empty: none */
   formerId: string;
   isEmpty: boolean;
+  finalMark?: number | undefined;
 }
 
 export interface Origin extends Pick<HeldCopy, 'from' | 'line'> {
@@ -52,7 +53,7 @@ export function sourceAt(folder: string): Source {
 
 export function noteOf({ from, line, sources }: Origin): string {
   const words = [...sources].map(([volume, one]) =>
-    [volume, one.id, one.formerId, Number(one.isEmpty)].join(),
+    [volume, one.id, one.formerId, Number(one.isEmpty), one.finalMark ?? []].flat().join(),
   );
   return [from, line, ...words].join(' ');
 }
@@ -61,8 +62,9 @@ export function originIn(note: string | undefined): Origin | null {
   const [from = '', line = '', ...words] = (note ?? '').split(' ');
   if (!/^\d+$/.test(line)) return null;
   const sources = words.map((word) => {
-    const [volume = '', id = '', formerId = '', empty] = word.split(',');
-    return [volume, { id, formerId, isEmpty: empty === '1' }] as const;
+    const [volume = '', id = '', formerId = '', empty, mark = ''] = word.split(',');
+    const finalMark = /^\d+$/.test(mark) && Number.isSafeInteger(Number(mark)) ? Number(mark) : undefined;
+    return [volume, { id, formerId, isEmpty: empty === '1', finalMark }] as const;
   });
   return { from, line: Number(line), sources: new Map(sources) };
 }

@@ -22,12 +22,12 @@ const RUN_PER_PAUSE = 4;
 export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
   const wanted = new Map<string, Omit<Sending, 'stop' | 'hurry' | 'error'>>(
-    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line, isStill, jobEndedAt }) =>
+    sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line, isStill, jobEndedAt, finalMarks }) =>
       hosts.map(
         (to) =>
           [
-            `${volumes} ${to} ${everyMs} ${maxPauseMs} ${line} ${isStill}`,
-            { volumes, to, everyMs, maxPauseMs, line, jobEndedAt },
+            `${volumes} ${to} ${everyMs} ${maxPauseMs} ${line} ${isStill} ${finalMarks}`,
+            { volumes, to, everyMs, maxPauseMs, line, jobEndedAt, finalMarks },
           ] as const,
       ),
     ),
@@ -130,9 +130,17 @@ function pauseWatch({ engine }: Keeping, [volume = '']: string[]): () => string 
   };
 }
 
-async function describeOrigin({ engine, identity }: Keeping, { volumes, line }: Sending): Promise<string> {
+async function describeOrigin(
+  { engine, identity }: Keeping,
+  { volumes, line, finalMarks }: Sending,
+): Promise<string> {
   const folders = await foldersOf(engine, volumes);
-  const sources = new Map(folders.map((folder, at) => [volumes[at]!, sourceAt(folder)]));
+  const sources = new Map(
+    folders.map((folder, at) => [
+      volumes[at]!,
+      { ...sourceAt(folder), finalMark: finalMarks?.[at] ?? undefined },
+    ]),
+  );
   return noteOf({ from: identity.host, line, sources });
 }
 

@@ -9,6 +9,7 @@ import type { Load } from '../../base/load.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import {
   availabilityOf,
   hostBody,
@@ -91,7 +92,8 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   return {
     ...describeHost(state, host),
     lacks: state.foundLacks?.get(host) ?? body?.lacks ?? [],
-    drained: isDrained(state, host),
+    drained: isDrained(state, host) || isShuttingDown(state, host),
+    isShuttingDown: isShuttingDown(state, host),
     paused: availabilityOf(state, host) === 'pause',
     engineUp: body !== undefined && body.engineKind !== 'none',
     memoryBytes: body?.memoryBytes ?? 0,

@@ -9,6 +9,7 @@ import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import type { Hlc, Millis } from '../../base/time.ts';
 import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import type { View } from '../../membership/verdict/state.ts';
 import {
   availabilityOf,
@@ -24,7 +25,7 @@ import { RUN } from '../../rows/records/claim.ts';
 import { latest } from '../../rows/records/table.ts';
 import { isLost } from '../claims/status.ts';
 
-/** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it. */
+/** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it, or it reboots. */
 type Presence = 'here' | 'lost' | 'closed';
 
 interface Newcomer {
@@ -111,7 +112,7 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
 }
 
 function presenceOf(state: State, host: HostId, before: Presence | undefined): Presence {
-  if (availabilityOf(state, host) !== 'active') return 'closed';
+  if (availabilityOf(state, host) !== 'active' || isShuttingDown(state, host)) return 'closed';
   const standing = hostState(state, host);
   if (standing === 'failed' || standing === 'left') return 'lost';
   if (!isUnattended(state, host)) return 'here';
@@ -141,6 +142,7 @@ export const takesPart = (state: State, host: HostId): boolean =>
   hostState(state, host) === 'alive' &&
   !isUnattended(state, host) &&
   availabilityOf(state, host) === 'active' &&
+  !isShuttingDown(state, host) &&
   hostBody(state, host)?.meets?.includes(REBALANCING) === true;
 
 /** Returns true if the verdict on any host is open, or has changed lately. Tasks may then be about to be replaced or resumed. */

@@ -7,6 +7,7 @@ import type { Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict/view.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
@@ -70,10 +71,10 @@ export function reasonOfUnwanted(state: State, service: Service): Reason {
 }
 
 /**
- * Returns true if this host is drained and still has the task. The task serves until another host has taken over (rule C12).
+ * Returns true if this host is drained or shuts down, and still has the task. The task serves until another host has taken over (rule C12).
  */
 const isLeaving = (state: State, own: ClaimEntry): boolean =>
-  isDrained(state, state.self) && claimStatus(state, own).counts;
+  (isDrained(state, state.self) || isShuttingDown(state, state.self)) && claimStatus(state, own).counts;
 
 /** Releases a claim of an older version once the slot's new container serves and the update is trusted (rule C28). Bids of older versions end at once. */
 function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
@@ -138,6 +139,7 @@ function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): Reason | n
   if (rival.body.run !== RUN.healthy || isOnlyListener(state, own, rival) || !isReached(state, rival))
     return null;
   if (isRuledOut) return { kind: 'unsuitable' };
+  if (isShuttingDown(state, state.self)) return { kind: 'drained', to: rival.row.origin, isShutdown: true };
   return { kind: isLeaving(state, own) ? 'drained' : 'yielded', to: rival.row.origin };
 }
 

@@ -4,6 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { availabilityOf, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { type DueTask, dueTasks } from '../../model/schedules/due.ts';
 import { isAtStop, isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
@@ -110,7 +111,9 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
       if (isRunning) leaving.push(entry);
     } else if (
       isRunning &&
-      ((isCurrent && body.placed === 'leaves') || isMisplaced(state, service, slot, row.origin))
+      ((isCurrent && body.placed === 'leaves') ||
+        isMisplaced(state, service, slot, row.origin) ||
+        leavesForShutdown(state, service, entry))
     )
       leaving.push(entry);
     else if (isCurrent && body.run >= RUN.bidding) current.push(entry);
@@ -135,6 +138,9 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
 /** A task of a scheduled job begins once, whatever becomes of its claim (rule J1). */
 const isRunBegun = (state: State, service: Service, slot: Slot): boolean =>
   dueTaskIn(state, service, slot)?.stage === 'running';
+
+const leavesForShutdown = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>
+  isShuttingDown(state, row.origin) && !body.finished && !isGlobal(service.spec);
 
 const isMisplaced = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
   isAwayFromData(state, service, slot, host) || isLeftBehind(state, slot, host);

@@ -3,13 +3,14 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostBody, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { describeHost } from '../../model/services/constraints/describe.ts';
 import { isMet, parseConstraint } from '../../model/services/constraints/parse.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
-import { databasesOf, type Unnamed, unnamedFor } from '../../model/volumes/unnamed.ts';
+import { databasesOf, hasFiles, isGivenUp, type Unnamed, unnamedFor } from '../../model/volumes/unnamed.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 
 /** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
@@ -28,7 +29,7 @@ export function unnamedElsewhere(
   if (database) return database.host === host ? undefined : database.host;
   const homes = group
     .flatMap((one) => unnamedFor(state, one).map((volume) => volume.host))
-    .filter((home) => !isLost(state, home) && !isDrained(state, home))
+    .filter((home) => !isLost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
     .filter((home) => users.every((user) => suits(state, home, user)))
     .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
   return homes.includes(host) ? undefined : homes[0];
@@ -40,8 +41,26 @@ export function awaitedDatabase(state: State, slot: Slot): Unnamed | undefined {
   const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
   if (users.some(({ spec }) => isGlobal(spec))) return undefined;
   return group
-    .flatMap((one) => databasesOf(state, one))
+    .flatMap((one) => [...databasesOf(state, one), ...keptInShutdown(state, one)])
     .find(({ host }) => isLost(state, host) || users.every((user) => suits(state, host, user)));
+}
+
+/**
+ * Lists the slot's volumes with files on a host that has shut down (rule V26). They still count just after its return, since its record may
+ * arrive before its heartbeats. They yield to named volumes that have failed over.
+ */
+function keptInShutdown(state: State, slot: Slot): Unnamed[] {
+  const service = state.services.get(slotService(slot));
+  const isAwaited = (host: HostId): boolean =>
+    service !== undefined &&
+    hostBody(state, host)?.shutdown !== undefined &&
+    !isDrained(state, host) &&
+    hostState(state, host) !== 'left' &&
+    homesElsewhere(state, service, slot, host).length === 0;
+  const latest = new Map(unnamedFor(state, slot).map((one) => [one.path, one]));
+  return [...latest.values()].filter(
+    (one) => isAwaited(one.host) && (hasFiles(one) || one.hasRdb) && !isGivenUp(state, one),
+  );
 }
 
 const isLost = (state: State, host: HostId): boolean =>

@@ -3,7 +3,6 @@
 import type { HeldCopy, StandbyAction } from '../../base/contract/standby.ts';
 import type { Event } from '../../base/input.ts';
 import { hash32 } from '../../base/random.ts';
-import { slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
@@ -21,6 +20,7 @@ import { copyHostnames } from '../../model/volumes/hostnames.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { formerOwner, mustInstall } from '../../model/volumes/takeover.ts';
 import type { Aside } from '../../rows/records/copy.ts';
+import { isMounted, ownMark } from './final.ts';
 import { fateOf, noteHeld } from './keeper.ts';
 import { hasFirstLease } from './lease.ts';
 import { setOf, sourceOf } from './sets.ts';
@@ -94,21 +94,6 @@ export function actionFor(state: State, volume: string): StandbyAction | null {
   return fate ? { do: 'discard', volume } : null;
 }
 
-/** True if a container of a task with this volume runs here, or is about to. */
-function isMounted(state: State, volume: string): boolean {
-  const { containers, work } = state.local;
-  const slots = [
-    ...[...containers.values()].flatMap((seen) =>
-      seen.state === 'running' ? splitClaimId(seen.claim).slot : [],
-    ),
-    ...[...work.values()].flatMap(({ phase, slot }) => (phase === 'starting' ? slot : [])),
-  ];
-  return slots.some((slot) => {
-    const service = state.services.get(slotService(slot));
-    return service !== undefined && volumesOf(state, service, slot).some(({ name }) => name === volume);
-  });
-}
-
 /** Describes this host's copy from before the last takeover. `writtenAt`: the last change of its files. */
 function formerData(state: State, of: string, writtenAt = 0): Aside {
   const since = ownCopy(state, of)?.takeover ?? 0;
@@ -124,7 +109,13 @@ function formerData(state: State, of: string, writtenAt = 0): Aside {
       at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastTakeover(state, of))),
     };
   // After a loss of power the times of files may lack the last seconds.
-  const at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
+  let at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
+  if (taken?.finalMark !== undefined) {
+    const syncedAt = taken.until ?? 0;
+    const isUntouched = ownMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
+    // Only a later second than was told opens the takeover (rule D43).
+    at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
+  }
   return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastTakeover(state, of) };
 }
 

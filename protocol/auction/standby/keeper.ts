@@ -96,8 +96,8 @@ function lossOf(state: State, copy: HeldCopy, owner: HostId, before: Standby | n
 
 /** Describes a standby so that its row stays the same while syncs come in time (rule F3). */
 function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<Standby, 'fault'> {
-  const { volume, from, line, takenAt } = copy;
-  const exact = { from, line, takenAt, isCurrent: false, lostMs: null, waits: null };
+  const { volume, from, line, takenAt, finalMark } = copy;
+  const exact = { from, line, takenAt, finalMark, isCurrent: false, lostMs: null, waits: null };
   const home = homeOf(state, volume);
   if (home !== null && isLostHost(state, home))
     return {
@@ -108,7 +108,8 @@ function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<St
   const plan = planOf(state, volume);
   const isFollowed = plan?.keepers.includes(state.self) && from === home && isCovered(state, copy);
   if (!plan || !isFollowed || ageOf(state, copy) >= lateMs(plan.everyMs)) return exact;
-  const isSame = before?.isCurrent && before.from === from && before.line === line;
+  const isSame =
+    before?.isCurrent && before.from === from && before.line === line && before.finalMark === finalMark;
   return {
     ...exact,
     takenAt: isSame ? before.takenAt : takenAt,

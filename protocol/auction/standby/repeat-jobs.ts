@@ -28,6 +28,8 @@ interface Taken {
   stamp: Hlc;
   /** the moment of the data that has come back */
   since: Millis;
+  /** set if that data has every write */
+  finalMark?: number | undefined;
 }
 
 /** Returns the claims of the job's present version, without those that a failover has undone. */
@@ -75,7 +77,9 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   if (meshLevel(state) < LEVEL || isRolledBack(state, job)) return false;
   // A person has gone back to data without this job, so it may be the damage.
   if (lostWorkOf(state, job, runsOf(state, job)).length > 0) return false;
-  const oldest = Math.min(...taken.map(({ since }) => since));
+  const lossy = taken.filter(({ finalMark }) => finalMark === undefined);
+  if (lossy.length === 0) return isRepeating(state, job);
+  const oldest = Math.min(...lossy.map(({ since }) => since));
   // A run that is under way may have done a part of its work on the data that is given up.
   const isLost = (run: ClaimBody): boolean =>
     run.finished ? mayBeMissing(run, oldest) : run.run >= RUN.started;

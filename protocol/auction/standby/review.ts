@@ -3,6 +3,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { actionFor, beginAction, mayTry } from './actions.ts';
 import { type CarryOut, failOver, watchMajority } from './auto.ts';
+import { reviewMarks } from './final.ts';
 import { reportStandby } from './keeper.ts';
 import { planSends } from './sender.ts';
 import { askedBy } from './sets.ts';
@@ -16,6 +17,7 @@ export function reviewStandbys(state: State, carryOut: CarryOut): void {
   // A row that waits for a new epoch would not count.
   if (!(isUsed || standbys.held) || !local.isReady || local.nextEpoch !== null) return;
   watchMajority(state);
+  reviewMarks(state);
   const sends = planSends(state);
   const volumes = [...new Set([...volumesWithRows(state), ...(standbys.held?.keys() ?? [])])].sort();
   const running = [...standbys.actions.values()].map((action) => action.do);

@@ -15,6 +15,7 @@ import { MAX_WHY, type StandbyPlan } from '../../rows/records/standby.ts';
 import { isStopping } from '../placement/stopping.ts';
 import { chooseKeepers } from './choose.ts';
 import { fencesFor } from './fence.ts';
+import { ownMark } from './final.ts';
 import { lastJobEnd } from './repeat-jobs.ts';
 import { allAskedVolumes, lineOf, setsOf, sourceOf } from './sets.ts';
 import { allCopiedWith } from './together.ts';
@@ -22,6 +23,8 @@ import { volumesWithRows, writeOwn } from './write.ts';
 
 /** Volumes whose joint pause was too long try it again after this time. */
 const APART_MS = 3_600_000;
+/** A pause holds up no task once all have ended. */
+const FINAL_PAUSE_MS = 30_000;
 
 export function planSends(state: State): StandbySend[] {
   const { self } = state;
@@ -45,6 +48,7 @@ export function planSends(state: State): StandbySend[] {
       ...(set.settings.maxPauseMs && { maxPauseMs: set.settings.maxPauseMs }),
       line: lineOf(state, volumes),
       ...(jobEndedAt > 0 && { jobEndedAt }),
+      ...finalSync(state, volumes, set.settings.maxPauseMs),
       ...(set.users.every(({ service }) => isAtStop(service) && !isStopping(state, service)) && {
         isStill: true as const,
       }),
@@ -58,6 +62,17 @@ export function planSends(state: State): StandbySend[] {
     state.standbys.warnings.delete(volume);
   }
   return sends.filter(({ to }) => to.length > 0);
+}
+
+function finalSync(
+  state: State,
+  volumes: string[],
+  maxPauseMs = 0,
+): Pick<StandbySend, 'finalMarks' | 'maxPauseMs'> {
+  const finalMarks = volumes.map((volume) => ownMark(state, volume) ?? null);
+  if (finalMarks.every((mark) => mark === null)) return {};
+  if (finalMarks.includes(null)) return { finalMarks };
+  return { finalMarks, maxPauseMs: Math.max(maxPauseMs, FINAL_PAUSE_MS) };
 }
 
 function writePlan(

@@ -89,8 +89,11 @@ function spanOf(state: State, volume: string, host: HostId): Span {
     isCurrent = true,
     takenAt = 0,
     lostMs = 0,
+    isFinal = false,
+    finalMark = undefined,
   } = standbysOf(state, volume).find((one) => one.host === host) ?? {};
   const own = host === state.self ? state.standbys.held?.get(volume)?.takenAt : undefined;
+  if (isFinal) return { since: own ?? takenAt, until: own ?? takenAt, finalMark };
   const since = own ?? (isCurrent ? state.wall - lostMs : takenAt);
   return { since, until: isCurrent ? state.wall : takenAt + lostMs };
 }
@@ -98,6 +101,8 @@ function spanOf(state: State, volume: string, host: HostId): Span {
 interface Span {
   since: Millis;
   until: Millis;
+  /** set if the standby is final, so that no write is given up (rule D42) */
+  finalMark?: number | undefined;
 }
 
 /** Writes the new homes with one stamp, and the records from which the alerts come (rule F10). */
@@ -106,10 +111,10 @@ export function takeOverAndTell(
   host: HostId,
   all: readonly (Span & { volume: string; how: Parameters<typeof writeTakeover>[3] })[],
 ): void {
-  const taken = all.map(({ volume, how, since, until }) => {
+  const taken = all.map(({ volume, how, since, until, finalMark }) => {
     const fromId = homeOf(state, volume) ?? '';
     writeTakeover(state, volume, host, how);
-    const span = { since: Math.max(0, Math.floor(since)), until: Math.ceil(until) };
+    const span = { since: Math.max(0, Math.floor(since)), until: Math.ceil(until), finalMark };
     const about = { stack: failoverNameOf(state, volume), isUndo: how?.fromAside !== undefined };
     return {
       volume,
@@ -127,7 +132,7 @@ export function takeOverAndTell(
       ...one,
       to: hostName(state, host),
       // Whoever goes back has chosen that loss. An owner that is away may still add to it.
-      isLossAccepted: one.isUndo,
+      isLossAccepted: one.isUndo || one.finalMark !== undefined,
       isDataAccepted: one.isUndo && liveHosts(state).includes(one.fromId),
     });
 }

@@ -18,6 +18,8 @@ export interface HostInfo {
   port: number;
   state: HostState;
   availability: 'active' | 'pause' | 'drain';
+  /** only during an orderly shutdown, and for as long as the host is expected back */
+  shutdown?: 'reboot' | 'power-off';
   self: boolean;
   heardMsAgo: number | null;
   labels: Record<string, string>;

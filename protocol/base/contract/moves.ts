@@ -6,7 +6,19 @@ import type { OperationLine } from './operations.ts';
 import type { TaskInfo } from './services.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
+export interface ShutdownProgress {
+  /** such as `the final sync of shop_data`; null: the machine may go down */
+  waitsFor: string | null;
+  /** volumes with a standby that may lack the last writes */
+  unsynced: string[];
+}
+
 export interface MoveRoutes {
+  /**
+   * Prepares the answering host for a reboot or a power-off: its tasks move or stop, and its standbys get a final sync. Repeat the request to see how
+   * far that has come. The host takes tasks again when its agent restarts, or after five minutes.
+   */
+  'POST /shutdown': { body: { isPowerOff?: boolean }; out: ShutdownProgress };
   /**
    * Drains a host, and waits up to `timeoutMs` (default: 60 s) until it runs nothing; 0 does not wait. `withData` first moves the volumes of its tasks,
    * at `bytesPerSecond` at most, and drains it only if all have moved.

@@ -38,6 +38,7 @@ export const ROUTE_TABLE = {
   'GET /invites': { needs: 'read', kind: 'json', inConsole: true },
   'POST /invites/remove': { needs: 'admin', kind: 'json', inConsole: true },
   'POST /leave': { needs: 'admin', kind: 'json' },
+  'POST /shutdown': { needs: 'admin', kind: 'json' },
   // Even without keys, a backup has the contents of configs and the values of variables.
   'GET /backup': { needs: 'admin', kind: 'json' },
   'POST /repository/restore': { needs: 'admin', kind: 'operation' },

@@ -32,6 +32,8 @@ export interface HeldCopy {
   line: number;
   /** the moment of the freeze, in Unix ms by the sender's clock */
   takenAt: number;
+  /** as in the `StandbySend` of its sync */
+  finalMark?: number | undefined;
   /** set if its owner now has another folder under this name */
   newFolder?: 'empty' | 'filled' | undefined;
 }
@@ -48,6 +50,8 @@ export interface StandbySend {
   isStill?: true;
   /** the last end of a job that a service of the stack awaits, in Unix ms. A new value begins a sync at once (rule J9). */
   jobEndedAt?: number;
+  /** the mark of each volume that no task uses any more, in the order of `volumes`. A change begins a sync at once (rule D40). */
+  finalMarks?: (number | null)[] | undefined;
 }
 
 /** An action of the duty effect `standby`. An action may come again after a crash, and must then give the same result. */

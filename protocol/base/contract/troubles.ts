@@ -2,6 +2,7 @@
 import type { FailoverAction } from './failovers.ts';
 
 export type TroubleKind =
+  | 'host-rebooting'
   | 'host-failed'
   | 'host-silent'
   | 'host-fault'

@@ -68,7 +68,7 @@ const RELEASES = {
   'too-late': { to: host },
   outbid: {},
   /** `to`: the host that serves the task now */
-  drained: { to: optional(host) },
+  drained: { to: optional(host), isShutdown: optional(flag) },
   /** the task serves on a host that had less than its share */
   moved: { to: host },
   'taken-over': {},

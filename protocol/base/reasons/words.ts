@@ -73,7 +73,10 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   yielded: ({ to }, { host }) => `stopped as a duplicate, since ${host(to)} runs it too`,
   'too-late': ({ to }, { host }) => `${host(to)} took the task first`,
   outbid: () => 'another host was a better fit',
-  drained: ({ to }, { host }) => (to ? `its host is drained: ${host(to)} took over` : 'its host is drained'),
+  drained: ({ to, isShutdown }, { host }) => {
+    const why = isShutdown ? 'its host was shutting down' : 'its host is drained';
+    return to ? `${why}: ${host(to)} took over` : why;
+  },
   moved: ({ to }, { host }) => `moved to ${host(to)} to balance the hosts`,
   'taken-over': () => 'another host took over while its host was unreachable',
   'no-room': ({ text }) => `other tasks now use the capacity of its host: ${text}`,

@@ -34,6 +34,7 @@ import { addStandbyNotes } from './deploy/standbys.ts';
 import { editHost, labelHost, setAvailability } from './hosts/host-settings.ts';
 import { leave } from './hosts/leave.ts';
 import { removeHosts } from './hosts/remove-host.ts';
+import { shutDown } from './hosts/shutdown.ts';
 import { refuseBesideTooOld } from './hosts/too-old.ts';
 import { editCluster } from './objects/edit-cluster.ts';
 import { editFile } from './objects/edit-file.ts';
@@ -134,6 +135,7 @@ const changesOwnRowsOnly = (command: Command['command']): boolean =>
   [
     'leave',
     'goodbye',
+    'shutDown',
     'restartTask',
     'volumeGone',
     'volumeArrived',
@@ -191,6 +193,8 @@ function execute(state: State, command: Decision): unknown | Failure {
       return removeHosts(state, command);
     case 'goodbye':
       return sayGoodbye(state);
+    case 'shutDown':
+      return shutDown(state, command.isPowerOff);
     case 'leave':
       return leave(state, command);
     default:

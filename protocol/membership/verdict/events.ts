@@ -7,6 +7,7 @@ import type { EventKind } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { happened } from './happened.ts';
+import { isShuttingDown } from './shutdown.ts';
 import { alertsAbout, votersOn } from './verdict.ts';
 import { hostBody, sortedNames } from './view.ts';
 
@@ -31,6 +32,7 @@ export function reportHostState(state: State, host: HostId, from: HostState, to:
 function causeOf(state: State, host: HostId, from: HostState, to: HostState): string | null {
   if (to === 'alive') return from === 'suspect' ? 'it is reachable again' : `it was ${from}`;
   if (to === 'left') return null;
+  if (to === 'failed' && isShuttingDown(state, host)) return 'it was shut down cleanly';
   if (to === 'agent-down' && hostBody(state, host)?.away) return 'its agent was stopped cleanly';
   const alerts = alertsAbout(state, host);
   const accusers = [...alerts].filter(([, alert]) => alert.says !== 'alive').map(([by]) => by);

@@ -11,6 +11,7 @@ import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.t
 import { writeRow } from '../../rows/records/write.ts';
 import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
 import { setBackToRecord } from './set-back.ts';
+import { endedShutdown } from './shutdown.ts';
 import { boundedWall, nonceOf } from './twin.ts';
 import { hostBody, knownHosts } from './view.ts';
 
@@ -72,6 +73,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     left: held?.left === true && held.nonce === nonceOf(state),
     withdrawn: held?.nonce === nonceOf(state) ? held.withdrawn : undefined,
     away: state.membership.isAway || undefined,
+    shutdown: held?.nonce === nonceOf(state) ? held.shutdown : endedShutdown(state, held?.shutdown),
     nonce: nonceOf(state),
     twin: state.membership.twin.heard,
     starts: state.membership.twin.starts,

@@ -96,6 +96,7 @@ export function allTakeovers(state: State): Taken[] {
       until: null,
       stack: undefined,
       isUndo: undefined,
+      finalMark: undefined,
     };
     all.set(name, { ...bare, isLossAccepted: false, isDataAccepted: false, ...all.get(name), aside });
   }
@@ -115,4 +116,6 @@ export const openTakeovers = (state: State): Taken[] => allTakeovers(state).filt
 /** True for a former owner that has not set its data aside yet. */
 export const hasLostWrites = (state: State, volume: string, host: HostId): boolean =>
   isSuperseded(state, volume, host) &&
-  recordedTakeovers(state).some((one) => one.volume === volume && one.fromId === host);
+  recordedTakeovers(state).some(
+    (one) => one.volume === volume && one.fromId === host && one.finalMark === undefined,
+  );

@@ -31,7 +31,10 @@ export const isLostHost = (state: State, host: HostId): boolean =>
 
 export interface KnownStandby extends Standby {
   host: HostId;
+  /** 0 only for a final one */
   lostMs: Millis;
+  /** it has every write, as far as this host has heard from the owner (rule D40) */
+  isFinal: boolean;
 }
 
 /** Lists the whole standbys on members of the mesh, the youngest first. */
@@ -44,7 +47,9 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
     const isHeard = liveHosts(state).includes(host);
     const isValid = isHeard && (held.isCurrent || (home !== null && isLostHost(state, home)));
     const lostMs = (isValid ? held.lostMs : null) ?? Math.ceil(Math.abs(state.wall - held.takenAt));
-    return { ...held, host, lostMs };
+    const mark = held.from === home ? standbyRow(state, volume, home)?.finalMark : undefined;
+    const isFinal = mark !== undefined && mark === held.finalMark;
+    return { ...held, host, isFinal, lostMs: isFinal ? 0 : Math.max(1, lostMs) };
   });
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
 }
@@ -70,6 +75,7 @@ export const volumeToTakeOver = (state: State, slot: Slot): string | undefined =
 
 /** Says which writes a takeover gives up. A failed owner may only be cut off, so nobody knows its later writes. */
 export function lossText(state: State, volume: string, lostMs: Millis): string {
+  if (lostMs === 0) return 'no writes';
   const home = homeOf(state, volume);
   const span = lostMs < 300_000 ? `${Math.ceil(lostMs / 1_000)} s` : spanText(lostMs + 30_000);
   const before = home !== null && isLostHost(state, home) ? ` before ${hostName(state, home)} was lost` : '';

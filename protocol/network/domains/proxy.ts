@@ -4,6 +4,7 @@ import { type Lock, lockOf, type ProxyOption } from '../../base/formats/access.t
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { type Rule, signsIn } from '../../model/objects/types/access.ts';
 import { idOfName, isAtStop } from '../../model/services/read.ts';
 import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
@@ -56,6 +57,8 @@ export interface ProxyPlan {
   rules: Map<string, ProxyRule>;
   /** the marks that this host confirms once its proxy has this plan (rule E18) */
   locks: number[];
+  /** the health URL fails, so that load balancers turn to other hosts (rule V25) */
+  isShuttingDown?: boolean;
 }
 
 /** A provider that is down delays a new image by this time and the TTL. */
@@ -118,6 +121,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
     image,
     isImageSet: isImageSet(state),
     patienceMs: patienceOf(state),
+    isShuttingDown: isShuttingDown(state, state.self),
     trusted: rangesOf(trustedProxies),
     keptHeaders,
     // Accept only base64url: Caddy would expand placeholders in any other text.

@@ -3,6 +3,7 @@
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
+import { dropMarks } from '../../auction/standby/final.ts';
 import type { ContainerPlan } from '../../base/engine.ts';
 import { invariant } from '../../base/invariants.ts';
 import { emit, type State } from '../../base/state.ts';
@@ -37,6 +38,7 @@ function start(state: State, service: Service, work: Work, plan: ContainerPlan):
   const claim = ownClaim(state, work);
   invariant(claim?.body.run !== RUN.bidding, 'a slot is taken before its container starts');
   setPhase(work, 'starting');
+  dropMarks(state, work.slot);
   beginRun(state, service, work);
   const attach = claim && attachmentOf(state, service, claim);
   if (attach?.address && claim?.body.container === null)

@@ -59,6 +59,15 @@ export const MAX_BAD_PATHS = 20;
 const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag });
 export type MissingLink = ReturnType<typeof missingLink>;
 
+/** `isStopping`: the tasks that stay are being stopped; `backAt`: when the agent started again. Times are Unix ms. */
+const shutdown = object({
+  since: integer(),
+  isPowerOff: flag,
+  isStopping: flag,
+  backAt: optional(integer()),
+});
+export type Shutdown = ReturnType<typeof shutdown>;
+
 const parse = object({
   name: text(253),
   address: text(253),
@@ -80,6 +89,8 @@ const parse = object({
   withdrawn: optional(flag),
   /** true if the agent was stopped in good order: its containers run on and count as before (rule V18) */
   away: optional(flag),
+  /** an orderly shutdown of the machine, from its beginning until shortly after the return (rule V24) */
+  shutdown: optional(shutdown),
   /**
    * nonce of this start of the agent, and the nonce last heard from another host with the same
    * key (see membership/twin.ts)

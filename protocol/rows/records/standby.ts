@@ -39,12 +39,21 @@ const held = object({
   waits: nullable(text(MAX_WHY)),
   /** why this host could not start the tasks */
   fault: optional(text(MAX_WHY)),
+  /** the mark that the owner had when the sync began (rule D40) */
+  finalMark: optional(integer()),
 });
 export type Standby = ReturnType<typeof held>;
 
 /** id = volume, group = host; `accepts`: `since` of the owner's copy whose syncs this host is ready for */
-const parse = object({ plan: nullable(plan), accepts: nullable(time), held: nullable(held) });
-export type StandbyBody = ReturnType<typeof parse>;
+const parse = object({
+  plan: nullable(plan),
+  accepts: nullable(time),
+  held: nullable(held),
+  /** set by the owner once its tasks have ended for a drain or a shutdown, until one starts again (rule D41) */
+  finalMark: optional(integer()),
+});
+type Parsed = ReturnType<typeof parse>;
+export type StandbyBody = Omit<Parsed, 'finalMark'> & Partial<Parsed>;
 
 export const standby: RecordKind<StandbyBody> = {
   writer: 'owner',

@@ -10,6 +10,7 @@ import type { Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { type Happening, happened } from '../../membership/verdict/happened.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { type ClaimBody, RUN, ranTerm } from '../../rows/records/claim.ts';
@@ -138,6 +139,7 @@ function whyLost(state: State, held: ClaimEntry): string {
     return `${hostName(state, state.self)} has less than its share of tasks`;
   if (claimStatus(state, held).counts) {
     if (isDrained(state, host)) return `${name} is drained`;
+    if (isShuttingDown(state, host)) return `${name} is shutting down`;
     const service = state.services.get(slotService(held.row.id));
     return service && hasVolumes(service)
       ? `its data is no longer on ${name}`

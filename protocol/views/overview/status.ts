@@ -16,7 +16,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     .map((service) => serviceReport(state, service));
   const troubles = listTroubles(state, reports)
     .filter((trouble) => stack === undefined || concerns(state, trouble, stack, reports))
-    .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+    .sort((a, b) => rankOf(a) - rankOf(b));
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
@@ -30,6 +30,12 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     trials: reports.flatMap(trialOf),
     ...(stopped.length > 0 && { stopped }),
   };
+}
+
+/** A reboot comes first, since it explains the others. */
+function rankOf({ kind, severity }: Trouble): number {
+  if (kind === 'host-rebooting') return 0;
+  return severity === 'critical' ? 1 : 2;
 }
 
 function trialOf({ info: { name, update, trialEndsAt } }: ServiceReport): TrialStatus[] {

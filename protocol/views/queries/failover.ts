@@ -20,13 +20,15 @@ export function jobsAfterTakeovers(state: State, takeovers: readonly Taken[]) {
     since: oldestData(takeovers),
     stamp: Math.min(...takeovers.map(({ stamp }) => stamp)),
   });
+  const isLossless = takeovers.every(({ finalMark }) => finalMark !== undefined);
+  const doubts = isLossless ? [] : named.map(({ text }) => text);
   const running = repeating.map((job) => `${job} is running again`);
   return {
     running,
     failures: failed.map(
       ({ job, why, command }) => `${job} had to run again, and has failed (\`${command}\` retries): ${why}`,
     ),
-    notes: [...running, ...repeated.map((job) => `${job} has run again`), ...named.map(({ text }) => text)],
+    notes: [...running, ...repeated.map((job) => `${job} has run again`), ...doubts],
   };
 }
 

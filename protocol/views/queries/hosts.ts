@@ -13,6 +13,7 @@ import { demotionText, isDemotedOperator } from '../../membership/verdict/demote
 import { claimsOfHost, isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { levelOf } from '../../membership/verdict/level.ts';
 import { observersIn } from '../../membership/verdict/observers.ts';
+import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { twinText } from '../../membership/verdict/twin.ts';
 import { alertsAbout } from '../../membership/verdict/verdict.ts';
 import {
@@ -39,6 +40,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
   const at = listedAddress(state, host);
   const self = host === state.self;
   const encryption = hostEncryption(state, host);
+  const shutdown = expectedShutdown(state, host);
   return {
     id: host,
     name: hostName(state, host),
@@ -46,6 +48,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     port: at?.port ?? 0,
     state: hostState(state, host),
     availability: availabilityOf(state, host),
+    ...(shutdown && { shutdown: shutdown.isPowerOff ? 'power-off' : 'reboot' }),
     self,
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),

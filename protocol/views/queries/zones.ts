@@ -7,6 +7,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { isoText } from '../../base/time.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord } from '../../membership/verdict/view.ts';
 import { mayName } from '../../network/domains/access/console.ts';
 import {
@@ -42,6 +43,7 @@ function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
   if (addresses.length === 0)
     return `it has no public address; set one with \`shoal host label ${hostWord(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
   if (cachedMs(state, memory, host) === null) return null;
+  if (isShuttingDown(state, host)) return 'it is rebooting or shut down';
   const why = WHY_OUT[fitnessOf(state, host)];
   if (why) return why;
   const entry = memory.addresses.find(({ address }) => addresses.includes(address));

@@ -7,6 +7,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { shutdownOf } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -18,12 +19,18 @@ export const hostFailed: Check<HostId> = (state, host) => {
   return {
     kind: 'host-failed',
     severity: isDrained(state, host) ? 'warning' : 'critical',
-    text: `${name} has failed`,
+    text: `${name} ${fateOf(state, host)}`,
     cause: 'it sends no heartbeats and accepts no connection, so it is off or disconnected',
     done: takenOver(state, host),
     command: shoal('events', '--host', name),
   };
 };
+
+function fateOf(state: State, host: HostId): string {
+  const shutdown = shutdownOf(state, host);
+  if (!shutdown) return 'has failed';
+  return shutdown.isPowerOff ? 'was switched off' : 'has not come back from its reboot';
+}
 
 /** Lists the wanted slots that a host has run. */
 function slotsOf(state: State, host: HostId): { slot: Slot; service: Service }[] {

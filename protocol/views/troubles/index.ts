@@ -43,6 +43,7 @@ import { overlayFault } from './overlay-fault.ts';
 import { pathFails } from './path-fails.ts';
 import { proxyFault } from './proxy-fault.ts';
 import { publicDnsFault } from './public-dns.ts';
+import { hostRebooting, rebootExcuses } from './rebooting.ts';
 import { requestsFail } from './requests-fail.ts';
 import { dispute } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
@@ -67,7 +68,7 @@ import { waitsForData } from './waits-for-data.ts';
 type Topics<Subject> = Record<string, Check<Subject>[]>;
 
 const OF_HOSTS = {
-  host: [hostFailed, hostSilent],
+  host: [hostRebooting, hostFailed, hostSilent],
   engine: [engineDown],
   disk: [diskFull],
   data: [dataDiskFull],
@@ -127,12 +128,13 @@ export function listTroubles(
   reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
 ): Trouble[] {
   const mutes = mutesOf(state);
+  const excusedUntil = rebootExcuses(state);
   const find = <T>(topics: Topics<T>, about: T, id: string, subject: Trouble['subject']): Trouble[] =>
     Object.entries(topics).flatMap(([topic, checks]) => {
       for (const check of checks) {
         const found = check(state, about);
         if (!found) continue;
-        const mutedUntil = mutes.get(`${found.kind}:${subject.name}`);
+        const mutedUntil = mutes.get(`${found.kind}:${subject.name}`) ?? excusedUntil(found.kind, id);
         return { key: `${topic}:${id}`, subject, ...found, ...(mutedUntil && { mutedUntil }) };
       }
       return [];

@@ -4,6 +4,7 @@ import type { TroubleKind } from '../../../protocol/base/contract/troubles.ts';
 import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
 
 const TROUBLES: Record<TroubleKind, string> = {
+  'host-rebooting': 'A host is shutting down or rebooting in good order. No alert is sent for it.',
   'host-failed': 'A host has failed.',
   'stack-expires': 'A stack that was deployed with `--expires` has less than a day left.',
   'slow-crashes': 'A service keeps crashing, and the last container that crashed had run for 30 s or more.',

@@ -272,13 +272,19 @@ describe.skipIf(!ready.ok)('a package', () => {
     ok(await install(pack, '--init', '--', '--label', 'disk=ssd'));
     expect((await agentAt(first)).version).toBe(VERSION);
     const calls = async (): Promise<string[]> => ok(await inside(first, 'cat /run/calls')).split('\n');
-    expect(await calls()).toEqual(['daemon-reload', '--quiet enable shoal.service', 'restart shoal.service']);
+    expect(await calls()).toEqual([
+      'daemon-reload',
+      '--quiet enable shoal.service',
+      '--quiet --no-block enable --now shoal-shutdown.service',
+      'restart shoal.service',
+    ]);
     expect(ok(await inside(first, `cat ${UNIT}`))).toContain('KillMode=process');
     ok(await inside(first, `${LOAD_INSTALLER}; has_systemd() { false; }; stop_agent`, [pack]));
     expect((await inside(first, 'shoal ps')).stderr).toContain('systemctl status shoal');
     ok(await inside(first, 'shoal uninstall --yes'));
-    expect((await calls()).slice(3)).toEqual([
+    expect((await calls()).slice(4)).toEqual([
       'stop shoal.service',
+      '--quiet disable --now shoal-shutdown.service',
       '--quiet disable shoal.service',
       'daemon-reload',
     ]);

@@ -10,19 +10,9 @@ import { type Machines, raiseMachines, SLOW_MS, setUpMachines, USER } from '../.
 import { type Load, type Postgres, postgresFile, postgresOn } from '../data/postgres.ts';
 import { IMAGE } from '../data/postgres-clients.ts';
 import { rowsUpTo, VOLUME } from '../data/standby.ts';
+import { PACKAGES } from './packages.ts';
 import { typePatiently } from './patience.ts';
 import { LAZY_DISK, stopAt } from './troubles.ts';
-
-/** An emulated machine would take many minutes to install these. */
-const PACKAGES = [
-  'docker.io',
-  'docker-cli',
-  'iptables',
-  'nftables',
-  'xfsprogs',
-  'rsync',
-  'nfs-kernel-server',
-];
 
 const ready = await setUpMachines(console.warn, PACKAGES);
 if (!ready.ok) console.warn(`left out: virtual machines, because ${ready.why}`);

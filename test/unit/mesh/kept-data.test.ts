@@ -23,6 +23,7 @@ import {
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { AUTO, story, taskAt, troublesAt } from '../standby/story.ts';
 import { readyMesh } from './scenario.ts';
+import { shutDown } from './shutdown.ts';
 
 const runners = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => running(engine).length > 0);
 const hostnames = (mesh: Mesh) =>
@@ -289,4 +290,31 @@ describe('services of one stack with the same image', () => {
       [],
     ]);
   });
+});
+
+it.each([
+  ['files', true],
+  ['nothing', false],
+])('in an orderly shutdown, a task whose anonymous volume holds %s waits: %s', (holds, waits) => {
+  const { mesh, home } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
+  show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds })) }));
+  shutDown(mesh, home);
+  runFor(mesh, 60_000);
+  expect(runners(mesh)).toHaveLength(waits ? 0 : 1);
+  boot(home);
+  runFor(mesh, 20_000);
+  expect(runners(mesh).map((host) => host === home)).toEqual([waits]);
+  expect(allUnnamed(stateOf(home))).toHaveLength(waits ? 1 : 2);
+});
+
+it('after an orderly power-off, the advised command lets such a task start empty', () => {
+  const { mesh, home, other } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
+  show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds: 'files' })) }));
+  shutDown(mesh, home, true);
+  runFor(mesh, 20_000);
+  const { volume } = allUnnamed(stateOf(other))[0]!;
+  expect(troublesAt(other, 'waits-for-data')[0]?.cause).toContain('shoal volume forget');
+  commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
+  runFor(mesh, 10_000);
+  expect(runners(mesh)).toHaveLength(1);
 });

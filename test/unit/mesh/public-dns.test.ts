@@ -23,6 +23,7 @@ import {
 } from '../../../sim/mesh/mesh.ts';
 import { actOnZone, type SimulatedZone } from '../../../sim/world/zone.ts';
 import { hostOf, readyMesh } from './scenario.ts';
+import { beginShutdown, shutDown } from './shutdown.ts';
 
 const MINUTE = 60_000;
 const SETTINGS = {
@@ -307,4 +308,25 @@ it("the console's name has only the hosts that serve it, also below the mesh's w
   });
   runFor(mesh, 10_000);
   expect([at('ops.z.test'), at('other.z.test')]).toEqual(['13', '123']);
+});
+
+it('a host in an orderly shutdown leaves DNS, serves out the TTL for 75 s at most, and returns', () => {
+  const { mesh, tell, until, raise } = withZone();
+  const host = hostOf(mesh, 2);
+  for (const [ttl, seconds] of [
+    [5, 30],
+    [50, 50],
+    [300, 75],
+  ] as const) {
+    tell({ command: 'putObject', type: 'dns-zone', name: 'z.test', value: { ...SETTINGS, ttl } });
+    runFor(mesh, 10_000);
+    const began = mesh.world.now;
+    beginShutdown(mesh, host);
+    expect(proxyPlan(stateOf(host))?.isShuttingDown).toBe(true);
+    until('13', 10_000);
+    shutDown(mesh, host);
+    expect(Math.floor(((mesh.world.now - began) / 1_000 - seconds) / 10)).toBe(0);
+    raise(2);
+    until('123', MINUTE);
+  }
 });

@@ -14,6 +14,7 @@ import { commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release, service } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
+import { shutDown } from '../mesh/shutdown.ts';
 import { asideOn, FENCED, troublesAt } from './story.ts';
 
 const DONE = 'service_completed_successfully';
@@ -263,4 +264,12 @@ it('does not repeat the migrations of a release that was rolled back', () => {
   runFor(mesh, 30_000);
   expect(jobStarts()).toEqual([]);
   expect(told(keeper).named).toContain('m_migrate');
+});
+
+it('a failover after an orderly shutdown repeats no job', () => {
+  const { mesh, owner, keeper, starts } = migrated();
+  shutDown(mesh, owner);
+  runFor(mesh, 90_000);
+  expect(keeper.engine.volumes.has('data')).toBe(true);
+  expect(starts.map(({ name }) => name)).toEqual(['m_db']);
 });

@@ -162,6 +162,7 @@ function host(): Bodies['host'] {
     fullDataDisks: undefined,
     proxyFails: undefined,
     proxyFault: undefined,
+    shutdown: undefined,
     proxyImage: undefined,
     locks: undefined,
     missingVolumes: undefined,

@@ -10,12 +10,12 @@ import { type Context, type Setting, upstreamRoutes } from './upstream.ts';
 export const MESH_PATH = '/.well-known/shoal-mesh';
 /** Header of that answer if the request came through a proxy that the mesh does not trust: its address, and the scheme it used. */
 export const UNTRUSTED_HEADER = 'shoal-untrusted-proxy';
-/** Every proxy answers this path with 200, whatever the request's host name. */
+/** Every proxy answers this path whatever the request's host name: with 200, or with 503 while its host shuts down. */
 const HEALTH_PATH = '/.well-known/shoal-health';
 
 /** The part `apps` of Caddy's configuration. */
 export function appsOf(
-  { sites, thumbprint, trusted, rules, keptHeaders }: ProxyPlan,
+  { sites, thumbprint, trusted, rules, keptHeaders, isShuttingDown }: ProxyPlan,
   given: Setting,
 ): object {
   const setting = { ...given, trusted, rules, keptHeaders, isRecent: given.dialect !== '2.6' };
@@ -28,6 +28,10 @@ export function appsOf(
   ];
   // A CDN may redirect the CA's challenge to HTTPS, so both servers have these routes.
   const wellKnown = [
+    {
+      match: [{ path: [HEALTH_PATH] }],
+      handle: [isShuttingDown ? answer(503, 'shutting down\n') : answer(200, 'ok\n')],
+    },
     ...ownRoutes(setting),
     ...(thumbprint !== null && ordered.length > 0 ? [challengeRoute(ordered, thumbprint)] : []),
   ];
@@ -73,7 +77,6 @@ function tlsApps(load_pem: object[], waiting: string[]): object {
 const SENDER = '{http.request.remote.host}';
 
 const ownRoutes = ({ mesh, trusted }: Context): object[] => [
-  { match: [{ path: [HEALTH_PATH] }], handle: [answer(200, 'ok\n')] },
   {
     match: [
       {

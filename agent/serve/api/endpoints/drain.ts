@@ -1,6 +1,7 @@
 /** The operation that drains a host. A task with data can leave the host only together with that data. */
 
 import { z } from 'zod';
+import { missingFinals } from '../../../../protocol/auction/standby/final.ts';
 import type { HostInfo } from '../../../../protocol/base/contract/api.ts';
 import type { Copied, Drain, Drained, Left } from '../../../../protocol/base/contract/moves.ts';
 import { failure } from '../../../../protocol/base/failures/errors.ts';
@@ -75,6 +76,8 @@ export function planDrain(request: Request<MoveParts & Answering>): Planned<Answ
         `${name} remains drained`,
         untilEmpty(look, name, timeoutMs, report, cancelled),
       );
+      if (end.converged && timeoutMs > 0)
+        await untilSynced(request, id, timeoutMs - end.waitedMs, report, cancelled);
       return { ...answer, data: { host: answer.data, ...end } };
     },
   };
@@ -102,6 +105,28 @@ async function moveData(
     const moved = await carryVolume(request, { volume: next.name, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
   }
+}
+
+/** Waits for the final sync of each standby, and names those that have not had it (rule D40). */
+async function untilSynced(
+  request: Request,
+  host: HostId,
+  timeoutMs: number,
+  report: Report,
+  cancelled: AbortSignal,
+): Promise<void> {
+  const until = performance.now() + timeoutMs;
+  const missing = () => read(request, (state) => missingFinals(state, host));
+  while (performance.now() < until && !cancelled.aborted) {
+    const next = missing().find(({ isPossible }) => isPossible);
+    if (!next) break;
+    report({ progress: [`waiting for the final sync of ${next.volume}`] });
+    await delay(LOOK_MS, cancelled);
+  }
+  for (const volume of new Set(missing().map((one) => one.volume)))
+    report({
+      note: `a standby of ${volume} has had no final sync yet, so a failover may lose writes: \`shoal volume ls\` shows its age`,
+    });
 }
 
 function leftOn(state: State, host: HostId, waitedMs: number): Left {

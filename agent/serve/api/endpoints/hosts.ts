@@ -9,6 +9,7 @@ import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
+const shutdownBody = z.strictObject({ isPowerOff: z.boolean().default(false) });
 const labelsBody = z.strictObject({
   set: z.record(z.string().min(1), z.string()).optional(),
   remove: z.array(z.string().min(1)).optional(),
@@ -29,6 +30,8 @@ export const hosts = {
       host: request.params['host'] ?? '',
       ...readBody(availabilityBody, request.body),
     }),
+  'POST /shutdown': (request) =>
+    command(request, { command: 'shutDown', ...readBody(shutdownBody, request.body ?? {}) }),
   'POST /hosts/:host/labels': (request) => {
     const { set = {}, remove = [] } = readBody(labelsBody, request.body);
     return command(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });

@@ -8,6 +8,7 @@ import type {
   TaskState,
 } from '../../../../protocol/base/contract/api.ts';
 import { isFailed } from '../../../../protocol/base/words/job-words.ts';
+import { SHUTDOWN_WORDS } from '../../../../protocol/base/words/shutdown.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
 
@@ -35,7 +36,8 @@ const HOSTS: Record<HostState, [Tone, string]> = {
   left: ['idle', 'left'],
 };
 
-export function hostTone({ state, availability, engine }: HostInfo): [Tone, string] {
+export function hostTone({ state, shutdown, availability, engine }: HostInfo): [Tone, string] {
+  if (shutdown) return ['warn', SHUTDOWN_WORDS[shutdown]];
   if (state !== 'alive') return HOSTS[state];
   if (engine === 'gone') return ['bad', 'engine down'];
   return availability === 'active' ? HOSTS.alive : ['idle', availability === 'drain' ? 'drained' : 'paused'];

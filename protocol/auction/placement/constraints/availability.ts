@@ -3,8 +3,8 @@ import type { Filter } from './filter.ts';
 /** A paused host still updates the tasks that it has. */
 export const availability: Filter = {
   name: 'availability',
-  refuse: ({ drained, paused, slots }, { slot }) => {
-    if (drained) return 'drained';
+  refuse: ({ drained, isShuttingDown, paused, slots }, { slot }) => {
+    if (drained) return isShuttingDown ? 'shutting down' : 'drained';
     return paused && !slots.has(slot) ? 'paused' : null;
   },
 };

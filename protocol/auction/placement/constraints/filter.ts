@@ -9,7 +9,9 @@ import type { Described } from '../../../model/services/constraints/parse.ts';
 export interface Candidate extends Described {
   /** requirements of services that the host lacks, according to its host record */
   lacks: readonly Requirement[];
+  /** by an operator, or for a shutdown */
   drained: boolean;
+  isShuttingDown?: boolean;
   paused: boolean;
   engineUp: boolean;
   memoryBytes: number;

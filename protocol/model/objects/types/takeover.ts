@@ -20,6 +20,8 @@ const shape = object({
   stack: optional(text(300)),
   /** it went back to data that was set aside */
   isUndo: optional(flag),
+  /** the mark of the standby, if that was final (rule D42) */
+  finalMark: optional(integer()),
 });
 export type Takeover = ReturnType<typeof shape>;
 

@@ -7,6 +7,7 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { confirmedLabels } from '../../../membership/verdict/confirmed.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
+import { isShuttingDown } from '../../../membership/verdict/shutdown.ts';
 import { hostBody, hostState, isDrained, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { isWorker } from '../../../rows/records/member.ts';
 import { isImageSet, settingsOf } from '../documents.ts';
@@ -45,7 +46,7 @@ export const inStateMs = ({ now, self, membership }: State, host: HostId): Milli
 
 export function fitnessOf(state: State, host: HostId, renewing = renewingHosts(state)[0]): Fitness {
   const seen = hostState(state, host);
-  if (isDrained(state, host)) return 'drained';
+  if (isDrained(state, host) || isShuttingDown(state, host)) return 'drained';
   if (seen === 'failed' && inStateMs(state, host) >= GONE_MS) return 'lost';
   if (hostBody(state, host)?.proxyFails) return 'broken';
   if (host === renewing) return 'renewing';

@@ -10,6 +10,7 @@ import { heir } from './heir.ts';
 import { joined } from './joined.ts';
 import { makeWay } from './make-way.ts';
 import { network } from './network.ts';
+import { shutdown } from './shutdown.ts';
 import { standby } from './standby.ts';
 import { stopFirst } from './stop-first.ts';
 import { twin } from './twin.ts';
@@ -17,6 +18,7 @@ import { unheardData } from './unheard-data.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
 const GATES: Gate[] = [
+  shutdown,
   due,
   network,
   data,

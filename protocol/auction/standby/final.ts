@@ -1,0 +1,74 @@
+/** The owner's mark that no task has used a volume since some moment. A standby with that mark has every write (rules D40, D41). */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { LEVEL, levelOf } from '../../membership/verdict/level.ts';
+import { isStoppingAll, wholeWall } from '../../membership/verdict/shutdown.ts';
+import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { homeOf, isSuperseded } from '../../model/volumes/home.ts';
+import { volumesOf } from '../../model/volumes/of-slot.ts';
+import { planOf, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
+import { hasLease } from './lease.ts';
+import { volumesWithRows, writeOwn } from './write.ts';
+
+export const ownMark = (state: State, volume: string): number | undefined =>
+  standbyRow(state, volume, state.self)?.finalMark;
+
+function volumesIn(state: State, slot: Slot): string[] {
+  const service = state.services.get(slotService(slot));
+  return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
+}
+
+/** True if a container of a task with this volume runs here, or is about to. */
+export function isMounted(state: State, volume: string): boolean {
+  const { containers, work } = state.local;
+  const slots = [
+    ...[...containers.values()].flatMap((seen) =>
+      seen.state === 'running' ? splitClaimId(seen.claim).slot : [],
+    ),
+    ...[...work.values()].flatMap(({ phase, slot }) => (phase === 'starting' ? slot : [])),
+  ];
+  return slots.some((slot) => volumesIn(state, slot).includes(volume));
+}
+
+/** Call this before a container of the slot starts. */
+export function dropMarks(state: State, slot: Slot): void {
+  if (!state.table.kinds.get('standby')?.size) return;
+  for (const volume of volumesIn(state, slot)) {
+    if (ownMark(state, volume) !== undefined) writeOwn(state, volume, { finalMark: undefined });
+  }
+}
+
+export function reviewMarks(state: State): void {
+  if (state.local.engine === null || !state.local.hasInventory) return;
+  for (const volume of volumesWithRows(state)) {
+    const finalMark = nextMark(state, volume);
+    if (finalMark !== ownMark(state, volume)) writeOwn(state, volume, { finalMark });
+  }
+}
+
+function nextMark(state: State, volume: string): number | undefined {
+  const mark = ownMark(state, volume);
+  const isLeaving = isDrained(state, state.self) || isStoppingAll(state);
+  if ((mark === undefined && !isLeaving) || isMounted(state, volume)) return undefined;
+  // A former owner needs its mark until it has set its data aside (rule D43).
+  if (homeOf(state, volume) !== state.self) return isSuperseded(state, volume, state.self) ? mark : undefined;
+  if (isLeaving) return mark ?? wholeWall(state);
+  // An owner without a lease may not have heard of a takeover yet.
+  return hasLease(state, volume) ? undefined : mark;
+}
+
+/** Lists the standbys of this owner's volumes that are not final. `isPossible`: both hosts are able to make that sync. */
+export function missingFinals(
+  state: State,
+  owner: HostId,
+): { volume: string; keeper: HostId; isPossible: boolean }[] {
+  const isAble = (host: HostId): boolean => liveHosts(state).includes(host) && levelOf(state, host) >= LEVEL;
+  const owned = volumesWithRows(state).filter((volume) => homeOf(state, volume) === owner);
+  return owned.flatMap((volume) => {
+    const done = standbysOf(state, volume).flatMap(({ host, isFinal }) => (isFinal ? host : []));
+    const keepers = planOf(state, volume)?.keepers.filter((host) => !done.includes(host)) ?? [];
+    return keepers.map((keeper) => ({ volume, keeper, isPossible: isAble(owner) && isAble(keeper) }));
+  });
+}

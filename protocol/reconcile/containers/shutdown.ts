@@ -1,0 +1,139 @@
+/** Takes this host through an orderly shutdown: tasks and visitors leave, the other tasks stop, and the standbys get a final sync (rules V24 to V26). */
+
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
+import { containerName, release } from '../../auction/placement/auction.ts';
+import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
+import { firstRefusal } from '../../auction/placement/constraints/index.ts';
+import { isAtWork, isOneOff } from '../../auction/placement/one-off.ts';
+import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { viewSlot } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import { isMounted, missingFinals } from '../../auction/standby/final.ts';
+import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { endedShutdown, isJustBack, isShuttingDown, msSince } from '../../membership/verdict/shutdown.ts';
+import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { mayGetVisitors } from '../../network/domains/visitors.ts';
+import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import type { Shutdown } from '../../rows/records/host.ts';
+import { writeRow } from '../../rows/records/write.ts';
+
+/** These times count from the beginning. Tasks and visitors have this long to leave. */
+const MAX_LEAVING_MS = 75_000;
+/** From now on no task waits for its dependants, so that a minute is left for the data. */
+const MAX_ORDERED_MS = 100_000;
+/** The machine has not gone down after all. */
+const CALLED_OFF_MS = 300_000;
+
+interface Running {
+  service: Service;
+  slot: Slot;
+  /** absent: the task is given up, and its container is about to end */
+  work: Work | undefined;
+  /** it must not be stopped, since it would not go on where it was */
+  isJob: boolean;
+}
+
+export function writeShutdown(state: State, shutdown: Shutdown | undefined): void {
+  const body = hostBody(state, state.self);
+  if (body) writeRow(state, 'host', state.self, 'self', { ...body, shutdown });
+}
+
+function runningHere(state: State): Running[] {
+  if (state.local.engine === null) return [];
+  return [...state.local.containers.values()].flatMap((container) => {
+    const id = splitClaimId(container.claim);
+    const service = state.services.get(slotService(id.slot));
+    if (!service || container.state !== 'running') return [];
+    const claim = ownClaim(state, id);
+    const isJob = Boolean(service.schedule || isOneOff(service) || (claim && isAtWork(service, claim.body)));
+    return { service, slot: id.slot, work: state.local.work.get(container.claim), isJob };
+  });
+}
+
+function canMove(state: State, { service, slot }: Running): boolean {
+  if (isGlobal(service.spec)) return false;
+  if (viewSlot(state, service, slot).current.length > 0) return true;
+  const item = itemOf(service, slot);
+  return candidatesOf(state).some((candidate) => firstRefusal(candidate, item) === null);
+}
+
+const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);
+const namesOf = (state: State, tasks: Running[]): string =>
+  listed(tasks.map(({ slot }) => taskName(state, slot)));
+
+function awaitedToLeave(state: State, { since }: Shutdown): string | null {
+  const running = runningHere(state);
+  const moving = running.filter((one) => !one.isJob && canMove(state, one));
+  if (moving.length > 0) return `${namesOf(state, moving)} to move to other hosts`;
+  const jobs = running.filter(({ isJob }) => isJob);
+  if (jobs.length > 0) return `${namesOf(state, jobs)} to finish`;
+  return mayGetVisitors(state, msSince(state, since)) ? 'visitors to turn to other hosts' : null;
+}
+
+/** Returns what the shutdown waits for. Null: the machine may go down. */
+export function awaitedByShutdown(state: State, shutdown: Shutdown): string | null {
+  if (!shutdown.isStopping) return awaitedToLeave(state, shutdown) ?? 'the tasks to stop';
+  if (state.local.engine === null) return null;
+  const running = runningHere(state).filter(({ isJob }) => !isJob);
+  if (running.length > 0) return `${namesOf(state, running)} to stop`;
+  const own = missingFinals(state, state.self);
+  const busy = own.filter(({ volume }) => isMounted(state, volume)).map(({ volume }) => volume);
+  if (busy.length > 0) return `the job that uses ${listed(busy)} to finish`;
+  // An owner that shuts down at the same time still needs this host.
+  const kept = liveHosts(state)
+    .filter((host) => isShuttingDown(state, host))
+    .flatMap((host) => missingFinals(state, host))
+    .filter(({ keeper }) => keeper === state.self);
+  const volumes = [...own, ...kept].flatMap(({ volume, isPossible }) => (isPossible ? volume : []));
+  return volumes.length > 0 ? `the final sync of ${listed(volumes)}` : null;
+}
+
+/** Call this at each look. */
+export function reviewShutdown(state: State): void {
+  const shutdown = hostBody(state, state.self)?.shutdown;
+  if (!shutdown) return;
+  const ageMs = msSince(state, shutdown.since);
+  if (shutdown.backAt !== undefined) {
+    if (!isJustBack(state, state.self)) writeShutdown(state, undefined);
+  } else if (ageMs >= CALLED_OFF_MS) writeShutdown(state, endedShutdown(state, shutdown));
+  else if (shutdown.isStopping) stopTasks(state, ageMs < MAX_ORDERED_MS);
+  else if (ageMs >= MAX_LEAVING_MS || awaitedToLeave(state, shutdown) === null)
+    writeShutdown(state, { ...shutdown, isStopping: true });
+}
+
+/** Returns the services that depend on this one, also through others. */
+function dependantsOf({ order, services }: State, service: Service): Set<Service> {
+  const found = new Set([service]);
+  for (const { ownName } of found) {
+    for (const id of order.dependants.get(ownName) ?? []) found.add(services.get(id) ?? service);
+  }
+  found.delete(service);
+  return found;
+}
+
+function stopTasks(state: State, isInOrder: boolean): void {
+  const running = runningHere(state).filter(({ isJob }) => !isJob);
+  for (const { service, work } of running) {
+    const dependants = dependantsOf(state, service);
+    const isNeeded = isInOrder && running.some((other) => dependants.has(other.service));
+    if (work && !isNeeded) stopInPlace(state, service, work);
+  }
+}
+
+/** Takes the container from its claim, so that `sweep.ts` stops it. The claim stays, and is resumed after the boot. */
+function stopInPlace(state: State, service: Service, work: Work): void {
+  const claim = ownClaim(state, work);
+  if (!claim?.body.container || work.phase === 'starting') return;
+  if (!isWantedIn(state, service, work.slot, work.generation)) {
+    release(state, claim, { kind: 'outdated' });
+    return;
+  }
+  work.replaces = undefined;
+  work.container = containerName(state, service, work.slot);
+  setPhase(work, 'waiting', state.now);
+  updateClaim(state, claim, { ...NO_CONTAINER, run: RUN.started, reason: undefined });
+}
