@@ -3,7 +3,7 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
+import { isRebooting, isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostBody, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { describeHost } from '../../model/services/constraints/describe.ts';
 import { isMet, parseConstraint } from '../../model/services/constraints/parse.ts';
@@ -46,14 +46,14 @@ export function awaitedDatabase(state: State, slot: Slot): Unnamed | undefined {
 }
 
 /**
- * Lists the slot's volumes with files on a host that has shut down (rule V26). They still count just after its return, since its record may
+ * Lists the slot's volumes with files on a host that reboots (rule V26). They still count just after its return, since its record may
  * arrive before its heartbeats. They yield to named volumes that have failed over.
  */
 function keptInShutdown(state: State, slot: Slot): Unnamed[] {
   const service = state.services.get(slotService(slot));
   const isAwaited = (host: HostId): boolean =>
     service !== undefined &&
-    hostBody(state, host)?.shutdown !== undefined &&
+    isRebooting(state, host) &&
     !isDrained(state, host) &&
     hostState(state, host) !== 'left' &&
     homesElsewhere(state, service, slot, host).length === 0;

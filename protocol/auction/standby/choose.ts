@@ -4,7 +4,7 @@ import type { StandbySettings } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
-import { expectedShutdown, isJustBack } from '../../membership/verdict/shutdown.ts';
+import { isRebooting } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
@@ -36,8 +36,7 @@ export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): stri
 function whyNotNow(state: State, host: HostId, isKeeper: boolean): string | null {
   const { isShuttingDown, paused, engineUp, disk } = bareCandidate(state, host);
   if (isDrained(state, host)) return 'drained';
-  const isRebooting = expectedShutdown(state, host) !== undefined || isJustBack(state, host);
-  if (isKeeper && isRebooting) return null;
+  if (isKeeper && isRebooting(state, host)) return null;
   if (isShuttingDown) return 'shut down';
   if (paused && !isKeeper) return 'paused';
   if (disk?.isFull) return 'its disk is full';

@@ -15,7 +15,7 @@ import { volumesWithRows, writeOwn } from './write.ts';
 export const ownMark = (state: State, volume: string): number | undefined =>
   standbyRow(state, volume, state.self)?.finalMark;
 
-function volumesIn(state: State, slot: Slot): string[] {
+export function volumesIn(state: State, slot: Slot): string[] {
   const service = state.services.get(slotService(slot));
   return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
 }

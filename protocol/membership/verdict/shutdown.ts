@@ -3,6 +3,7 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { noteAllServices } from '../../rows/records/changed.ts';
 import type { Shutdown } from '../../rows/records/host.ts';
 import { hostBody, hostState, isDrained } from './view.ts';
 
@@ -10,6 +11,18 @@ import { hostBody, hostState, isDrained } from './view.ts';
 export const REBOOT_MS = 600_000;
 /** Its tasks then have this long to start. */
 export const RECOVERY_MS = 120_000;
+
+/** Times are by this host's monotonic clock. */
+export interface SeenShutdown {
+  /** since when the record has told of one shutdown or another, without a break */
+  since: Millis;
+  backSince: Millis | undefined;
+  wasRebooting: boolean;
+}
+
+/** A host that reboots again and again gets no more time than for one reboot, whatever its record says. */
+const isOverdue = ({ now, local }: State, host: HostId): boolean =>
+  now - (local.shutdowns.get(host)?.since ?? now) >= REBOOT_MS + RECOVERY_MS;
 
 export const wholeWall = ({ wall }: State): Millis => Math.max(0, Math.floor(wall));
 
@@ -33,13 +46,35 @@ export const endedShutdown = (state: State, shutdown: Shutdown | undefined): Shu
 /** Returns the host's shutdown while that is no cause for concern. Nobody expects a host back that was switched off without a drain. */
 export function expectedShutdown(state: State, host: HostId): Shutdown | undefined {
   const shutdown = shutdownOf(state, host);
-  if (!shutdown || msSince(state, shutdown.since) >= REBOOT_MS) return undefined;
+  if (!shutdown || msSince(state, shutdown.since) >= REBOOT_MS || isOverdue(state, host)) return undefined;
   const isOffForGood = shutdown.isPowerOff && hostState(state, host) === 'failed' && !isDrained(state, host);
   return isOffForGood ? undefined : shutdown;
 }
 
-/** True if the host has returned from a shutdown less than `withinMs` ago. */
-export function isJustBack(state: State, host: HostId, withinMs = RECOVERY_MS): boolean {
-  const backAt = hostBody(state, host)?.shutdown?.backAt;
-  return backAt !== undefined && msSince(state, backAt) < withinMs;
+/** Returns for how long the host has been back from a shutdown. Its own clock may still have been wrong at the boot. */
+export function backForMs(state: State, host: HostId): Millis {
+  if (hostBody(state, host)?.shutdown?.backAt === undefined || isOverdue(state, host))
+    return Number.POSITIVE_INFINITY;
+  return state.now - (state.local.shutdowns.get(host)?.backSince ?? state.now);
+}
+
+export const isJustBack = (state: State, host: HostId): boolean => backForMs(state, host) < RECOVERY_MS;
+
+/** True from the beginning of an expected absence until the host has had time to start its tasks. */
+export const isRebooting = (state: State, host: HostId): boolean =>
+  expectedShutdown(state, host) !== undefined || isJustBack(state, host);
+
+/** Call this at each look. */
+export function watchShutdowns(state: State): void {
+  const { shutdowns } = state.local;
+  for (const host of shutdowns.keys()) if (!hostBody(state, host)?.shutdown) shutdowns.delete(host);
+  for (const [host, { body }] of state.table.hosts) {
+    if (!body.shutdown) continue;
+    const before = shutdowns.get(host);
+    const backSince = body.shutdown.backAt === undefined ? undefined : (before?.backSince ?? state.now);
+    const wasRebooting = isRebooting(state, host);
+    // Tasks that have waited for the host may now run elsewhere.
+    if (before?.wasRebooting && !wasRebooting) noteAllServices(state);
+    shutdowns.set(host, { since: before?.since ?? state.now, backSince, wasRebooting });
+  }
 }

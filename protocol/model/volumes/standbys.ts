@@ -4,7 +4,15 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
+import {
+  hostBody,
+  hostName,
+  hostState,
+  isDrained,
+  liveHosts,
+  presentHosts,
+} from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { Standby, StandbyBody, StandbyPlan } from '../../rows/records/standby.ts';
 import { entriesOf, ownerBody } from '../../rows/records/table.ts';
@@ -37,6 +45,15 @@ export interface KnownStandby extends Standby {
   isFinal: boolean;
 }
 
+/** An owner that has started again may be writing, although none of its rows arrive. A drained one starts no task (rule D41). */
+function validMark(state: State, volume: string, owner: HostId): number | undefined {
+  const mark = standbyRow(state, volume, owner)?.finalMark;
+  if (mark === undefined || isDrained(state, owner)) return mark;
+  const heard = state.membership.peers.get(owner)?.heardIncarnation ?? 0;
+  const hasStarted = heard > (hostBody(state, owner)?.incarnation ?? 0);
+  return isShuttingDown(state, owner) && !hasStarted ? mark : undefined;
+}
+
 /** Lists the whole standbys on members of the mesh, the youngest first. */
 export function standbysOf(state: State, volume: string): KnownStandby[] {
   const home = homeOf(state, volume);
@@ -47,7 +64,7 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
     const isHeard = liveHosts(state).includes(host);
     const isValid = isHeard && (held.isCurrent || (home !== null && isLostHost(state, home)));
     const lostMs = (isValid ? held.lostMs : null) ?? Math.ceil(Math.abs(state.wall - held.takenAt));
-    const mark = held.from === home ? standbyRow(state, volume, home)?.finalMark : undefined;
+    const mark = held.from === home ? validMark(state, volume, home) : undefined;
     const isFinal = mark !== undefined && mark === held.finalMark;
     return { ...held, host, isFinal, lostMs: isFinal ? 0 : Math.max(1, lostMs) };
   });

@@ -8,6 +8,7 @@ import type { DataDisk, DiskSpace } from '../../base/load.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { Millis } from '../../base/time.ts';
+import type { SeenShutdown } from '../../membership/verdict/shutdown.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
 import type { RequestCount, Trial } from '../../network/domains/requests.ts';
 import type { PathReport } from '../../rows/records/host.ts';
@@ -86,6 +87,8 @@ export interface LocalState {
   locks?: number[];
   /** the volumes of stopped services that this host lacks */
   missingVolumes: string[];
+  /** the hosts whose records tell of a shutdown */
+  shutdowns: Map<HostId, SeenShutdown>;
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
   requests: {
     domains: Map<string, { at: Millis; counts: RequestCount[] }>;
@@ -137,6 +140,7 @@ export const createLocal = (): LocalState => ({
   engineDown: '',
   proxyFault: null,
   missingVolumes: [],
+  shutdowns: new Map(),
   requests: {
     domains: new Map(),
     failing: [],

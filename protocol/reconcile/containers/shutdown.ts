@@ -9,11 +9,17 @@ import { isAtWork, isOneOff } from '../../auction/placement/one-off.ts';
 import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import { viewSlot } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
-import { isMounted, missingFinals } from '../../auction/standby/final.ts';
+import { isMounted, missingFinals, volumesIn } from '../../auction/standby/final.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
-import { endedShutdown, isJustBack, isShuttingDown, msSince } from '../../membership/verdict/shutdown.ts';
+import {
+  endedShutdown,
+  isJustBack,
+  isShuttingDown,
+  msSince,
+  watchShutdowns,
+} from '../../membership/verdict/shutdown.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { mayGetVisitors } from '../../network/domains/visitors.ts';
@@ -23,7 +29,7 @@ import { writeRow } from '../../rows/records/write.ts';
 
 /** These times count from the beginning. Tasks and visitors have this long to leave. */
 const MAX_LEAVING_MS = 75_000;
-/** From now on no task waits for its dependants, so that a minute is left for the data. */
+/** From now on no task waits for its dependants, and no sync for a job, so that a minute is left for the data. */
 const MAX_ORDERED_MS = 100_000;
 /** The machine has not gone down after all. */
 const CALLED_OFF_MS = 300_000;
@@ -33,7 +39,7 @@ interface Running {
   slot: Slot;
   /** absent: the task is given up, and its container is about to end */
   work: Work | undefined;
-  /** it must not be stopped, since it would not go on where it was */
+  /** it is stopped only for a final sync, since it would not go on where it was */
   isJob: boolean;
 }
 
@@ -94,6 +100,7 @@ export function awaitedByShutdown(state: State, shutdown: Shutdown): string | nu
 
 /** Call this at each look. */
 export function reviewShutdown(state: State): void {
+  watchShutdowns(state);
   const shutdown = hostBody(state, state.self)?.shutdown;
   if (!shutdown) return;
   const ageMs = msSince(state, shutdown.since);
@@ -116,7 +123,10 @@ function dependantsOf({ order, services }: State, service: Service): Set<Service
 }
 
 function stopTasks(state: State, isInOrder: boolean): void {
-  const running = runningHere(state).filter(({ isJob }) => !isJob);
+  const unsynced = isInOrder ? [] : missingFinals(state, state.self).map(({ volume }) => volume);
+  const isInTheWay = (slot: Slot): boolean =>
+    volumesIn(state, slot).some((volume) => unsynced.includes(volume));
+  const running = runningHere(state).filter(({ isJob, slot }) => !isJob || isInTheWay(slot));
   for (const { service, work } of running) {
     const dependants = dependantsOf(state, service);
     const isNeeded = isInOrder && running.some((other) => dependants.has(other.service));
@@ -128,6 +138,11 @@ function stopTasks(state: State, isInOrder: boolean): void {
 function stopInPlace(state: State, service: Service, work: Work): void {
   const claim = ownClaim(state, work);
   if (!claim?.body.container || work.phase === 'starting') return;
+  // These begin only once (rules D13, J1).
+  if (service.schedule || isOneOff(service)) {
+    release(state, claim, { kind: 'drained', isShutdown: true });
+    return;
+  }
   if (!isWantedIn(state, service, work.slot, work.generation)) {
     release(state, claim, { kind: 'outdated' });
     return;

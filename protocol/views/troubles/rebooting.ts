@@ -12,15 +12,17 @@ import { fewOf } from '../../base/text/few-of.ts';
 import type { Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import {
+  backForMs,
   expectedShutdown,
-  isJustBack,
   msSince,
   REBOOT_MS,
   RECOVERY_MS,
 } from '../../membership/verdict/shutdown.ts';
 import { hostBody, hostName, hostState, isDrained, presentHosts } from '../../membership/verdict/view.ts';
 import { isAtStop, isGlobal, isJob, type Service } from '../../model/services/read.ts';
-import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
+import { recordedTakeovers } from '../../model/volumes/aside.ts';
+import { homeOf, homesElsewhere, isSuperseded } from '../../model/volumes/home.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
 import { planOf, standbysOf } from '../../model/volumes/standbys.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { inStateMs } from '../../network/domains/zones/hosts.ts';
@@ -82,9 +84,18 @@ function waitingText(state: State, host: HostId): string {
   return `${waits}, and the standby of ${fewOf(volumes, 4)} has every write`;
 }
 
+/** True after a takeover without a fence. The host may have booted without its network, and then there are two writers. */
+function mayWriteUnseen(state: State, host: HostId): boolean {
+  if (isDrained(state, host)) return false;
+  return recordedTakeovers(state).some(
+    ({ volume, fromId }) =>
+      fromId === host && isSuperseded(state, volume, host) && !latestHome(state.table, volume)?.awaitsLease,
+  );
+}
+
 export const hostRebooting: Check<HostId> = (state, host) => {
   const shutdown = expectedShutdown(state, host);
-  if (!shutdown) return null;
+  if (!shutdown || mayWriteUnseen(state, host)) return null;
   const name = hostName(state, host);
   const seconds = Math.floor(msSince(state, shutdown.since) / 1_000);
   const age = seconds < 120 ? `${seconds} s` : `${Math.floor(seconds / 60)} min`;
@@ -98,21 +109,26 @@ export const hostRebooting: Check<HostId> = (state, host) => {
   };
 };
 
+/** The rounding keeps the result the same from one look to the next. */
+const secondIn = ({ wall }: State, ms: Millis): Millis => Math.round((wall + ms) / 1_000) * 1_000;
+
 /** Returns the end of the time in which the host's absence needs no alert, in Unix ms. It may have passed. */
 function endOfExcuse(state: State, host: HostId): Millis | undefined {
   const shutdown = hostBody(state, host)?.shutdown;
   const isFailed = hostState(state, host) === 'failed';
   if (shutdown?.backAt !== undefined) {
     const recoveryMs = isFailed ? UNHEARD_MS : RECOVERY_MS;
-    return isJustBack(state, host, recoveryMs) ? shutdown.backAt + recoveryMs : undefined;
+    const leftMs = recoveryMs - backForMs(state, host);
+    return leftMs > 0 ? secondIn(state, leftMs) : undefined;
   }
   if (shutdown) {
+    if (mayWriteUnseen(state, host)) return undefined;
     const isOverdue = state.wall >= shutdown.since + REBOOT_MS;
     return isOverdue || expectedShutdown(state, host) ? shutdown.since + REBOOT_MS : undefined;
   }
   // A host without systemd cannot announce the reboot for which it was drained.
   if (!isDrained(state, host) || hostState(state, host) === 'alive') return undefined;
-  return Math.round((state.wall - inStateMs(state, host)) / 1_000) * 1_000 + REBOOT_MS;
+  return secondIn(state, REBOOT_MS - inStateMs(state, host));
 }
 
 /** Lists the troubles that the absence of the host explains, each as its kind and the id of its subject. */

@@ -307,14 +307,14 @@ it.each([
   expect(allUnnamed(stateOf(home))).toHaveLength(waits ? 1 : 2);
 });
 
-it('after an orderly power-off, the advised command lets such a task start empty', () => {
+it.each([
+  ['power-off', 30_000],
+  ['reboot without a return', 630_000],
+])('after an orderly %s, such a task starts empty with an alert', (how, ms) => {
   const { mesh, home, other } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
   show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds: 'files' })) }));
-  shutDown(mesh, home, true);
-  runFor(mesh, 20_000);
-  const { volume } = allUnnamed(stateOf(other))[0]!;
-  expect(troublesAt(other, 'waits-for-data')[0]?.cause).toContain('shoal volume forget');
-  commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
-  runFor(mesh, 10_000);
+  shutDown(mesh, home, how === 'power-off');
+  runFor(mesh, ms);
   expect(runners(mesh)).toHaveLength(1);
+  expect(troublesAt(other, 'began-empty')).toHaveLength(1);
 });

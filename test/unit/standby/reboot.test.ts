@@ -5,6 +5,7 @@ import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
 import { onActionEnded } from '../../../protocol/auction/standby/actions.ts';
 import { ownMark } from '../../../protocol/auction/standby/final.ts';
 import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import { SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { shutdownOf } from '../../../protocol/membership/verdict/shutdown.ts';
 import { planOf, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
 import { statusOf } from '../../../protocol/views/overview/status.ts';
@@ -26,7 +27,7 @@ import {
 import { service } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 import { awaitedAt, beginShutdown, shutDown } from '../mesh/shutdown.ts';
-import { AUTO, asideOn, FENCED, story, troublesAt } from './story.ts';
+import { AUTO, asideOn, database, FENCED, story, troublesAt } from './story.ts';
 
 const MINUTE = 60_000;
 const RARELY = { everyMs: MINUTE, afterMs: MINUTE };
@@ -96,12 +97,13 @@ describe('a reboot of the owner', () => {
   });
 
   it('tells the loss if the owner has started again behind a partition', () => {
-    const { mesh, owner, keeper, other } = shop({ ...AUTO, ...RARELY });
+    const { mesh, owner, keeper, other, alerts } = shop({ ...AUTO, ...RARELY });
     shutDown(mesh, owner);
     split(mesh, [owner], [keeper, other]);
     boot(owner);
     runFor(mesh, 90_000);
     expect(writerNames(mesh)).toHaveLength(2);
+    expect(alerts().join()).toContain(`${owner.name} has not come back`);
     cutPower(owner);
     heal(mesh);
     boot(owner);
@@ -229,4 +231,42 @@ it('a single host stops dependants first, and starts all again', () => {
   boot(host);
   runFor(mesh, 20_000);
   expect(servicesOn(host)).toEqual(['agent', 'db', 'web']);
+});
+
+it('a job that keeps the volume is stopped in time for the final sync', () => {
+  const { mesh, owner, other } = shop();
+  const dump = {
+    ...database(FENCED),
+    Name: 'dump',
+    Labels: {},
+    EndpointSpec: {},
+    Mode: { ReplicatedJob: {} },
+  };
+  dump.TaskTemplate.ContainerSpec.Labels = { [SCHEDULE_LABEL]: '* * * * *' };
+  dump.TaskTemplate.ContainerSpec.Image = 'dump:1';
+  dump.TaskTemplate.RestartPolicy = { Condition: 'none' };
+  deploy(mesh, other, dump);
+  runUntilTrue(mesh, 2 * MINUTE, () => servicesOn(owner).includes('dump'));
+  expect(shutDown(mesh, owner)).toBeGreaterThan(100_000);
+  expect(isFinal(other)).toBe(true);
+});
+
+it('a standby is no longer final once a heartbeat shows that the owner has started', () => {
+  const { mesh, owner, keeper } = shop();
+  shutDown(mesh, owner);
+  expect(isFinal(keeper)).toBe(true);
+  stateOf(keeper).membership.peers.get(owner.id)!.heardIncarnation++;
+  expect(isFinal(keeper)).toBe(false);
+});
+
+it('a host that reboots again and again is not excused for ever', () => {
+  const { mesh, other, alerts } = shop();
+  for (let round = 0; round < 3; round++) {
+    expect(alerts()).toEqual([]);
+    shutDown(mesh, other);
+    runFor(mesh, 4 * MINUTE);
+    boot(other);
+    runFor(mesh, 20_000);
+  }
+  expect(alerts()[0]).toContain(other.name);
 });
