@@ -282,10 +282,10 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
   });
 
   it('a drill recovers from the standby, and from the backup, while the host of the data is down', async () => {
-    await until('the standby is whole', WAIT_MS, async () => {
-      const standby = (await volumeAt(bed.host(1), 'orders'))?.standby;
-      return standby?.copies[0]?.stage === 'current';
-    });
+    const standby = async () => (await volumeAt(bed.host(1), 'orders'))?.standby;
+    await expect
+      .poll(standby, { timeout: WAIT_MS, interval: 1_000 })
+      .toMatchObject({ why: null, copies: [{ stage: 'current' }] });
     await bed.kill(2);
     await until('the host has failed', WAIT_MS, async () =>
       (await scene.hostsAt(bed.host(1))).some(({ state }) => state === 'failed'),
