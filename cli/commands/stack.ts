@@ -15,6 +15,7 @@ import * as ps from './ps.ts';
 import { removeStack } from './rm.ts';
 import * as rollback from './rollback.ts';
 import { listServices } from './services.ts';
+import { defineGrants } from './stack-grants.ts';
 import * as stacks from './stacks.ts';
 import * as start from './start.ts';
 import * as stop from './stop.ts';
@@ -77,6 +78,7 @@ export const define: CommandModule['define'] = (command, act) => {
         for (const stack of names) await removeStack(context, stack);
       }),
     );
+  defineGrants(command, act);
   const restoring = command
     .command('restore', { hidden: true })
     .description('like `shoal restore STACK`, but refuses if a volume has data')

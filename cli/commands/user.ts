@@ -1,4 +1,4 @@
-/** `shoal user [ls|add|rm]`: people and CI jobs that come in by an ssh key, with limited rights. */
+/** `shoal user [ls|add|update|rm]`: people and CI jobs that come in by an ssh key, with limited rights. */
 import { resolve } from 'node:path';
 import { Option } from 'commander';
 import { RIGHTS, type Right } from '../../protocol/base/contract/rights.ts';
@@ -6,7 +6,7 @@ import type { UserChange, UserInfo } from '../../protocol/base/contract/users.ts
 import { readKeys } from '../../protocol/base/formats/ssh-keys.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { type Context, show } from '../context.ts';
-import { badRequest, EXIT } from '../failure.ts';
+import { badRequest, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';
@@ -17,6 +17,11 @@ type Flags = Partial<Record<'stack' | 'domain' | 'mount', string[]>> & {
   access?: string;
   expires?: number;
 };
+
+interface UpdateFlags {
+  key?: string;
+  expires?: number | 'never';
+}
 
 const MAX_BYTES = 1024 * 1024;
 const HEAD = ['user', 'role', 'stacks', 'may add', 'keys', 'expires', 'admitted on'];
@@ -104,6 +109,17 @@ async function add(context: Context, name: string, file: string, flags: Flags): 
   return EXIT.failed;
 }
 
+async function update(context: Context, name: string, { key, expires }: UpdateFlags): Promise<number> {
+  if (key === undefined && expires === undefined)
+    throw new UsageError('specify what to change, with --key FILE or --expires DURATION');
+  const keys = key === undefined ? undefined : keysIn(context, key);
+  const body = { keys, expiresMs: expires === 'never' ? null : expires };
+  const envelope = await context.call('POST /users/:name', { params: { name }, body });
+  show(context, envelope, () => `updated the user ${name}, who keeps their permissions`);
+  tellNotes(context, envelope.data.notes);
+  return confirmed(context, envelope.data);
+}
+
 async function remove(context: Context, name: string): Promise<number> {
   const envelope = await context.call('DELETE /users/:name', { params: { name } });
   show(
@@ -154,6 +170,20 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--mount <folder>', 'a folder on the hosts that the user may mount (repeatable)', collect)
     .option('--expires <duration>', "how long the user's access lasts, such as 180d", parseExpiry)
     .action((name: string, file: string, flags: Flags) => act((context) => add(context, name, file, flags)));
+  command
+    .command('update')
+    .description("change a user's keys or expiry date, and keep their permissions")
+    .argument('<name>', 'name of the user')
+    .option(
+      '--key <file>',
+      'file with the public SSH keys that replace the current ones, or "-" for standard input',
+    )
+    .option(
+      '--expires <duration>',
+      "how long the user's access lasts from now, such as 180d, or never",
+      (text) => (text === 'never' ? text : parseExpiry(text)),
+    )
+    .action((name: string, flags: UpdateFlags) => act((context) => update(context, name, flags)));
   command
     .command('rm')
     .description('remove a user, and close their open logs and shells')

@@ -86,9 +86,12 @@ export async function prepareRequest(context: Context, loaded: Loaded, options: 
   const { prune, pull, expires } = options;
   const part = partOf(loaded, options);
   const version = await refuseOldAgent(context, newFeatureIn(part));
-  // An agent of 0.4 refuses this key, and --replace-compose may pass the request on to one.
-  const canShare = !isOlder(version, RELEASE) && !options.replaceCompose;
-  if (canShare && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;
+  // An agent of 0.4 refuses these keys, and --replace-compose may pass the request on to one.
+  const isCurrent = !isOlder(version, RELEASE) && !options.replaceCompose;
+  if (isCurrent && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;
+  const local = binds.filter((one) => one.isOfProject || one.written.startsWith('~'));
+  if (isCurrent && local.length > 0)
+    part.checkout = Object.fromEntries(local.map((one) => [one.path, one.written]));
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
   const rest = { stack, ...part, ...(files.length > 0 && { files }), ...(prune && { prune: true }) };

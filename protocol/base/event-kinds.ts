@@ -66,6 +66,18 @@ export const EVENT_KINDS = {
     when: '`shoal user add` has added or changed a user. `cause` has its role and stacks.',
     words: (it) => `the user ${it.detail} was added`,
   },
+  'user.updated': {
+    when: '`shoal user update` has changed the keys of a user, or when they expire.',
+    words: (it) => `the user ${it.detail} was changed`,
+  },
+  'stack.granted': {
+    when: '`shoal stack grant` has granted something to a stack. `cause` says what.',
+    words: (it) => `the stack ${it.detail} got a grant`,
+  },
+  'stack.revoked': {
+    when: '`shoal stack revoke` has ended a grant. `cause` says which.',
+    words: (it) => `the stack ${it.detail} lost a grant`,
+  },
   'user.removed': {
     when: '`shoal user rm` has removed a user.',
     words: (it) => `the user ${it.detail} was removed`,

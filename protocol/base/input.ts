@@ -24,7 +24,7 @@ import type { FileKind } from './contract/files.ts';
 import type { User } from './contract/rights.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { HeldCopy } from './contract/standby.ts';
-import type { NewUser } from './contract/users.ts';
+import type { Grant, NewUser, UserUpdate } from './contract/users.ts';
 import type { EngineEvent } from './engine.ts';
 import type { Route } from './formats/route.ts';
 import type { HostId } from './identity.ts';
@@ -54,12 +54,13 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
-      /** these five are those of `PartialDeploy` */
+      /** these six are those of `PartialDeploy` */
       alsoInFile?: string[];
       sharedVolumes?: string[];
       named?: string[];
       renew?: boolean;
       rerun?: boolean;
+      checkout?: Record<string, string>;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */
@@ -103,7 +104,10 @@ type Order =
   | ({ command: 'setGuest' } & GuestChange)
   | InviteOrder
   | { command: 'addUser'; added: NewUser }
+  | { command: 'updateUser'; name: string; update: UserUpdate }
   | { command: 'removeUser'; name: string }
+  | { command: 'grant'; stack: string; grants: Grant[] }
+  | { command: 'revoke'; stack: string; grants: Grant[] }
   /** a user's request that writes no row, and is to be an event */
   | { command: 'recordRequest'; event: Happening }
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }

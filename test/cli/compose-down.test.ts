@@ -151,6 +151,9 @@ it('lets a deployer take down only what it can bring up again', async () => {
 
   const admins = write('pr-2');
   expect(await admins('deploy')).toMatch(DONE);
+  expect(await admins('compose down', ci)).toMatch(DONE);
+  expect(await admins('deploy', ci)).toMatch(DONE);
+  expect(await admins('stack revoke pr-2 --volume pr-2_data')).toMatch(DONE);
   const refused = await admins('compose down', ci);
   expect(refused).toMatch(/^exit 1.*could not undo.*the volume pr-2_data/s);
   expect(await running('pr-2')).toEqual(['pr-2_db']);

@@ -37,14 +37,11 @@ export function needsRight({ user }: Caller, needs: Right, method: string, path:
   const advice = /\/image(?:s\/[^/]+[:@%]|-data)/.test(path)
     ? 'push the image to a registry'
     : 'ask an admin';
-  const why =
+  const message =
     user && !allows(user.role, needs)
-      ? `the user ${user.name} has the role ${user.role}: ${advice}`
-      : `this request is read-only (${RIGHT_HEADER}: read)`;
-  return new ApiError(
-    'NOT_ALLOWED',
-    `${method} ${path} is refused: it needs the ${user ? needs : 'admin'} permission, and ${why}`,
-  );
+      ? `this command needs the role ${needs}, and the user ${user.name} has the role ${user.role}: ${advice}`
+      : `${method} ${path} is refused: it needs the ${user ? needs : 'admin'} permission, and this request is read-only (${RIGHT_HEADER}: read)`;
+  return new ApiError('NOT_ALLOWED', message);
 }
 
 const withoutValues = (key: string, value: unknown): unknown =>

@@ -6,6 +6,7 @@ import { limited } from '../../../protocol/base/formats/rights.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { refuseAsked } from '../../../protocol/control/users/asked.ts';
+import { withStoredCheckout } from '../../../protocol/control/users/checkout.ts';
 import { freshness } from '../../../protocol/views/queries/hosts.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
@@ -61,8 +62,10 @@ export function allowed<Wanted extends Command>(
   wanted: Wanted,
 ): Wanted {
   const user = limited(request.caller.user);
-  if (user) orFail(read(request, (state) => refuseAsked(state, user, wanted)));
-  return wanted;
+  if (!user) return wanted;
+  const meant = read(request, (state) => withStoredCheckout(state, user, wanted));
+  orFail(read(request, (state) => refuseAsked(state, user, meant)));
+  return meant;
 }
 
 export const ownRoutes = <Parts>(handlers: Handlers<Parts>, request: Request<Parts>): OwnRoutes => ({

@@ -13,6 +13,8 @@ export interface PartialDeploy {
   renew?: boolean;
   /** like `renew`, but only for services whose tasks have all ended, such as a finished job */
   rerun?: boolean;
+  /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
+  checkout?: Record<string, string>;
 }
 
 export interface TagRoutes {

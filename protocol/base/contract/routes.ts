@@ -56,6 +56,10 @@ export const ROUTE_TABLE = {
   'GET /users': { needs: 'read', kind: 'json', inConsole: true },
   'POST /users': { needs: 'admin', kind: 'json' },
   'DELETE /users/:name': { needs: 'admin', kind: 'json', inConsole: true },
+  'POST /users/:name': { needs: 'admin', kind: 'json' },
+  'GET /grants': { needs: 'read', kind: 'json', inConsole: true },
+  'POST /grants': { needs: 'admin', kind: 'json' },
+  'POST /grants/revoke': { needs: 'admin', kind: 'json', inConsole: true },
 
   // # Services and stacks
   'POST /deploy': { needs: 'deploy', scope: 'command', kind: 'json' },

@@ -1,4 +1,4 @@
-/** The routes for users. */
+/** The routes for users, and for the grants of their stacks. */
 import type { Right, User } from './rights.ts';
 
 export interface UserRoutes {
@@ -8,6 +8,14 @@ export interface UserRoutes {
   'POST /users': { body: NewUser; out: UserChange & { isNew: boolean; hosts: string[] } };
   /** Removes a user, and ends its open connections. Answers once the operator hosts know that, or after 5 s. */
   'DELETE /users/:name': { out: UserChange };
+  /** Changes the keys of a user or when they expire, and keeps its rights. Answers once the operator hosts know that, or after 5 s. */
+  'POST /users/:name': { body: UserUpdate; out: UserChange };
+  /** Lists the grants of all stacks, or those that apply to one. */
+  'GET /grants': { query: { stack?: string }; out: GrantInfo[] };
+  /** Adds grants to a stack, or to a pattern such as `pr-*`. */
+  'POST /grants': { body: GrantRequest; out: GrantChange };
+  /** Ends grants. Services keep what they have until a deploy drops it. */
+  'POST /grants/revoke': { body: GrantRequest; out: GrantChange };
 }
 
 export interface NewUser {
@@ -36,5 +44,40 @@ export interface UserChange {
   name: string;
   /** operator hosts that have not confirmed the change, and may admit the user as before */
   unconfirmed: string[];
+  notes: string[];
+}
+
+export interface UserUpdate {
+  /** replaces all keys */
+  keys?: string[];
+  /** how long the user is admitted from now on; null: for ever */
+  expiresMs?: number | null;
+}
+
+export const GRANT_KINDS = ['port', 'domain', 'secret', 'config', 'network', 'volume'] as const;
+export type GrantKind = (typeof GRANT_KINDS)[number];
+
+/** Something that the deployers of a stack may give to its services. */
+export interface Grant {
+  kind: GrantKind;
+  /** a port as `[ADDRESS:]PORT[/udp]`, a domain as `[http://]NAME[/PATH]`, a volume as `NAME[/SUBPATH][:ro]` */
+  name: string;
+  /** the `shoal.access` with which an admin has deployed a domain */
+  access?: string;
+}
+
+export interface GrantInfo extends Grant {
+  /** a stack, or a pattern such as `pr-*` */
+  stack: string;
+  /** its services that have this now */
+  usedBy: string[];
+}
+
+interface GrantRequest {
+  stack: string;
+  grants: { kind: GrantKind; name: string }[];
+}
+
+export interface GrantChange extends GrantRequest {
   notes: string[];
 }

@@ -7,6 +7,8 @@ export const allows = (held: Right, needed: Right): boolean => RIGHTS.indexOf(he
 export const limited = (user: User | undefined): User | undefined =>
   user?.role === 'admin' ? undefined : user;
 
+export const matchesStack = (pattern: string, stack: string): boolean =>
+  pattern.endsWith('*') ? stack.startsWith(pattern.slice(0, -1)) : pattern === stack;
+
 export const hasStack = ({ stacks }: User, stack: string | null | undefined): stack is string =>
-  typeof stack === 'string' &&
-  stacks.some((one) => (one.endsWith('*') ? stack.startsWith(one.slice(0, -1)) : one === stack));
+  typeof stack === 'string' && stacks.some((one) => matchesStack(one, stack));

@@ -21,6 +21,8 @@ import { writeHostnames } from '../../model/volumes/hostnames.ts';
 import { chooseHomes } from '../change/homes.ts';
 import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts';
 import { refuseChanges } from '../users/changes.ts';
+import { withStoredCheckout } from '../users/checkout.ts';
+import { grantRecorder } from '../users/record-grants.ts';
 import { awaitStored } from './ack.ts';
 import { clockRefusal } from './clock-refusal.ts';
 import { copyOf } from './copy-state.ts';
@@ -39,11 +41,12 @@ import { refuseBesideTooOld } from './hosts/too-old.ts';
 import { editCluster } from './objects/edit-cluster.ts';
 import { editFile } from './objects/edit-file.ts';
 import { removeFile, setFile } from './objects/files.ts';
+import { grant, revoke } from './objects/grants.ts';
 import { executeOnInvites } from './objects/invites.ts';
 import { dismissRisks, muteTroubles } from './objects/mutes.ts';
 import { createNetwork, removeNetwork } from './objects/networks.ts';
 import { putObject, removeObject } from './objects/objects.ts';
-import { addUser, removeUser } from './objects/users.ts';
+import { addUser, removeUser, updateUser } from './objects/users.ts';
 import { expose, unexpose } from './services/expose.ts';
 import { setGuest } from './services/guests.ts';
 import { removeServices, removeStack } from './services/remove.ts';
@@ -83,9 +86,10 @@ export function onCommand(state: State, request: RequestId, command: Command): v
 }
 
 /** Writes the rows of a command and returns its answer, or refuses it and writes none. */
-export function carryOut(state: State, given: Decision): unknown | Failure {
-  const user = limited(given.user);
-  if (!user || given.command === 'recordRequest') return write(state, given);
+export function carryOut(state: State, sent: Decision): unknown | Failure {
+  const user = limited(sent.user);
+  if (!user || sent.command === 'recordRequest') return write(state, sent);
+  const given = withStoredCheckout(state, user, sent);
   const command =
     given.command === 'deploy' ? withKeptDigests(state, user, withGrantedRule(state, user, given)) : given;
   const trial = copyOf(state);
@@ -102,7 +106,7 @@ function write(state: State, command: Decision): unknown | Failure {
   const refusal = refuseNow(state, command) ?? refuseBesideTooOld(state, command);
   if (refusal) return refusal;
   const former = formerNameNotes(state, command);
-  const recorders = [deployRecorder(state, command), volumeRecorder(state, command)];
+  const recorders = [deployRecorder, volumeRecorder, grantRecorder].map((begin) => begin(state, command));
   const result = execute(state, command);
   if (isFailure(result)) return result;
   if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
@@ -177,6 +181,12 @@ function execute(state: State, command: Decision): unknown | Failure {
       return executeOnInvites(state, command);
     case 'addUser':
       return addUser(state, command.added);
+    case 'updateUser':
+      return updateUser(state, command.name, command.update);
+    case 'grant':
+      return grant(state, command.stack, command.grants);
+    case 'revoke':
+      return revoke(state, command.stack, command.grants);
     case 'removeUser':
       return removeUser(state, command.name);
     case 'recordRequest':

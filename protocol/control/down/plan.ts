@@ -88,7 +88,10 @@ function refuseDown(
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
   const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
-  const later = refuseReturn(after, deployer, stack, specs);
+  const [byHand] = meant.flatMap((one) => [...exposedDomains(one), ...unprotectedDomains(one)]);
+  const later = byHand
+    ? refusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
+    : refuseReturn(after, deployer, stack, specs);
   return later && advised(later, '`up` could not undo this `down`, because ', advice);
 }
 

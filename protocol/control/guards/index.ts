@@ -24,6 +24,7 @@ import { ports } from './ports.ts';
 import { processors } from './processors.ts';
 import { registry } from './registry.ts';
 import { releaseSize } from './release-size.ts';
+import { reserved } from './reserved.ts';
 import { rowSize } from './row-size.ts';
 import { schedule } from './schedule.ts';
 import { shape } from './shape.ts';
@@ -75,6 +76,7 @@ export const GUARDS: readonly Line[] = [
   [releaseSize,       REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
   [startOrder,        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [ports,             REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [reserved,          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [agentChecks,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySetting,  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoUpdates,       REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],

@@ -2,6 +2,7 @@
  * Judges a deployer's command by what it names (rule A7). This comes before any registry or host is asked, and before the command is
  * tried. Otherwise an answer would tell whether a path exists, or whether a guess at another stack's secret is right.
  */
+
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -21,6 +22,7 @@ import { routesOf } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { owningStack } from '../change/owning-stack.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
+import { asRoot, refuseObstacles, ungranted } from './obstacles.ts';
 import { protectionOf } from './reach.ts';
 import { isGranted, ownsFile, usersOfFile } from './shared-things.ts';
 
@@ -37,13 +39,6 @@ export const firstOf = <T>(all: Iterable<T>, refuse: (one: T) => Failure | null)
 export const heldAs = ({ services }: State, name: string | undefined): Service | undefined =>
   [...services.values()].find((service) => service.name === name);
 
-export function refuseHostAccess(user: User, name: string, [what]: string[]): Failure | null {
-  if (what === undefined) return null;
-  const isMount = what.startsWith('the bind mount ') && !what.endsWith('.sock');
-  const advice = isMount ? 'ask an admin, or use `configs:` if a copy of the files is enough' : undefined;
-  return refusal(user, `give ${name} ${what}, since that amounts to root access on its host`, advice);
-}
-
 /** A name with a dot, or that of another stack's service, would take the place of that name in DNS. */
 function refuseName(state: State, user: User, { Name, Labels }: ServiceSpec, stack: string): Failure | null {
   const original = heldAs(state, Labels?.[ONE_OFF_LABEL]);
@@ -57,21 +52,42 @@ function refuseName(state: State, user: User, { Name, Labels }: ServiceSpec, sta
 function refuseSpec(state: State, user: User, spec: ServiceSpec, stack: string | undefined): Failure | null {
   if (!hasStack(user, stack)) return refuseStack(user, stack);
   const held = heldAs(state, spec.Name);
-  const had = (held ? specsOf(held) : []).flatMap((one) => hostAccess(state, user, one));
-  const added = hostAccess(state, user, spec).filter((what) => !had.includes(what));
-  return (
-    (held ? refuseStack(user, held.stack) : refuseName(state, user, spec, stack)) ??
-    refuseHostAccess(user, spec.Name, added)
-  );
+  return held ? refuseStack(user, held.stack) : refuseName(state, user, spec, stack);
+}
+
+/** Refuses new settings that count as root, and lists the missing grants with them. */
+function refuseHostAccess(
+  state: State,
+  user: User,
+  specs: ServiceSpec[],
+  named: string | null,
+): Failure | null {
+  const services = specs.map((spec) => ({
+    spec,
+    held: heldAs(state, spec.Name),
+    stack: named ?? spec.Labels?.[STACK_LABEL] ?? '',
+  }));
+  const root = services.flatMap(({ spec, held, stack }) => {
+    const had = (held ? specsOf(held) : []).flatMap((one) => hostAccess(state, user, one));
+    const added = hostAccess(state, user, spec).filter((what) => !had.includes(what));
+    return asRoot(stack, spec, added);
+  });
+  if (root.length === 0) return null;
+  // No host has been asked yet whether the stack's own volumes are new.
+  const missing = services
+    .flatMap(({ spec, held, stack }) => ungranted({ state, user, stack }, held, spec))
+    .filter(({ grant, stack }) => grant && !(grant.kind === 'volume' && grant.name.startsWith(`${stack}_`)));
+  return refuseObstacles(user, [...root, ...missing]);
 }
 
 function refuseDeploy(state: State, user: User, command: Deploy): Failure | null {
   const { files = [], exact, succeeds, refused, edit, handovers } = command;
   const stack = owningStack(state, command);
   if (exact || succeeds || refused || edit || handovers) return refusal(user, 'restore services');
-  const ofSpecs = firstOf(specsAfter(state, command), (spec) =>
-    refuseSpec(state, user, spec, stack ?? spec.Labels?.[STACK_LABEL]),
-  );
+  const specs = specsAfter(state, command);
+  const ofSpecs =
+    firstOf(specs, (spec) => refuseSpec(state, user, spec, stack ?? spec.Labels?.[STACK_LABEL])) ??
+    refuseHostAccess(state, user, specs, stack);
   if (stack === null) return ofSpecs ?? (files.length > 0 ? refuseStack(user, null) : null);
   const place = { state, user, stack };
   const members = membersOf(state, stack);

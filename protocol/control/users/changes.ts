@@ -8,46 +8,32 @@ import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { lockText } from '../../base/formats/access.ts';
 import { isFolder } from '../../base/formats/folder.ts';
-import { EXTERNAL_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { baseName } from '../../base/formats/grants.ts';
 import { hasStack } from '../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
+import { changesOf } from '../../model/services/changes.ts';
 import { asksRollback, previousVersion, withMade } from '../../model/services/history.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, type Service } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
-import { withLabels } from '../../model/services/write.ts';
 import { foundVolumes, isUnanswered, UNANSWERED } from '../../model/volumes/fresh.ts';
+import { nameOfReplica } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { SHARES_GROUP } from '../../model/volumes/strangers.ts';
 import { SUCCEEDS_GROUP } from '../../model/volumes/writers.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { firstOf, heldAs, refuseAsked, refuseHostAccess } from './asked.ts';
+import { firstOf, refuseAsked } from './asked.ts';
+import { grantsOf, wantedSpec } from './grants.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
-import { labelSetting, protectionOf } from './reach.ts';
-import { ownsFile, type Place, sharedThings } from './shared-things.ts';
+import { asRoot, type Obstacle, refuseObstacles, ungranted } from './obstacles.ts';
+import { protectionOf } from './reach.ts';
+import { ownsFile, type Place } from './shared-things.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
 const NOTES = [PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
-
-/**
- * A one-off command may have what its service has, but for ports. Its containers' label takes all domains from it. If the service is
- * only in a file, the command may have no more than a new service, and that label.
- */
-function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec) {
-  const { state, user, stack } = place;
-  const name = Labels?.[ONE_OFF_LABEL];
-  const isNewRun = !held && TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] === name;
-  const original = isNewRun ? heldAs(state, name) : undefined;
-  if (isNewRun && !original && name?.startsWith(`${stack}_`)) return [labelSetting(ONE_OFF_LABEL, name)];
-  if (original?.stack !== stack || whyBarred(state, user, original) !== null)
-    return (held ? specsOf(held) : []).flatMap((spec) => sharedThings(place, spec));
-  const spec = withLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
-  // Only a command from a file says which of its volumes are external.
-  return [spec, withLabels(spec, { [EXTERNAL_LABEL]: undefined })].flatMap((one) => sharedThings(place, one));
-}
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {
@@ -58,19 +44,38 @@ function specsToJudge({ table }: State, service: Service, rows: readonly Row[]):
   return [...specsOf(service), ...(former ? [withMade(service.spec, former)] : [])];
 }
 
-function refuseSpec(place: Place, held: Service | undefined, spec: ServiceSpec): Failure | null {
-  const { state, user } = place;
-  const had = thingsHeld(place, held, spec);
-  const added = sharedThings(place, spec).find(
-    ({ what, value }) => !had.some((one) => one.what === what && sameValue(one.value, value)),
-  );
+const obstaclesOf = (place: Place, held: Service | undefined, spec: ServiceSpec): Obstacle[] => [
+  ...ungranted(place, held, spec),
+  ...asRoot(place.stack, spec, hostAccess(place.state, place.user, spec)),
+];
+
+function refuseOtherRule(user: User, held: Service | undefined, spec: ServiceSpec): Failure | null {
   const lock = held && lockText(held.spec);
-  if (lock !== undefined && lockText(spec) !== lock)
-    return refusal(user, `change or remove the access rule of ${spec.Name}`);
-  return (
-    refuseHostAccess(user, spec.Name, hostAccess(state, user, spec)) ??
-    (added ? refusal(user, `give ${spec.Name} ${added.what}`, 'ask an admin to deploy that once') : null)
+  if (lock === undefined || lockText(spec) === lock) return null;
+  return refusal(user, `change or remove the access rule of ${spec.Name}`);
+}
+
+/** Says what would change in each service that only an admin may change. */
+function refuseBarred(state: State, trial: State, user: User, held: readonly Service[]): Failure | null {
+  const clauses = held.flatMap((service) => {
+    const why = whyBarred(state, user, service);
+    if (why === null) return [];
+    const after = readService(trial.table, service.id);
+    const changes = after ? changesOf(wantedSpec(service), wantedSpec(after)) : ['removed'];
+    const what = changes.length > 0 ? ` (${changes.join(', ')})` : '';
+    return `${service.name}${what}, since it ${why}`;
+  });
+  return clauses.length > 0 ? refusal(user, `change ${clauses.join('; nor ')}`) : null;
+}
+
+/** Refuses a volume that no record knows although a host has it, unless it is granted. */
+function refuseFound(state: State, user: User, stacks: string[], findings?: VolumeFindings): Failure | null {
+  const hasGrant = (stack: string, name: string): boolean =>
+    grantsOf(state, stack).some((one) => one.kind === 'volume' && nameOfReplica(baseName(one), 1) === name);
+  const found = foundVolumes(findings).find(
+    (name) => !isFolder(name) && !stacks.some((stack) => hasGrant(stack, name)),
   );
+  return found ? refusal(user, `use the volume ${found}, which already exists on a host`) : null;
 }
 
 /** Judges the deploy that would create these services anew. `state`: a copy from which they were removed. */
@@ -78,7 +83,10 @@ export function refuseReturn(state: State, user: User, stack: string, specs: Ser
   const place = { state, user, stack, created: specs.map(({ Name }) => Name) };
   return (
     refuseAsked(state, user, { command: 'deploy', stack, services: specs }) ??
-    firstOf(specs, (spec) => refuseSpec(place, undefined, spec))
+    refuseObstacles(
+      user,
+      specs.flatMap((spec) => obstaclesOf(place, undefined, spec)),
+    )
   );
 }
 
@@ -113,20 +121,25 @@ export function refuseChanges(
   const ids = [...new Set(rows.map(({ id }) => id))];
   const held = ids.flatMap((id) => state.services.get(id) ?? []);
   const written = ids.flatMap((id) => readService(trial.table, id) ?? []);
-  const found = foundVolumes(findings).find((name) => !isFolder(name));
-  if (found) return refusal(user, `use the volume ${found}, which already exists on a host`);
   if (isUnanswered(state, findings)) return UNANSWERED;
-  const ofService = (service: Service, spec: ServiceSpec): Failure | null => {
-    const stack = spec.Labels?.[STACK_LABEL];
-    if (!hasStack(user, stack)) return refuseStack(user, stack);
+  const stacks = [...new Set([...held, ...written].flatMap(({ stack }) => stack ?? []))];
+  const judged = written.flatMap((one) =>
+    specsToJudge(trial, one, rows).map((spec) => ({ spec, before: state.services.get(one.id) })),
+  );
+  const obstaclesIn = ({ spec, before }: (typeof judged)[number]): Obstacle[] => {
+    const stack = spec.Labels?.[STACK_LABEL] ?? '';
     const created = written.flatMap((one) =>
       one.stack === stack && !state.services.has(one.id) ? one.name : [],
     );
-    return refuseSpec({ state, user, stack, findings, created }, state.services.get(service.id), spec);
+    return obstaclesOf({ state, user, stack, findings, created }, before, spec);
   };
   return (
-    firstOf(held, (one) => refuseService(state, user, one)) ??
-    firstOf(written, (one) => firstOf(specsToJudge(trial, one, rows), (spec) => ofService(one, spec))) ??
+    firstOf(held, ({ stack }) => refuseStack(user, stack)) ??
+    firstOf(judged, ({ spec }) => refuseStack(user, spec.Labels?.[STACK_LABEL])) ??
+    refuseBarred(state, trial, user, held) ??
+    firstOf(judged, ({ spec, before }) => refuseOtherRule(user, before, spec)) ??
+    refuseObstacles(user, judged.flatMap(obstaclesIn)) ??
+    refuseFound(state, user, stacks, findings) ??
     // An admin's service may wait to join a service of this name.
     firstOf(written, (one) =>
       state.services.has(one.id) ? null : refuseService(state, user, one, 'create'),
@@ -139,8 +152,6 @@ export function refuseChanges(
         return isOwn ? null : refusal(user, `change the ${file.kind} ${file.name}`);
       },
     ) ??
-    firstOf(new Set([...held, ...written].flatMap(({ stack }) => stack ?? [])), (stack) =>
-      refuseProtection(state, trial, user, ids, stack),
-    )
+    firstOf(stacks, (stack) => refuseProtection(state, trial, user, ids, stack))
   );
 }

@@ -105,10 +105,22 @@ const joins = (one: Service, other: Service): boolean =>
     );
 
 /** Returns why the user may neither change the service nor enter its containers, as the rest of a sentence about it. */
-export function whyBarred(state: State, user: User, service: Service): string | null {
+export const whyBarred = (state: State, user: User, service: Service): string | null =>
+  whyTied(state, user, service, (one) => accessOf(state, user, one));
+
+/** Like `whyBarred`, but for the time after the updates that are under way. */
+export const isRootAsWritten = (state: State, user: User, service: Service): boolean =>
+  whyTied(state, user, service, ({ spec, next }) => hostAccess(state, user, next?.spec ?? spec)[0]) !== null;
+
+function whyTied(
+  state: State,
+  user: User,
+  service: Service,
+  rootSetting: (one: Service) => string | undefined,
+): string | null {
   const tied = new Set([service]);
   for (const one of tied) {
-    const has = hasStack(user, one.stack) ? accessOf(state, user, one) : null;
+    const has = hasStack(user, one.stack) ? rootSetting(one) : null;
     const why =
       has === null
         ? "is not in any of this user's stacks"

@@ -10,7 +10,7 @@ import { isGlobal } from '../../model/services/read.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
 
 /** `what` is for messages. Two settings are the same if `what` and `value` are. */
-export interface Setting {
+interface Setting {
   reach: Reach;
   what: string;
   value?: unknown;
@@ -52,6 +52,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.DEPENDS_ON_LABEL,
       label.DOMAINS_LABEL,
       label.EXPOSED_LABEL,
+      label.EXTERNAL_LABEL,
       label.LOCK_LABEL,
       label.READS_FOLDERS_LABEL,
     ],
@@ -61,13 +62,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
     ],
   ],
   mesh: [
-    ...[
-      label.ATTACHABLE_LABEL,
-      label.CHOSEN_PORTS_LABEL,
-      label.EXTERNAL_LABEL,
-      label.METRICS_LABEL,
-      label.MOUNT_POINTS_LABEL,
-    ],
+    ...[label.ATTACHABLE_LABEL, label.CHOSEN_PORTS_LABEL, label.METRICS_LABEL, label.MOUNT_POINTS_LABEL],
     ...[
       label.ONE_OFF_LABEL,
       label.OTHER_WRITERS_LABEL,

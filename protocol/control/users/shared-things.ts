@@ -1,16 +1,14 @@
 /** Lists what a specification uses that is not its stack's own: ports, domains, and the volumes, networks and files of others (rule A8). */
+
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { Grant } from '../../base/contract/users.ts';
 import { lockOf, lockText, writtenLabel } from '../../base/formats/access.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
-import {
-  ACCESS_LABEL,
-  DEPENDS_ON_LABEL,
-  EXTERNAL_LABEL,
-  PORT_ADDRESSES_LABEL,
-} from '../../base/formats/labels.ts';
-import { isWildcard, routeText } from '../../base/formats/route.ts';
+import { baseName, grantText } from '../../base/formats/grants.ts';
+import { ACCESS_LABEL, DEPENDS_ON_LABEL, EXTERNAL_LABEL } from '../../base/formats/labels.ts';
+import { isWildcard } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { type Version, versionsOf } from '../../model/objects/files/versions.ts';
@@ -18,16 +16,22 @@ import { read } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
-import { allMountsIn } from '../../model/services/options/mounts.ts';
-import { portsOf, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { isFresh } from '../../model/volumes/fresh.ts';
 import { isOfSource, nameOfReplica } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { consoleOf, routesOf } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { aliasesOf, networksOf } from '../../network/overlay/circles.ts';
+import {
+  domainGrant,
+  exclusiveGrants,
+  portGrants,
+  storedGrants,
+  volumesIn,
+} from '../../views/queries/grants.ts';
 import { isBackupSecret, specsOf, whyBarred } from './host-access.ts';
-import { type Setting, settingsOf } from './reach.ts';
+import { settingsOf } from './reach.ts';
 
 /** A stack as a user has it, in the state before the command. */
 export interface Place {
@@ -39,6 +43,18 @@ export interface Place {
   created?: readonly string[];
 }
 
+/** `what` is for messages. Two things are the same if `what` and `value` are. */
+export interface Thing {
+  what: string;
+  value?: unknown;
+  /** the grant that allows it */
+  grant?: Grant;
+  /** It has no grant of its own, and is allowed if the stack has all of these. */
+  comesWith?: Grant[];
+  /** Another thing of the specification is judged in its place. */
+  isImplied?: boolean;
+}
+
 const servicesWith = ({ state }: Place, has: (spec: ServiceSpec, service: Service) => boolean): Service[] =>
   [...state.services.values()].filter((service) => specsOf(service).some((spec) => has(spec, service)));
 
@@ -48,25 +64,35 @@ const isOwn = ({ state, user, stack }: Place, service: Service): boolean =>
 /** The name alone proves nothing: `shop_x_data` may be of the stack `shop` or `shop_x`. */
 const mayName = ({ stack }: Place, name: string): boolean => name.startsWith(`${stack}_`);
 
-const volumesIn = ({ TaskTemplate }: ServiceSpec) =>
-  allMountsIn(TaskTemplate).flatMap((mount) => (mount.Type === 'volume' && mount.Source ? mount : []));
+const externalIn = ({ Labels }: ServiceSpec): string[] => Labels?.[EXTERNAL_LABEL]?.split(',') ?? [];
 
-function ownsVolume(place: Place, source: string): boolean {
-  const { state, stack, findings } = place;
+/** True if a volume has the stack's prefix, no service has it as external, and the user may change all that mount it. */
+function isPlainVolume(place: Place, source: string): boolean {
   const overlaps = (other: string): boolean =>
     isOfSource(source, nameOfReplica(other, 1)) || isOfSource(other, nameOfReplica(source, 1));
   const users = servicesWith(place, (spec) => volumesIn(spec).some(({ Source }) => overlaps(Source)));
-  const isPlain = (one: Service) =>
-    isOwn(place, one) && !one.spec.Labels?.[EXTERNAL_LABEL]?.split(',').some(overlaps);
-  if (!mayName(place, source) || !users.every(isPlain)) return false;
   return (
-    users
-      .flatMap(specsOf)
-      .flatMap(volumesIn)
-      .some(({ Source }) => Source === source) ||
-    read(state, stackVolumes, stack)?.volumes.includes(source) ||
-    isFresh(state, findings, source)
+    mayName(place, source) && users.every((one) => isOwn(place, one) && !externalIn(one.spec).some(overlaps))
   );
+}
+
+const isRecorded = ({ state, stack }: Place, source: string): boolean =>
+  read(state, stackVolumes, stack)?.volumes.includes(source) ?? false;
+
+function ownsVolume(place: Place, source: string): boolean {
+  if (!isPlainVolume(place, source)) return false;
+  const users = servicesWith(place, (spec) => volumesIn(spec).some(({ Source }) => Source === source));
+  return users.length > 0 || isRecorded(place, source) || isFresh(place.state, place.findings, source);
+}
+
+/** A volume with the stack's prefix becomes its own once it is mounted as such, so that needs a grant without limits. */
+function volumeGrant(place: Place, spec: ServiceSpec, mount: ReturnType<typeof volumesIn>[number]): Grant {
+  const { Source, ReadOnly, VolumeOptions } = mount;
+  const users = servicesWith(place, (one) => volumesIn(one).some((other) => other.Source === Source));
+  const isWhole =
+    mayName(place, Source) && !externalIn(spec).includes(Source) && users.every((one) => isOwn(place, one));
+  const subpath = VolumeOptions?.Subpath ? `/${VolumeOptions.Subpath.replaceAll(':', '%3A')}` : '';
+  return { kind: 'volume', name: isWhole ? Source : `${Source}${subpath}${ReadOnly ? ':ro' : ''}` };
 }
 
 function ownsNetwork(place: Place, name: string): boolean {
@@ -102,15 +128,28 @@ function ownsService(place: Place, name: string, mayBeBarred = false): boolean {
 }
 
 export const isGranted = ({ domains }: User, name: string): boolean =>
-  !isWildcard(name) && (domains.includes(name) || domains.includes(wildcardOver(name)));
+  !isWildcard(name) &&
+  domains.some((one) => one === name || (isWildcard(one) && name.endsWith(one.slice(1))));
+
+const isReserved = ({ state, stack }: Place, name: string): boolean =>
+  storedGrants(state).some(
+    (one) => one.kind === 'domain' && one.stack !== stack && baseName(one).split('/')[0] === name,
+  );
 
 function ownsDomain(place: Place, spec: ServiceSpec, name: string): boolean {
   const { state, user } = place;
-  const holders = servicesWith(place, (one) => routesOf(one).some((route) => route.name === name));
+  // An exact name takes requests away from the wildcard over it.
+  const names =
+    user.domains.includes(wildcardOver(name)) || user.domains.includes(name)
+      ? [name]
+      : [name, wildcardOver(name)];
+  const holders = servicesWith(place, (one) => routesOf(one).some((route) => names.includes(route.name)));
   return (
     isGranted(user, name) &&
     (user.access === null || lockText(spec) === user.access) &&
     holders.every((one) => isOwn(place, one)) &&
+    !names.some((one) => isReserved(place, one)) &&
+    openings(spec).length === 0 &&
     name !== consoleOf(state)?.domain
   );
 }
@@ -122,42 +161,65 @@ function openings(spec: ServiceSpec): string[] {
   return isOpen ? [`\`${ACCESS_LABEL}: ${lockText(spec) ?? written}\``] : [];
 }
 
-export function sharedThings(place: Place, spec: ServiceSpec): Omit<Setting, 'reach'>[] {
+const foreignFiles = (place: Place, spec: ServiceSpec): Grant[] =>
+  usesOf(spec)
+    .filter((use) => !ownsFile(place, use))
+    .map(({ kind, name }) => ({ kind: kind === 'config' ? kind : 'secret', name }));
+
+const networkGrants = ({ stack }: Place, spec: ServiceSpec): Grant[] =>
+  networksOf({ spec, stack }).map((name) => ({ kind: 'network', name }));
+
+/** Lists the grants that a present service would need to come back after a deployer has removed all that it may. */
+export function grantsToReturn(place: Place, spec: ServiceSpec): Grant[] {
+  const isPrivate = ({ name }: Grant): boolean => {
+    const users = servicesWith(place, (one, { stack }) => networksOf({ spec: one, stack }).includes(name));
+    return (
+      mayName(place, name) && !read(place.state, network, name) && users.every((one) => isOwn(place, one))
+    );
+  };
+  const volumes = volumesIn(spec).filter(
+    ({ Source }) => !isRecorded(place, Source) || !isPlainVolume(place, Source),
+  );
+  return [
+    ...exclusiveGrants(spec),
+    ...volumes.map((mount) => volumeGrant(place, spec, mount)),
+    ...networkGrants(place, spec).filter((one) => !isPrivate(one)),
+    ...foreignFiles(place, spec),
+  ];
+}
+
+const thingOf = (grant: Grant): Thing => ({ what: grantText(grant), grant });
+
+function volumeThings(place: Place, spec: ServiceSpec): Thing[] {
+  const external = externalIn(spec);
+  const foreign = volumesIn(spec).filter(({ Source }) => !ownsVolume(place, Source));
+  const mounts = foreign.map((mount) => ({
+    what: `the volume ${mount.Source}`,
+    value: [Boolean(mount.ReadOnly), mount.VolumeOptions?.Subpath ?? null, external.includes(mount.Source)],
+    grant: volumeGrant(place, spec, mount),
+  }));
+  const marks = external.map((name) => ({
+    what: `${name} as an external volume`,
+    isImplied: foreign.some(({ Source }) => Source === name),
+  }));
+  return [...mounts, ...marks];
+}
+
+export function sharedThings(place: Place, spec: ServiceSpec): Thing[] {
   const unless = <T>(all: readonly T[], owns: (one: T) => boolean, words: (one: T) => string) =>
     all.filter((one) => !owns(one)).map((one) => ({ what: words(one) }));
-  const external = spec.Labels?.[EXTERNAL_LABEL]?.split(',') ?? [];
-  const addresses = spec.TaskTemplate.ContainerSpec.Labels?.[PORT_ADDRESSES_LABEL];
+  const domains = routesOf(spec)
+    .filter(({ name }) => !ownsDomain(place, spec, name))
+    .map((route) => domainGrant(spec, route));
+  const networks = networkGrants(place, spec).filter(({ name }) => !ownsNetwork(place, name));
   return [
-    ...portsOf(spec).map(({ PublishedPort, TargetPort, Protocol = 'tcp', PublishMode = 'ingress' }) => ({
-      what: `the port ${PublishedPort || TargetPort}`,
-      value: [!PublishedPort, Protocol, PublishMode, addresses ?? null],
-    })),
-    ...unless(
-      routesOf(spec),
-      ({ name }) => ownsDomain(place, spec, name),
-      (route) => `the domain ${routeText({ ...route, port: null })}`,
-    ),
-    ...openings(spec).map((what) => ({ what })),
-    ...volumesIn(spec)
-      .filter(({ Source }) => !ownsVolume(place, Source))
-      .map(({ Source, ReadOnly, VolumeOptions }) => ({
-        what: `the volume ${Source}`,
-        value: [Boolean(ReadOnly), VolumeOptions?.Subpath ?? null, external.includes(Source)],
-      })),
-    ...unless(
-      networksOf({ spec, stack: place.stack }),
-      (name) => ownsNetwork(place, name),
-      (name) => `the network ${name}`,
-    ),
+    ...[...portGrants(spec), ...domains, ...foreignFiles(place, spec), ...networks].map(thingOf),
+    ...openings(spec).map((what) => ({ what, comesWith: domains })),
+    ...volumeThings(place, spec),
     ...unless(
       aliasesOf({ spec }),
       (name) => !name.includes('.'),
       (name) => `the alias ${name}`,
-    ),
-    ...unless(
-      usesOf(spec),
-      (use) => ownsFile(place, use),
-      ({ kind, name }) => `the ${kind} ${name}`,
     ),
     ...unless(
       joinsOf(spec),

@@ -23,6 +23,7 @@ import { order } from './types/order.ts';
 import { secret } from './types/secret.ts';
 import { stackDeploys } from './types/stack-deploys.ts';
 import { stackFile } from './types/stack-file.ts';
+import { stackGrants } from './types/stack-grants.ts';
 import { stackVolumes } from './types/stack-volumes.ts';
 import { takeover } from './types/takeover.ts';
 import { target } from './types/target.ts';
@@ -66,6 +67,7 @@ export const TYPES: ObjectType[] = [
   user,
   removedUser,
   stackVolumes,
+  stackGrants,
 ];
 
 /** Undefined for a type that only a later version knows. */

@@ -18,6 +18,7 @@ import { contentsOf, savedVolumes } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { unfencedVolumes, volumesWithoutFailover } from './failover.ts';
+import { keyExpires } from './key-expires.ts';
 import { scatteredData } from './scattered-data.ts';
 
 interface Kind {
@@ -122,6 +123,7 @@ export const RISKS: Record<string, Kind> = {
     text: () => 'container traffic between public addresses is not encrypted',
     fix: 'shoal network encrypt on',
   },
+  'key-expires': keyExpires,
   'old-proxy': {
     subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyFault(state) !== null),
     text: (_, state) => oldProxyFault(state) ?? '',

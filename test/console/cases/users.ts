@@ -9,7 +9,7 @@ import { type Bed, openLink, seriousFindings, startConsole, visit } from '../har
 const VALUE = 'plain-but-private';
 const STACK = `services:\n  web: {image: x, command: sleep 999, stop_grace_period: 1s, environment: {COLOUR: ${VALUE}}}\n`;
 const CHANGES =
-  /^(Scale|Restart|Roll back|Stop|Change|Add|Remove|Drain|Pause|Show the file|Show values|Dismiss)/;
+  /^(Scale|Restart|Roll back|Stop|Change|Add|Remove|Revoke|Drain|Pause|Show the file|Show values|Dismiss)/;
 
 export function cases(bed: () => Bed): void {
   /** Opens a console of a new user with the stack `team`. */
@@ -68,6 +68,16 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('dialog').getByRole('button', { name: /^Stop/ }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await (await bed().open('#/timeline')).getByText('requested by the user ci on h1').first().waitFor();
+  });
+
+  it('lists the grants, and revokes one after a confirmation', async () => {
+    await bed().shoal('stack', 'grant', 'team', '--port', '8086');
+    const page = await bed().open('#/users');
+    const row = page.getByRole('row', { name: /team port 8086/ });
+    await row.getByRole('button').click();
+    await page.getByRole('button', { name: 'Revoke the grant' }).click();
+    await row.waitFor({ state: 'detached' });
+    expect(await bed().shoal('stack', 'grants', 'team')).not.toContain('8086');
   });
 
   it('lists the users, and removes one after a confirmation', async () => {

@@ -129,6 +129,25 @@ describe.skipIf(!available().ok || withoutSshd !== undefined)('an admin, a CI jo
     ok(await shoal(ci, 'scale shop_web=2'));
   });
 
+  it('let CI drop a granted port and secret, and bring them back', async () => {
+    ok(await shoal(admin, 'secret set mail_key user.pub'));
+    const secrets = { mail_key: { external: true } };
+    const writeFull = () => writeStack(ci, { ports: ['8086:80'], secrets: ['mail_key'] }, { secrets });
+    writeFull();
+    const advised = 'stack grant shop --port 8086 --secret mail_key';
+    expect((await json(ci, 'deploy shop')).error.message).toContain(advised);
+    ok(await shoal(admin, advised));
+    ok(await shoal(ci, 'deploy shop'));
+    ok(await shoal(ci, 'compose -p shop down'));
+    ok(await shoal(ci, 'deploy shop'));
+    expect(ok(await shoal(ci, 'exec shop_web cat /run/secrets/mail_key'))).toContain('ssh-');
+    writeStack(ci, {});
+    ok(await shoal(ci, 'deploy shop'));
+    ok(await shoal(admin, 'stack revoke shop --secret mail_key'));
+    writeFull();
+    expect((await json(ci, 'deploy shop')).error.message).toContain('stack grant shop --secret mail_key');
+  });
+
   it('take the next host when one dies, which keeps who did what', async () => {
     await bed.kill(1);
     await expect

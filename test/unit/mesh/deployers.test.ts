@@ -106,6 +106,8 @@ describe('beside the stacks of an admin', () => {
     ],
     ['labels that opt out', shop([labelled({ 'traefik.enable': 'false', 'shoal.update': 'false' })])],
     ['a volume of its own service', mounting(volume('shop_data'))],
+    ['default capabilities', shop([spec('shop_new', { CapabilityAdd: ['CAP_CHOWN', 'SETUID'] })])],
+    ['a name two levels below its domain', shop([labelled({ 'shoal.host': 'api.pr-4.preview.test' })])],
     ['the time zone', mounting(bind('/etc/localtime', { ReadOnly: true }))],
     ['no-new-privileges', shop([spec('shop_new', { Privileges: { NoNewPrivileges: true } })])],
     ['new services that share a network', shop([spec('shop_a'), joining('shop_b', 'network=shop_a')])],
@@ -157,10 +159,12 @@ describe('beside the stacks of an admin', () => {
     ],
     ['`oom_score_adj`', shop([spec('shop_new', { OomScoreAdj: -1_000 })])],
     ['`network_mode` with this value', shop([spec('shop_new', { Labels: { 'shoal.network': '' } })])],
+    ['`cap_add`', shop([spec('shop_new', { CapabilityAdd: ['CAP_CHOWN', 'ALL'] })])],
+    ['the domain notpreview.test', shop([labelled({ 'shoal.host': 'notpreview.test' })])],
     ['`sysctls`', shop([spec('shop_new', { Sysctls: { 'net.a': '' } })])],
     ['`Hostname`', shop([spec('shop_new', { Hostname: '{{.Service.Name}}.bank' })])],
     [
-      'the domain shop.test',
+      'the label shoal.run',
       shop([
         labelled({ 'shoal.run': 'shop_web', 'shoal.host': 'shop.test' }, {}, 'shop_new'),
         { ...web, Labels: {} },

@@ -29,14 +29,9 @@ it.each<[string, ServiceSpec, User | undefined, string]>([
   ["the stack's secret", spec('shop_web', secret('shop_key')), undefined, ''],
   ['a granted domain', withDomain('a.preview.test'), undefined, ''],
   ["the deployer's volume", spec('shop_web', { Mounts: [volume('shop_data')] }), CI, ''],
-  [
-    "an admin's volume",
-    spec('shop_web', { Mounts: [volume('shop_data')] }),
-    undefined,
-    'the volume shop_data',
-  ],
-  ['a port', spec('shop_web', {}, PORT), undefined, 'the port 8080'],
-  ['another domain', withDomain('shop.test'), undefined, 'the domain shop.test'],
+  ["an admin's volume", spec('shop_web', { Mounts: [volume('shop_data')] }), undefined, ''],
+  ['a port', spec('shop_web', {}, PORT), undefined, ''],
+  ['another domain', withDomain('shop.test'), undefined, ''],
   [
     'a built image',
     spec('shop_web', { Labels: { [BUILT_ID_LABEL]: `sha256:${'a'.repeat(64)}` } }),
@@ -48,7 +43,7 @@ it.each<[string, ServiceSpec, User | undefined, string]>([
   const deploy = deploying('shop', [given], 'Secrets' in given.TaskTemplate.ContainerSpec ? FILES : {});
   expect(tell(deploy, author)).toBe('');
   const refused = refusal();
-  expect(tell({ command: 'removeStack', stack: 'shop' })).toBe('');
+  expect(tell({ command: 'removeStack', stack: 'shop' }, CI)).toBe('');
   const later = tried(deploy);
   if (why === '') return expect([refused, later]).toEqual(['', '']);
   expect(later).toContain(why);
@@ -73,7 +68,7 @@ it('a deployer may remove an orphan for good, but no service that counts as root
 });
 
 it('names the domains and the access rule that no file brings back, and changes nothing', () => {
-  const { tell, plan, state } = scene();
+  const { tell, plan, state, refusal } = scene();
   expect(tell(deploying('shop', [withDomain('file.test')]))).toBe('');
   expect(plan()).toMatchObject({ removed: ['shop_web'], domains: [], unprotected: [] });
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
@@ -82,6 +77,7 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(tell({ command: 'expose', service: 'shop_web', routes, access: 'staff' })).toBe('');
   const { seq } = state().meta;
   expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: ['file.test'] });
+  expect(refusal()).toMatch(/could not undo.*the domain added.test/);
   expect([state().meta.seq, state().services.size]).toEqual([seq, 1]);
 });
 

@@ -91,6 +91,9 @@ it('a deployer keeps the external volume that an admin has given the service', (
   const web = spec('shop_web', { Mounts: [volume('media')] }, { Labels: { 'shoal.external': 'media' } });
   expect(tell(deploying('shop', [web]))).toBe('');
   expect(tried(running(web))).toBe('');
+  expect(tried(running({ ...web, Name: 'shop_seed' }))).toBe('');
+  expect(tell({ command: 'revoke', stack: 'shop', grants: [{ kind: 'volume', name: 'media' }] })).toBe('');
+  expect(tried(running(web))).toBe('');
   expect(tried(running({ ...web, Name: 'shop_seed' }))).toContain('may not');
 });
 

@@ -1,7 +1,12 @@
-/** Endpoints that list, add and remove users. */
+/** Endpoints for users, and for the grants of their stacks. */
+
 import { z } from 'zod';
 import { RIGHTS } from '../../../../protocol/base/contract/rights.ts';
+import { GRANT_KINDS } from '../../../../protocol/base/contract/users.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
+import { admittedUsers } from '../../../../protocol/control/users/admitted.ts';
+import { listGrants } from '../../../../protocol/control/users/grants.ts';
+import { MAX_STACK_GRANTS } from '../../../../protocol/model/objects/types/stack-grants.ts';
 import { MAX_GRANTS } from '../../../../protocol/model/objects/types/user.ts';
 import { knownUsers } from '../../../../protocol/model/objects/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -20,6 +25,15 @@ const userBody = z.strictObject({
   access: z.string().max(100).optional(),
   mounts: names(300),
   expiresMs: lifetime.optional(),
+});
+const updateBody = z.strictObject({
+  keys: userBody.shape.keys.optional(),
+  expiresMs: lifetime.nullable().optional(),
+});
+const grant = z.strictObject({ kind: z.enum(GRANT_KINDS), name: z.string().max(500) });
+const grantBody = z.strictObject({
+  stack: z.string().max(100),
+  grants: z.array(grant).min(1).max(MAX_STACK_GRANTS),
 });
 
 export const users = {
@@ -62,4 +76,20 @@ export const users = {
     const { unconfirmed } = await askAccounts(memberOf(request), (stamps) => !Object.hasOwn(stamps, name));
     return { ...answer, data: { name, unconfirmed, notes: [] } };
   },
+  'POST /users/:name': async (request) => {
+    const name = request.params['name'] ?? '';
+    const update = readBody(updateBody, request.body);
+    const answer = await command<{ notes: string[] }>(request, { command: 'updateUser', name, update });
+    // No host admits an expired user, so none has a stamp for it.
+    const stamp = read(request, admittedUsers).find((one) => one.name === name)?.stamp;
+    const { unconfirmed } = await askAccounts(memberOf(request), (stamps) => stamps[name] === stamp);
+    return { ...answer, data: { name, unconfirmed, notes: answer.data.notes } };
+  },
+  'GET /grants': async (request) => ({
+    data: read(request, (state) => listGrants(state, request.query.get('stack'))),
+  }),
+  'POST /grants': async (request) =>
+    command(request, { command: 'grant', ...readBody(grantBody, request.body) }),
+  'POST /grants/revoke': async (request) =>
+    command(request, { command: 'revoke', ...readBody(grantBody, request.body) }),
 } satisfies Partial<Handlers<Admitting>>;

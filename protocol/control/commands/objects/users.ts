@@ -1,7 +1,7 @@
-/** Adds and removes users (rule A6). */
+/** Adds, changes and removes users (rule A6). */
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
-import type { NewUser } from '../../../base/contract/users.ts';
+import type { NewUser, UserUpdate } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { cleanPath, isBelow } from '../../../base/formats/folder.ts';
 import { hasStack } from '../../../base/formats/rights.ts';
@@ -125,6 +125,34 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
     ),
   ];
   return { isNew: !known.some((one) => one.name === name), notes };
+}
+
+export function updateUser(state: State, name: string, update: UserUpdate): { notes: string[] } | Failure {
+  const known = knownUsers(state);
+  const held = known.find((one) => one.name === name);
+  if (!held)
+    return notFound(
+      'user',
+      name,
+      known.map((one) => one.name),
+    );
+  const keys = readKeys((update.keys ?? held.keys).join('\n'));
+  if ('why' in keys) return failure('BAD_REQUEST', `keys: ${keys.why}`);
+  const owner = known.find((one) => one !== held && one.keys.some((key) => keys.includes(key)));
+  if (owner)
+    return failure(
+      'BAD_REQUEST',
+      `the user ${owner.name} already has this key: give ${name} a different key`,
+    );
+  const { name: _name, stamp: _stamp, ...stored } = held;
+  const { expiresMs } = update;
+  if (expiresMs !== undefined) stored.until = expiresMs === null ? null : jobTime(state) + expiresMs;
+  const refusal = put(state, userType, name, { ...stored, keys });
+  if (refusal) return refusal;
+  happened(state, { kind: 'user.updated', detail: name, host: null, by: state.self });
+  const isExpired = stored.until !== null && stored.until <= jobTime(state);
+  const note = `${name} has expired, and cannot log in until you run \`shoal user update ${name} --expires 180d\``;
+  return { notes: isExpired ? [note] : [] };
 }
 
 export function removeUser(state: State, name: string): Failure | null {

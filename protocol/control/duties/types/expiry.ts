@@ -10,7 +10,8 @@ import { happened } from '../../../membership/verdict/happened.ts';
 import { pastTime } from '../../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
-import { list } from '../../../model/objects/store.ts';
+import { list, read, remove } from '../../../model/objects/store.ts';
+import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
 import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../../../model/objects/types/stack-volumes.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -104,6 +105,7 @@ export const expiry: Duty<
     if (!isThere) return { action: volumes.flatMap((source) => recordedVolumes(state, source)) };
     beginCommand(state);
     removeStack(state, stack);
+    if (read(state, stackGrants, stack)?.grants.length === 0) remove(state, stackGrants, stack);
     happened(state, { kind: 'stack.expired', detail: stack, host: null });
     return null;
   },

@@ -1,9 +1,14 @@
 import { list, text } from '../../../base/wire/shape.ts';
 import type { Option } from './option.ts';
 
+/** Docker gives these to every container, so adding one only takes back a part of `cap_drop`. */
+const BY_DEFAULT =
+  /^(?:CAP_)?(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|NET_RAW|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$/i;
+
 export const capAdd: Option<string[]> = {
   key: 'TaskTemplate.ContainerSpec.CapabilityAdd',
   check: list(text(40)),
   toDocker: (CapAdd) => ({ HostConfig: { CapAdd } }),
   needs: 'cap_add',
+  reach: { of: (added) => (added.every((one) => BY_DEFAULT.test(one)) ? 'stack' : 'host') },
 };

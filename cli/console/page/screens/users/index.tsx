@@ -1,4 +1,5 @@
 /** Lists the users with their rights, and removes one. */
+
 import { useState } from 'preact/hooks';
 import type { UserInfo } from '../../../../../protocol/base/contract/users.ts';
 import { call } from '../../connection/index.ts';
@@ -17,6 +18,7 @@ import {
   Table,
   useCall,
 } from '../../parts/index.ts';
+import { Grants } from './grants.tsx';
 
 const COLUMNS: Column<UserInfo>[] = [
   { title: 'User', cell: ({ name }) => <strong>{name}</strong> },
@@ -74,6 +76,7 @@ export function Screen() {
           />
         )}
       </Section>
+      <Grants />
       {asked && (
         <Confirm
           title={`Remove the user ${asked}?`}

@@ -1,0 +1,77 @@
+/** Lists what is granted to stacks, and revokes a grant. */
+import { useState } from 'preact/hooks';
+import type { GrantInfo } from '../../../../../protocol/base/contract/users.ts';
+import { grantText, grantWords } from '../../../../../protocol/base/formats/grants.ts';
+import { call } from '../../connection/index.ts';
+import {
+  Button,
+  type Column,
+  Confirm,
+  Empty,
+  Failed,
+  Loading,
+  listed,
+  Notice,
+  Section,
+  Sentence,
+  Table,
+  useCall,
+} from '../../parts/index.ts';
+
+const COLUMNS: Column<GrantInfo>[] = [
+  { title: 'Stack', cell: ({ stack }) => <strong>{stack}</strong> },
+  { title: 'Kind', cell: ({ kind }) => kind },
+  { title: 'Name', cell: ({ name, access }) => (access ? `${name} (${access})` : name) },
+  { title: 'Used by', isMinor: true, cell: ({ usedBy }) => listed(usedBy) || 'no service' },
+];
+const EXAMPLE = grantWords('grant', 'shop', [{ kind: 'secret', name: 'mail_key' }]);
+
+const titleOf = (grant: GrantInfo): string => `Revoke ${grantText(grant)} from ${grant.stack}`;
+
+export function Grants() {
+  const { data, error, reload } = useCall('GET /grants', { query: {} });
+  const [asked, setAsked] = useState<GrantInfo | null>(null);
+  const [notes, setNotes] = useState<string[]>([]);
+  const revoke = async ({ stack, kind, name }: GrantInfo) => {
+    const answer = await call('POST /grants/revoke', { body: { stack, grants: [{ kind, name }] } });
+    setNotes(answer.data.notes);
+    reload();
+  };
+  const button = (grant: GrantInfo) => (
+    <Button changes="admin" aria-label={titleOf(grant)} onClick={() => setAsked(grant)}>
+      Revoke
+    </Button>
+  );
+  return (
+    <Section title="Grants" note="what the deployers of a stack may use">
+      {notes.map((note) => (
+        <Notice key={note} tone="warn">
+          <Sentence text={note} />
+        </Notice>
+      ))}
+      {error && <Failed error={error} retry={reload} />}
+      {!error && !data && <Loading />}
+      {data && (
+        <Table
+          label="Grants"
+          rows={data}
+          keyOf={titleOf}
+          columns={[...COLUMNS, { title: '', cell: button }]}
+          empty={<Empty title="No grants" command={EXAMPLE} />}
+        />
+      )}
+      {asked && (
+        <Confirm
+          title={`${titleOf(asked)}?`}
+          verb="Revoke the grant"
+          isDanger
+          command={grantWords('revoke', asked.stack, [asked])}
+          run={() => revoke(asked)}
+          onClose={() => setAsked(null)}
+        >
+          <p>Services keep it until a deploy drops it. After that, only an admin can bring it back.</p>
+        </Confirm>
+      )}
+    </Section>
+  );
+}

@@ -1,0 +1,128 @@
+/** Grants ports, domains, files, networks and volumes to a stack, and revokes them (rule A10). */
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { Grant, GrantChange } from '../../../base/contract/users.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import {
+  AUTO_PORT,
+  baseName,
+  grantCommand,
+  grantText,
+  isExclusive,
+  readGrant,
+  subjectOf,
+  uniqueGrants,
+} from '../../../base/formats/grants.ts';
+import { hasStack, matchesStack } from '../../../base/formats/rights.ts';
+import { stackFault } from '../../../base/formats/stack-name.ts';
+import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
+import { newestOf } from '../../../model/objects/files/versions.ts';
+import { put } from '../../../model/objects/store.ts';
+import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
+import { knownUsers } from '../../../model/objects/users.ts';
+import { isFailure } from '../../../model/services/find.ts';
+import { consoleOf } from '../../../network/domains/routes.ts';
+import { servicesUsing, storedGrants } from '../../../views/queries/grants.ts';
+import { barredHolder, listGrants, namesUsing, ownGrants, placeOf } from '../../users/grants.ts';
+import { isBackupSecret } from '../../users/host-access.ts';
+import { storeGrants } from '../../users/record-grants.ts';
+
+function readGrants(stack: string, typed: readonly Grant[]): Grant[] | Failure {
+  const fault =
+    stack === '*'
+      ? "'*' would match every stack: write a stack, or a pattern such as 'pr-*'"
+      : stackFault(stack.replace(/\*$/, 'x'));
+  if (fault) return failure('BAD_REQUEST', fault);
+  const grants: Grant[] = [];
+  for (const one of typed.map(readGrant)) {
+    if ('why' in one) return failure('BAD_REQUEST', one.why);
+    grants.push(one);
+  }
+  return uniqueGrants(grants);
+}
+
+const strangersUsing = (state: State, stack: string, wanted: Grant): string[] =>
+  servicesUsing(state, wanted).flatMap((one) => (matchesStack(stack, one.stack ?? '') ? [] : one.name));
+
+/** Returns the rest of a sentence about what cannot be granted, or null. */
+function whyNot(state: State, stack: string, wanted: Grant): string | null {
+  if (isBackupSecret(state, wanted))
+    return 'belongs to a backup, which may hold other stacks: use another secret';
+  const holder = barredHolder(placeOf(state, stack), wanted);
+  if (holder)
+    return `belongs to ${holder.name}, which only an admin may change: to share it, deploy the other service yourself`;
+  if (!isExclusive(wanted) || (wanted.kind === 'port' && baseName(wanted).startsWith(AUTO_PORT))) return null;
+  if (stack.endsWith('*'))
+    return 'can belong to only one stack: name that stack, or give previews their domains with --domain of `shoal user add`';
+  if (baseName(wanted).split('/')[0] === consoleOf(state)?.domain)
+    return 'belongs to the console: choose another';
+  const [stranger] = strangersUsing(state, stack, wanted);
+  if (stranger) return `belongs to service ${stranger}: remove it from that service first`;
+  const other = storedGrants(state).find(
+    (one) => one.stack !== stack && subjectOf(one) === subjectOf(wanted),
+  );
+  if (!other) return null;
+  return `is reserved for the stack ${other.stack}: free it with ${grantCommand('revoke', other.stack, [other])}`;
+}
+
+function notesOn(state: State, stack: string, given: Grant): string[] {
+  const { kind, name } = given;
+  if ((kind === 'secret' || kind === 'config') && !newestOf(state.table, kind, name))
+    return [`${grantText(given)} does not exist yet: \`shoal ${kind} set ${name} FILE\` creates it`];
+  const others = isExclusive(given) ? [] : strangersUsing(state, stack, given);
+  return others.length > 0
+    ? [`deployers of ${stack} now share ${grantText(given)} with ${fewOf(others)}`]
+    : [];
+}
+
+function tell(state: State, kind: 'stack.granted' | 'stack.revoked', stack: string, grants: Grant[]): void {
+  happened(state, { kind, detail: stack, cause: fewOf(grants.map(grantText)), host: null, by: state.self });
+}
+
+export function grant(state: State, stack: string, typed: readonly Grant[]): GrantChange | Failure {
+  const grants = refuseUntilUpgraded(state, 'a grant') ?? readGrants(stack, typed);
+  if (isFailure(grants)) return grants;
+  for (const one of grants) {
+    const why = whyNot(state, stack, one);
+    if (why !== null) return failure('BAD_REQUEST', `${grantText(one)} ${why}`);
+  }
+  const held = ownGrants(state, stack);
+  // A domain keeps its access rule, also if it is now granted with another scheme.
+  const added = grants.map((one) => ({ ...held.find((old) => subjectOf(old) === subjectOf(one)), ...one }));
+  const refusal = put(state, stackGrants, stack, { grants: uniqueGrants([...held, ...added]) });
+  if (refusal) return refusal;
+  tell(state, 'stack.granted', stack, grants);
+  const notes = grants.flatMap((one) => notesOn(state, stack, one));
+  const hasDeployer = knownUsers(state).some((one) => one.role === 'deploy' && hasStack(one, stack));
+  if (!hasDeployer) notes.push(`no deployer has the stack ${stack} yet: see \`shoal user ls\``);
+  return { stack, grants, notes };
+}
+
+/** Ends all grants of each port, domain or volume, whatever their limits. */
+export function revoke(state: State, stack: string, typed: readonly Grant[]): GrantChange | Failure {
+  const grants = readGrants(stack, typed);
+  if (isFailure(grants)) return grants;
+  const all = listGrants(state, null);
+  const notes: string[] = [];
+  for (const one of grants) {
+    const holders = all.flatMap((held) => (subjectOf(held) === subjectOf(one) ? held.stack : []));
+    const related = holders.filter(
+      (it) => it !== stack && (matchesStack(it, stack) || matchesStack(stack, it)),
+    );
+    const rest = related.map((it) => `${grantCommand('revoke', it, [one])} ends its grant to ${it}`);
+    if (!holders.includes(stack)) {
+      const advice = rest[0] ?? 'see `shoal stack grants`';
+      return failure('NOT_FOUND', `${stack} has no grant of its own for ${grantText(one)}: ${advice}`);
+    }
+    notes.push(...rest.map((advice) => `${grantText(one)} is still granted: ${advice}`));
+    const users = namesUsing(state, stack, one);
+    if (users.length > 0) notes.push(`${grantText(one)} stays with ${fewOf(users)} until a deploy drops it`);
+  }
+  const ended = new Set(grants.map(subjectOf));
+  const kept = ownGrants(state, stack).filter((one) => !ended.has(subjectOf(one)));
+  storeGrants(state, stack, kept);
+  tell(state, 'stack.revoked', stack, grants);
+  return { stack, grants, notes };
+}

@@ -1,0 +1,104 @@
+/** Lists all that a deployer may not give a service, and words one refusal for all services (rules A7, A8, A10). */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import type { User } from '../../base/contract/rights.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { Grant } from '../../base/contract/users.ts';
+import { baseName, grantCommand, grantText, isOpening } from '../../base/formats/grants.ts';
+import { ACCESS_LABEL, EXTERNAL_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
+import type { Service } from '../../model/services/read.ts';
+import { withLabels } from '../../model/services/write.ts';
+import { foundVolumes } from '../../model/volumes/fresh.ts';
+import { barredHolder, grantsOf, isCovered } from './grants.ts';
+import { isBackupSecret, refusal, specsOf, whyBarred } from './host-access.ts';
+import { labelSetting } from './reach.ts';
+import { type Place, sharedThings, type Thing } from './shared-things.ts';
+
+export interface Obstacle {
+  stack: string;
+  service: string;
+  what: string;
+  isRoot?: boolean;
+  /** the grant that would allow it */
+  grant?: Grant;
+}
+
+/**
+ * A one-off command may have what its service has, but for ports. Its containers' label takes all domains from it. If the service is
+ * only in a file, the command may have no more than a new service, and that label.
+ */
+function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec): Thing[] {
+  const { state, user, stack } = place;
+  const name = Labels?.[ONE_OFF_LABEL];
+  const isNewRun = !held && TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] === name;
+  const original = isNewRun ? [...state.services.values()].find((one) => one.name === name) : undefined;
+  if (isNewRun && !original && name?.startsWith(`${stack}_`)) return [labelSetting(ONE_OFF_LABEL, name)];
+  if (original?.stack !== stack || whyBarred(state, user, original) !== null)
+    return (held ? specsOf(held) : []).flatMap((spec) => sharedThings(place, spec));
+  const spec = withLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
+  // Only a command from a file says which of its volumes are external.
+  return [spec, withLabels(spec, { [EXTERNAL_LABEL]: undefined })].flatMap((one) => sharedThings(place, one));
+}
+
+function explain(place: Place, grants: Grant[], { what, grant }: Thing): Pick<Obstacle, 'what' | 'grant'> {
+  if (!grant || isOpening(grant.access) || meshLevel(place.state) < LEVEL) return { what };
+  const holder = barredHolder(place, grant);
+  if (holder) return { what: `${what}, which belongs to ${holder.name}` };
+  const rule = grants.find((one) => grantText(one) === grantText(grant))?.access;
+  if (rule !== undefined) return { what: `${what} without the label \`${ACCESS_LABEL}: ${rule}\`` };
+  const isFound = grant.kind === 'volume' && foundVolumes(place.findings).includes(baseName(grant));
+  return { what: isFound ? `${what}, which already exists on a host` : what, grant };
+}
+
+/** Lists what a specification uses although its service does not have it, and it is neither the stack's own nor granted. */
+export function ungranted(place: Place, held: Service | undefined, spec: ServiceSpec): Obstacle[] {
+  const { state, stack } = place;
+  const had = thingsHeld(place, held, spec);
+  const added = sharedThings(place, spec).filter(
+    ({ what, value, isImplied }) =>
+      !isImplied && !had.some((one) => one.what === what && sameValue(one.value, value)),
+  );
+  if (added.length === 0) return [];
+  const grants = grantsOf(state, stack);
+  return added.flatMap((thing) => {
+    const { grant, comesWith = grant ? [grant] : [] } = thing;
+    const isAllowed = comesWith.length > 0 && comesWith.every((one) => isCovered(place, grants, one));
+    // The secret of a backup is listed among the settings that count as root.
+    if (isAllowed || (grant && isBackupSecret(state, grant))) return [];
+    return { stack, service: spec.Name, ...explain(place, grants, thing) };
+  });
+}
+
+export const asRoot = (stack: string, { Name }: ServiceSpec, settings: readonly string[]): Obstacle[] =>
+  settings.map((what) => ({ stack, service: Name, what, isRoot: true }));
+
+const wordsOf = (all: readonly Obstacle[]): string[] => [...new Set(all.map(({ what }) => what))];
+
+function clauseOf(service: string, all: readonly Obstacle[]): string {
+  const root = wordsOf(all.filter(({ isRoot }) => isRoot)).join(' or ');
+  const others = wordsOf(all.filter(({ isRoot }) => !isRoot)).join(', ');
+  const parts = [others, root && `${root}, since that amounts to root access on its host`];
+  return `${service} ${parts.filter((part) => part !== '').join(', nor ')}`;
+}
+
+function adviceOn(all: readonly Obstacle[]): string {
+  const commands = [...Map.groupBy(all, ({ stack }) => stack)].flatMap(([stack, own]) => {
+    const grants = own.flatMap(({ grant }) => grant ?? []);
+    return grants.length > 0 ? grantCommand('grant', stack, grants) : [];
+  });
+  if (commands.length > 0) {
+    const rest = all.every(({ grant }) => grant) ? '' : '; only an admin can deploy the rest';
+    return `ask an admin to run ${commands.join(' and ')}${rest}`;
+  }
+  if (all.some(({ what }) => what.startsWith('the bind mount ') && !what.endsWith('.sock')))
+    return 'ask an admin, or use `configs:` if a copy of the files is enough';
+  return all.some(({ isRoot }) => isRoot) ? 'ask an admin' : 'ask an admin to deploy that once';
+}
+
+export function refuseObstacles(user: User, all: readonly Obstacle[]): Failure | null {
+  if (all.length === 0) return null;
+  const clauses = [...Map.groupBy(all, ({ service }) => service)].map(([name, own]) => clauseOf(name, own));
+  return refusal(user, `give ${clauses.join('; nor ')}`, adviceOn(all));
+}

@@ -1,0 +1,28 @@
+/** What admins have granted to a stack, under its name or a pattern such as `pr-*` (rule A10). */
+import { GRANT_KINDS, type Grant } from '../../../base/contract/users.ts';
+import { flag, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
+import type { ObjectType } from '../type.ts';
+
+export const MAX_STACK_GRANTS = 1_500;
+
+export interface StoredGrant extends Grant {
+  /** An admin has deployed it both to a service that counts as root and to one that does not. */
+  isShared?: boolean | undefined;
+}
+
+const grant = object({
+  kind: oneOf(...GRANT_KINDS),
+  name: text(5_000),
+  access: optional(text(5_000)),
+  isShared: optional(flag),
+});
+
+export const stackGrants: ObjectType<{ grants: StoredGrant[] }> = {
+  type: 'stack-grants',
+  shape: object({ grants: list(grant, MAX_STACK_GRANTS) }),
+  names: { pattern: /^[a-zA-Z0-9][\w.-]{0,99}\*?$/, advice: "write a stack, or a pattern such as 'pr-*'" },
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: true,
+};
