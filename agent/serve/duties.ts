@@ -8,6 +8,7 @@ import type { DrillAction } from '../../protocol/control/duties/types/drill.ts';
 import type { CheckAction } from '../../protocol/control/duties/types/image-check.ts';
 import type { ZoneAction } from '../../protocol/control/duties/types/public-dns.ts';
 import type { TrialAction } from '../../protocol/control/duties/types/repository.ts';
+import type { VisitAction } from '../../protocol/control/duties/types/visit.ts';
 import type { Question } from '../../protocol/control/whatif/trial.ts';
 import { withLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
@@ -16,6 +17,7 @@ import type { BackingUp } from '../data/backups/request.ts';
 import type { Cloning } from '../data/clone/steps.ts';
 import type { Keeping } from '../data/standby/open.ts';
 import { askWhatIf, type Supposing } from '../data/standby/whatif.ts';
+import { actOnVisit } from '../features/domains/visit.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 
@@ -49,6 +51,7 @@ const ACTS: Record<string, Act> = {
     ok: true,
     result: await askWhatIf(member, questions, { isForAlert: true }),
   }),
+  visit: async (_, action: VisitAction) => ({ ok: true, result: await actOnVisit(action) }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,
     result: await (await import('../data/standby/act.ts')).act(member, action),

@@ -1,5 +1,5 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
-import type { AccessInfo } from '../../protocol/base/contract/access.ts';
+import type { AccessInfo, LockInfo } from '../../protocol/base/contract/access.ts';
 import { unconfirmedText } from '../../protocol/base/formats/domains.ts';
 import { type Context, show } from '../context.ts';
 import { untilLocked } from '../domains/locks.ts';
@@ -10,15 +10,20 @@ import { table } from '../output/table.ts';
 import { decodeText, TextFileError } from '../text/text-file.ts';
 import { type CommandModule, collect } from './command.ts';
 
-type Flags = Partial<Record<'allow' | 'header' | 'rmUser' | 'user', string[]>> & {
+type Flags = Partial<
+  Record<'allow' | 'header' | 'rmUser' | 'domain' | 'rmDomain' | 'except' | 'user', string[]>
+> & {
   ask?: string;
   passwordStdin?: boolean;
 };
 
+const lockName = ({ name, isDomain, except }: LockInfo): string =>
+  isDomain && except.length > 0 ? `${name} (except ${except.join(' ')})` : name;
+
 function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
   const rows = rules.map(({ name, allow, users, ask }) => [
     ...[name, allow.join(', '), users.join(', '), ask ?? ''],
-    locks.flatMap((lock) => (lock.rule === name ? lock.name : [])).join(', '),
+    locks.flatMap((lock) => (lock.rule === name ? lockName(lock) : [])).join(', '),
   ]);
   const faults = locks.flatMap((lock) =>
     lock.fault ? `${lock.name}: ${lock.fault}` : lock.unconfirmed.length > 0 ? unconfirmedText(lock) : [],
@@ -58,6 +63,9 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
     allow: wordsIn(flags.allow),
     headers: wordsIn(flags.header),
     removeUsers: flags.rmUser,
+    domains: flags.domain?.flatMap((one) => one.split(',')),
+    removeDomains: flags.rmDomain?.flatMap((one) => one.split(',')),
+    except: wordsIn(flags.except),
   };
   const answer = await context.call('POST /access', { body });
   show(context, answer, () => `stored the access rule ${name}`);
@@ -72,6 +80,7 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
 export const examples: CommandModule['examples'] = [
   ['shoal access set office --allow 198.51.100.0/24', 'allow only these addresses'],
   ['shoal access set testers --user qa', 'ask visitors for a password'],
+  ["shoal access set testers --domain '*.example.dev'", 'protect all names below this one'],
   ['shoal access set staff --ask auth_proxy:4180', 'let your own service sign visitors in'],
 ];
 
@@ -94,6 +103,17 @@ export const define: CommandModule['define'] = (command, act) => {
       "addresses and CIDR ranges, which replace the current ones; '' for any (repeatable)",
       collect,
     )
+    .option(
+      '--domain <name>',
+      "protect this domain, whoever deploys it; '*.example.com' for all names below (repeatable)",
+      collect,
+    )
+    .option(
+      '--except <path>',
+      "leave only these paths of those domains open; '' for none (repeatable)",
+      collect,
+    )
+    .option('--rm-domain <name>', 'stop protecting a domain (repeatable)', collect)
     .option('--user <name>', 'add a user, or change its password', collect)
     .option('--password-stdin', "read the user's password from standard input")
     .option('--rm-user <name>', 'remove a user (repeatable)', collect)

@@ -79,6 +79,7 @@ export function createMesh(options: MeshOptions): Mesh {
     doubled: new Set(),
     retired: new Map(),
   };
+  world.outside.acts['visit'] = () => ({ ok: true, result: [] });
   world.outside.acts['standby'] = (host, action) => doStandbyAction(mesh, host, action);
   for (let i = 1; i <= options.hosts; i++) addHost(mesh);
   return mesh;

@@ -6,7 +6,7 @@ import { appendFileSync } from 'node:fs';
 import { firstAddress } from '../hosts/public/bind.ts';
 import { visit } from '../hosts/public/visitor.ts';
 import { messageOf } from '../hosts/run.ts';
-import { ADMIN, type Order, PORTS, STACKS } from './history.ts';
+import { ADMIN, BELOW_ADMIN, type Order, PORTS, STACKS } from './history.ts';
 
 const EVERY_MS = 500;
 const PATIENCE_MS = 10_000;
@@ -44,13 +44,17 @@ async function order(turn: number): Promise<void> {
   appendFileSync(file, `${JSON.stringify(done)}\n`);
 }
 
-async function tryAdmin(turn: number): Promise<void> {
+async function tryAdmin(turn: number, below?: string): Promise<void> {
   const [at, signal] = [Date.now(), AbortSignal.timeout(PATIENCE_MS)];
-  const answer = await visit(addresses[turn % addresses.length]!, `${ADMIN}/none`, { signal }).catch(
+  const answer = await visit(addresses[turn % addresses.length]!, `${below ?? ADMIN}/none`, { signal }).catch(
     () => null,
   );
-  if (answer?.headers['x-app']) appendFileSync(file, `${JSON.stringify({ client, at, end: Date.now() })}\n`);
+  if (answer?.headers['x-app'])
+    appendFileSync(file, `${JSON.stringify({ client, below, at, end: Date.now() })}\n`);
 }
 
+const tryBelow = (turn: number) =>
+  tryAdmin(turn, BELOW_ADMIN[Math.floor(turn / addresses.length) % BELOW_ADMIN.length]);
+
 let turns = 0;
-setInterval(() => Promise.all([order(turns), tryAdmin(turns++)]), EVERY_MS);
+setInterval(() => Promise.all([order(turns), tryBelow(turns), tryAdmin(turns++)]), EVERY_MS);

@@ -7,6 +7,9 @@ export const PORTS: Readonly<Record<string, number>> = { production: 8081, stagi
 /** The domain of `staging_app`, whose rule admits none of the clients. */
 export const ADMIN = 'http://admin.test';
 
+/** The routes below it, whose names have that rule themselves. Nothing ever opens them. */
+export const BELOW_ADMIN = ['http://pr.admin.test', 'http://api.pr.admin.test/none'];
+
 export interface Span {
   at: number;
   end: number;
@@ -31,6 +34,8 @@ export interface Order extends Span {
 
 /** A request for the locked domain, by a client that its rule does not admit, which a task has answered. */
 export interface Entry extends Span {
+  /** the address, if it was one of `BELOW_ADMIN` */
+  below?: string;
   client: string;
 }
 

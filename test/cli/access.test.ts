@@ -19,6 +19,7 @@ beforeAll(async () => {
     'access set office --allow 198.51.100.0/24,203.0.113.7',
     'access set testers --user qa --password-stdin',
     'access set staff --user ops --password-stdin --allow 10.0.0.0/8',
+    'access set office --domain *.Preview.test --except /hooks/*',
     'expose -d test_web web.test --access testers --except /health',
     'console publish -d ops.test --access staff',
   ])
@@ -51,6 +52,12 @@ it.each([
   ['access set testers --rm-user qb', 1, 'has no user qb'],
   ['access set testers --rm-user qa --ask test_web:80', 1, 'nobody could sign in'],
   ['access set staff --rm-user ops --allow 10.0.0.1', 1, 'the published console needs'],
+  ['access set office --domain a.test/api', 1, 'write only a name'],
+  ['access set office --except /a', 1, 'add --domain too'],
+  ['access set office --domain a.test --except /a/../b', 1, 'write a path'],
+  ['access set office --rm-domain a.test', 1, 'not attached to a.test'],
+  ['access set staff --domain web.test', 1, 'each ask for a password'],
+  ['access rm office', 1, "--rm-domain '*.preview.test'"],
   ['access rm testers', 1, 'test_web has the access rule'],
   ['access rm staff', 1, 'console unpublish'],
   ['access rm ofice', 1, 'did you mean office'],
@@ -87,6 +94,8 @@ it('comes back from a backup with keys', async () => {
     'console unpublish',
     'expose test_web --access public',
     'access rm staff',
+    'access set office --rm-domain *.preview.test',
+    'access rm office',
     'access rm testers',
   ])
     expect(await line(words)).toMatchObject({ code: 0 });

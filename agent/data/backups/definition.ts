@@ -1,4 +1,4 @@
-/** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, and the names of images. */
+/** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, the rules of its domains, and the names of images. */
 
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
@@ -9,11 +9,13 @@ import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
 import { type Version, versions } from '../../../protocol/model/objects/files/versions.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
+import { domainRule } from '../../../protocol/model/objects/types/access.ts';
 import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { isBuilt } from '../../../protocol/model/services/options/built.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { domainLocksOf } from '../../../protocol/network/domains/access/names.ts';
 import { backupNetworks, backupServices, backupVolumes } from '../../../protocol/views/queries/backup.ts';
 import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
@@ -22,10 +24,11 @@ import { loginNameOf } from '../../drivers/engine/docker/registry-login.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';
 import { backupFileOf } from '../../features/inputs/file-input.ts';
+import { objectsOf } from './desired-state.ts';
 import type { BackingUp } from './request.ts';
 
 /** A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic between containers. */
-type Definition = Omit<Backup, 'rows' | 'keys' | 'objects'> & { isEncrypted: boolean };
+type Definition = Omit<Backup, 'rows' | 'keys'> & { isEncrypted: boolean };
 
 const ASK_MS = 15_000;
 
@@ -41,8 +44,12 @@ export async function describeStack(
   return { stack: definition, images: await imagesToSave(member, definition) };
 }
 
-function definitionOf(state: State, stack: string): Definition {
+export function definitionOf(state: State, stack: string): Definition {
   const services = [...state.services.values()].filter((one) => one.stack === stack && !isOneOff(one));
+  const locked = services.flatMap(({ spec }) => domainLocksOf(state, spec)).map(({ domain }) => domain);
+  const objects = objectsOf(state, false).filter(
+    ({ type, name }) => type === domainRule.type && locked.includes(name),
+  );
   const networks = services.flatMap(meshNetworksOf);
   return {
     mesh: state.identity.mesh,
@@ -56,6 +63,7 @@ function definitionOf(state: State, stack: string): Definition {
     ),
     files: filesOf(state, services).map((version) => backupFileOf(state, version, true)),
     networks: backupNetworks(state).filter(({ name }) => networks.includes(name)),
+    ...(objects.length > 0 && { objects }),
     isEncrypted: read(state, encryption, OVERLAY)?.isOn ?? false,
   };
 }

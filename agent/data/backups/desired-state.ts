@@ -35,7 +35,7 @@ export function desiredStateOf(state: State, isWithKeys: boolean) {
 }
 
 /** Lists the objects of the types that have no key of their own in a backup. */
-const objectsOf = (state: State, isWithKeys: boolean): BackupObject[] =>
+export const objectsOf = (state: State, isWithKeys: boolean): BackupObject[] =>
   TYPES.filter(({ isInBackups, format }) => isInBackups && !format).flatMap((type) =>
     list(state, type).map(({ name, value, stamp }) => {
       const isShown = value !== null && (isWithKeys || !type.sealedFor);

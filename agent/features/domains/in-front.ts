@@ -19,9 +19,24 @@ export type Answers = Record<'http' | 'https', Answer | string>;
 /** Cloudflare's statuses for a failed TLS handshake with a host, and for a certificate that it does not trust. */
 const TLS_STATUSES = [525, 526];
 /** This host has no route to such an address, as with IPv6 on a host without it. */
-const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
+export const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
 
 const fault = (text: string): Findings => ({ faults: [text], notes: [] });
+
+/** Returns why visitors get no HTTPS at an address that does answer, or null. */
+export function httpsFault(address: string, { http, https }: Answers): string | null {
+  if (typeof https !== 'string')
+    return TLS_STATUSES.includes(https.status)
+      ? `Cloudflare does not accept the certificate of the hosts (status ${https.status}): check its SSL mode`
+      : null;
+  if (!/^(EPROTO|ECONNRESET|ERR_SSL)/.test(https))
+    return `${address} does not answer HTTPS: allow TCP 443 in its firewall, or forward that port`;
+  const isCloudflare =
+    isIn(CLOUDFLARE, address) || (typeof http === 'object' && http.headers.server === 'cloudflare');
+  return isCloudflare
+    ? 'the TLS handshake with Cloudflare fails, and its free certificate only covers names one level below the zone: use such a name, or set the record to "DNS only"'
+    : `the TLS handshake with ${address} fails: give it a certificate for this name, or forward port 443 to the hosts`;
+}
 
 export function judgeAnswers(
   address: string,
@@ -32,6 +47,9 @@ export function judgeAnswers(
   const [http, https] = [answers.http, answers.https].map((one) => (typeof one === 'string' ? null : one));
   const isCloudflare = isIn(CLOUDFLARE, address) || (https ?? http)?.headers.server === 'cloudflare';
   const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
+  const lacksHttps = !domain.isPlain && !https && (isUpgraded || http?.text === mesh);
+  const ofHttps = lacksHttps && httpsFault(address, answers);
+  if (ofHttps) return fault(ofHttps);
   // Clients of an HTTPS domain end up at port 443, so an error there counts.
   const isOfTask = http?.text === mesh && https?.text !== mesh && (https?.status ?? 0) < 500;
   const last = ((domain.isPlain && !isUpgraded) || isOfTask ? (http ?? https) : (https ?? http)) ?? null;

@@ -71,7 +71,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
       state,
       hosts,
       addresses,
-      faults: [...faults, ...domain.faults, ...ofTasks, ...ofProxies],
+      faults: [...new Set([...faults, ...domain.faults]), ...ofTasks, ...ofProxies],
       notes: [...(domain.notes ?? []), ...notes, ...ofImages],
     };
   });

@@ -24,12 +24,19 @@ export interface RuleChange {
   ask?: string;
   /** the headers of its answer that tasks get */
   headers?: string[];
+  /** names that get this rule; `*.NAME` stands for all names below one */
+  domains?: string[];
+  /** the paths of `domains` that stay open, which replace the present ones */
+  except?: string[];
+  removeDomains?: string[];
 }
 
 export interface LockInfo {
-  /** the name of a service, or the domain of the console */
+  /** the name of a service, or a domain */
   name: string;
   isConsole: boolean;
+  /** the rule belongs to the domain, whichever services have it */
+  isDomain?: boolean;
   rule: string;
   /** the paths that stay open */
   except: string[];

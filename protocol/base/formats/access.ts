@@ -31,15 +31,25 @@ export function readLock(text: string): Lock | { why: string } {
   };
 }
 
+export const textOfLock = ({ rule, except }: Lock): string => [rule, ...except].join(', except ');
+
 export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string): string | undefined =>
   Labels?.[key] ?? TaskTemplate.ContainerSpec.Labels?.[key];
 
 export const unlessPublic = (text: string | undefined): string | undefined =>
   wordsOf(text ?? '').join() === PUBLIC ? undefined : text;
 
+/** Hosts of 0.4 take a rule that begins with this for a missing one, and answer 503 (rule E23). */
+export const CLOSED_MARK = '(domain)';
+
+export function storedLock(spec: ServiceSpec | undefined): string | undefined {
+  const text = spec?.Labels?.[LOCK_LABEL];
+  return text?.startsWith(CLOSED_MARK) ? text.slice(CLOSED_MARK.length) || undefined : text;
+}
+
 /** Releases before 0.4 have stored `shoal.access` like any other label, so that one counts too. */
 export const lockText = (spec: ServiceSpec): string | undefined =>
-  spec.Labels?.[LOCK_LABEL] ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
+  storedLock(spec) ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
 
 /** A text that cannot be read stands for a rule that is missing. */
 export function lockOf(spec: ServiceSpec): Lock | undefined {

@@ -15,6 +15,7 @@ import { isFailure } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { holdersOf } from '../../model/volumes/home.ts';
 import { isOfSource, unnamedUseOf } from '../../model/volumes/of-slot.ts';
+import { hasDomainRule } from '../../network/domains/access/names.ts';
 import { givenRoutes, writtenRoutes } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
@@ -48,7 +49,7 @@ export function planDown(
     removed: namesOf(removed),
     left: namesOf(members.filter((one) => !removed.includes(one))),
     domains: removed.flatMap(exposedDomains),
-    unprotected: meant.flatMap(unprotectedDomains),
+    unprotected: meant.flatMap((one) => unprotectedDomains(state, one)),
     deleted: volumes
       .filter((volume) => staysWith(volume).length === 0)
       .map((volume) => ({ name: volume.name, hosts: hostsOf(volume) })),
@@ -108,8 +109,12 @@ function exposedDomains({ spec }: Service): string[] {
 }
 
 /** These domains come back with the file, but their access rule is from `shoal domain add`. */
-const unprotectedDomains = ({ spec }: Service): string[] =>
-  lockText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec).map(routeKey) : [];
+const unprotectedDomains = (state: State, { spec }: Service): string[] =>
+  lockText(spec) !== undefined && accessOf(spec) === undefined
+    ? writtenRoutes(spec)
+        .filter(({ name }) => !hasDomainRule(state, name))
+        .map(routeKey)
+    : [];
 
 /** A host that was removed from the mesh holds nothing that could be deleted. */
 function hostsOf({ copies, standby }: VolumeInfo): string[] {

@@ -12,6 +12,7 @@ import { imageReturn } from './types/image-return.ts';
 import { publicDns } from './types/public-dns.ts';
 import { repository } from './types/repository.ts';
 import { room } from './types/room.ts';
+import { visit } from './types/visit.ts';
 
 // biome-ignore format: one line for each duty
 export const DUTIES: AnyDuty[] = [
@@ -26,4 +27,5 @@ export const DUTIES: AnyDuty[] = [
   drillRemains,
   publicDns,
   expiry,
+  visit,
 ];

@@ -4,6 +4,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import {
   accessOf,
   labelKeysOf,
+  lockOf,
   lockText,
   optionsFault,
   PUBLIC,
@@ -11,9 +12,16 @@ import {
   writtenLabel,
 } from '../../base/formats/access.ts';
 import { ACCESS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
-import { routeKey } from '../../base/formats/route.ts';
+import { type Route, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
+import { misfitOf, policyOf } from '../../network/domains/access/fit.ts';
+import {
+  domainLocksOf,
+  hasDomainRule,
+  openBesidePrivate,
+  servedRoutes,
+} from '../../network/domains/access/names.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
 import { type Change, faultsOfEach, type Guard, type Step, untouchedBy } from './change.ts';
@@ -23,11 +31,41 @@ export const accessRules: Guard = (state, change) =>
     const { spec } = step;
     if (writtenLabel(spec, ONE_OFF_LABEL) !== undefined) return null;
     const text = lockText(spec);
-    if (text !== undefined) return [labelFault(state, spec), lockFault(state, spec, text)];
+    const common = [labelFault(state, spec), ...domainFaults(state, spec)];
+    if (text !== undefined) return [...common, lockFault(state, spec, text)];
     // `shoal expose` drops a rule only if it is asked to.
     const isMeant = change.origin === 'label' || accessOf(spec) !== undefined;
-    return [labelFault(state, spec), isMeant ? null : openingFault(state, change, step)];
+    return isMeant
+      ? common
+      : [...common, openingFault(state, change, step), openPathFault(state, change, spec)];
   });
+
+function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
+  return domainLocksOf(state, spec).map((lock) => {
+    const rule = findRule(state, lock.rule);
+    const fault = typeof rule === 'string' ? rule : misfitOf(policyOf(state), lock, spec);
+    return fault && `${fault} (${lock.domain} has the access rule ${lock.rule})`;
+  });
+}
+
+/** Finds a path that is not open now, and would be open on a name whose other paths are private. */
+export function newOpenPath(state: State, change: Change, spec: ServiceSpec): string | undefined {
+  if (routesOf(spec).length === 0) return undefined;
+  const after = [...untouchedBy(state, change), ...change.services].map((one) => one.spec);
+  const isOpenNow = (key: string): boolean =>
+    [...state.services.values()].some(
+      (one) => lockText(one.spec) === undefined && servedRoutes(one.spec).map(routeKey).includes(key),
+    );
+  return openBesidePrivate(state, spec, after)
+    .map(routeKey)
+    .find((key) => !isOpenNow(key));
+}
+
+function openPathFault(state: State, change: Change, spec: ServiceSpec): string | null {
+  const path = newOpenPath(state, change, spec);
+  if (path === undefined) return null;
+  return `${path} would be open, although other paths of that domain are private: name a rule in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+}
 
 function labelFault(state: State, spec: ServiceSpec): string | null {
   const misspelt = labelKeysOf(spec).find(
@@ -60,6 +98,13 @@ function openingFault(state: State, change: Change, { held, spec }: Step): strin
   const own = routesOf(spec).map(routeKey);
   const wasLocked = held !== undefined && lockText(held.spec) !== undefined;
   if (own.length === 0 && !wasLocked) return null;
+  const keepsItsRule = (route: Route): boolean => {
+    const holder = [...state.services.values()].find((one) =>
+      routesOf(one.spec).map(routeKey).includes(routeKey(route)),
+    );
+    return [holder, held].every((one) => hasDomainRule(state, route.name, one && lockOf(one.spec)?.rule));
+  };
+  if (own.length > 0 && routesOf(spec).every(keepsItsRule)) return null;
   const before = lockedRoutes([...state.services.values()].map((one) => one.spec));
   const after = lockedRoutes([...untouchedBy(state, change), ...change.services].map((one) => one.spec));
   const route = own.find((key) => before.includes(key) && !after.includes(key));

@@ -18,6 +18,7 @@ import { findService, findServices, isFailure } from '../../model/services/find.
 import type { Service } from '../../model/services/read.ts';
 import { withLabels } from '../../model/services/write.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
+import { hasDomainRule } from '../../network/domains/access/names.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { owningStack } from '../change/owning-stack.ts';
@@ -169,7 +170,9 @@ export function withGrantedRule(state: State, user: User, command: Deploy): Depl
     const held = heldAs(state, spec.Name)?.spec;
     const isNew = (name: string): boolean => !held || routesOf(held).every((route) => route.name !== name);
     const needs =
-      routesOf(spec).some(({ name }) => isGranted(user, name) && isNew(name)) ||
+      routesOf(spec).some(
+        ({ name }) => isGranted(user, name) && isNew(name) && !hasDomainRule(state, name, access),
+      ) ||
       (held && lockText(held) === access);
     return needs && writtenLabel(spec, ACCESS_LABEL) === undefined
       ? withLabels(spec, { [ACCESS_LABEL]: access })

@@ -20,6 +20,7 @@ import type { Service } from '../../model/services/read.ts';
 import { isFresh } from '../../model/volumes/fresh.ts';
 import { isOfSource, nameOfReplica } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
+import { hasDomainRule } from '../../network/domains/access/names.ts';
 import { consoleOf, routesOf } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { aliasesOf, networksOf } from '../../network/overlay/circles.ts';
@@ -146,7 +147,7 @@ function ownsDomain(place: Place, spec: ServiceSpec, name: string): boolean {
   const holders = servicesWith(place, (one) => routesOf(one).some((route) => names.includes(route.name)));
   return (
     isGranted(user, name) &&
-    (user.access === null || lockText(spec) === user.access) &&
+    (user.access === null || lockText(spec) === user.access || hasDomainRule(state, name, user.access)) &&
     holders.every((one) => isOwn(place, one)) &&
     !names.some((one) => isReserved(place, one)) &&
     openings(spec).length === 0 &&

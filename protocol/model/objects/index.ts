@@ -2,7 +2,7 @@
 
 import type { FileKind } from '../../base/contract/files.ts';
 import type { ObjectType } from './type.ts';
-import { access, publishedConsole } from './types/access.ts';
+import { access, domainRule, publishedConsole } from './types/access.ts';
 import { account } from './types/account.ts';
 import { alertPause } from './types/alert-pause.ts';
 import { backupRequest } from './types/backup-request.ts';
@@ -63,6 +63,7 @@ export const TYPES: ObjectType[] = [
   dnsZone,
   zoneCheck,
   access,
+  domainRule,
   publishedConsole,
   user,
   removedUser,

@@ -1,12 +1,13 @@
 /** Derives where the ports on every host and the domains lead: to the same tasks that DNS answers with. */
+
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
-import { lockText } from '../../base/formats/access.ts';
 import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { list } from '../../model/objects/store.ts';
 import { access } from '../../model/objects/types/access.ts';
 import { isOnHostNetwork, isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { isPrivate } from '../domains/access/names.ts';
 import { optionsOf, routedPorts, routesOf } from '../domains/routes.ts';
 import type { Backend } from '../overlay/backends.ts';
 import type { Entry } from '../overlay/entries.ts';
@@ -34,12 +35,18 @@ export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
   );
 }
 
-export function backendsIn(state: State, { name, spec, slots }: Service, zone: ZoneService): Backend[] {
+/** `more` are ports that no route or rule has yet. */
+export function backendsIn(
+  state: State,
+  { name, spec, slots }: Service,
+  zone: ZoneService,
+  more: number[] = [],
+): Backend[] {
   const isHostFlat = Boolean(state.config.network) && state.network.failure === null;
   const asked = list(state, access).flatMap(({ value }) =>
     value?.ask?.service === name ? value.ask.port : [],
   );
-  return [...new Set([...routedPorts(spec), ...asked])].map((port) => {
+  return [...new Set([...routedPorts(spec), ...asked, ...more])].map((port) => {
     const tasks = servingTasks(zone);
     const endpointOf = (task: ZoneTask): string[] => {
       if (isOnHostNetwork(spec)) return endpoint(task.hostAddress, port);
@@ -64,7 +71,7 @@ export function backendsIn(state: State, { name, spec, slots }: Service, zone: Z
       ...(isSticky && {
         slots: Object.fromEntries([...slots.map(slotIndex), ...tasks.map(({ slot }) => slot)].map(bySlot)),
       }),
-      ...(lockText(spec) !== undefined && { isLocked: true }),
+      ...(isPrivate(state, spec) && { isLocked: true }),
     };
   });
 }

@@ -9,6 +9,7 @@ import { type Rule, signsIn } from '../../model/objects/types/access.ts';
 import { idOfName, isAtStop } from '../../model/services/read.ts';
 import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
+import { withDomainLocks } from './access/sites.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
 import { domainsOf, optionsOf, type ServiceRoute } from './routes.ts';
@@ -23,6 +24,8 @@ export interface SiteRoute {
   path: string;
   to: Tasks | { redirect: string } | { isConsole: true } | { isStopped: true };
   lock?: Lock;
+  /** the rules of the name, which hold besides that of the service */
+  domainLocks?: Lock[];
   options?: ProxyOption[];
 }
 
@@ -126,13 +129,16 @@ export function proxyPlan(state: State): ProxyPlan | null {
     keptHeaders,
     // Accept only base64url: Caddy would expand placeholders in any other text.
     thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
-    sites: domains.map((domain) => ({
-      name: domain.name,
-      isPlain: domain.isPlain,
-      isOrdered: isOrdered(state, domain),
-      certificate: domain.isPlain ? null : certificateOf(state, domain.name),
-      routes: domain.consoleRule === undefined ? domain.routes.map(routeOf) : consoleRoutes(state),
-    })),
+    sites: withDomainLocks(
+      state,
+      domains.map((domain) => ({
+        name: domain.name,
+        isPlain: domain.isPlain,
+        isOrdered: isOrdered(state, domain),
+        certificate: domain.isPlain ? null : certificateOf(state, domain.name),
+        routes: domain.consoleRule === undefined ? domain.routes.map(routeOf) : consoleRoutes(state),
+      })),
+    ),
     rules,
     locks: guards.flatMap(({ rule, mark }) => (rules.has(rule) ? mark : [])),
   };

@@ -2,7 +2,7 @@
 
 import type { CertificateInfo } from '../../base/contract/domains.ts';
 import type { KnownDomain } from '../../base/contract/state.ts';
-import { lockText } from '../../base/formats/access.ts';
+import { lockText, textOfLock } from '../../base/formats/access.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
@@ -12,6 +12,7 @@ import { hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { versions } from '../../model/objects/files/versions.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { servesConsole } from '../../network/domains/access/guards.ts';
+import { domainLocks, locksOver } from '../../network/domains/access/names.ts';
 import { type Certificate, certificateOf, type Order } from '../../network/domains/documents.ts';
 import {
   dueAt,
@@ -22,6 +23,7 @@ import {
   overdueSince,
 } from '../../network/domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
+import { visitFault } from '../../network/domains/visits.ts';
 import { zoneOf } from '../../network/domains/zones/zone.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
 import { serviceInfo } from './services.ts';
@@ -48,7 +50,11 @@ export const listDomains = (state: State): KnownDomain[] =>
 
 function routeInfo(state: State, route: ServiceRoute): KnownDomain['routes'][number] {
   const { path, service, port, redirect } = route;
-  const access = redirect === null && lockText(service.spec);
+  const rules = new Set([
+    ...locksOver(domainLocks(state), route.name).map(textOfLock),
+    lockText(service.spec),
+  ]);
+  const access = redirect === null && [...rules].filter((text) => text !== undefined).join(' + ');
   return {
     path,
     service: service.name,
@@ -71,6 +77,7 @@ function describe(state: State, domain: Domain): KnownDomain {
   const order = orderOf(state, orderedName(state, name));
   const { records, faults, notes } = recordsOf(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
+  const ofVisit = visitFault(state, 'domains', name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,
@@ -88,6 +95,7 @@ function describe(state: State, domain: Domain): KnownDomain {
       ...routes.flatMap((route) => routeFaults(state, route)),
       ...lostRouteFaults(domain),
       ...faults,
+      ...(ofVisit === null ? [] : [ofVisit]),
     ],
     ...(records && { records, notes }),
   };

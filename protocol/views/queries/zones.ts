@@ -10,6 +10,7 @@ import { isoText } from '../../base/time.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord } from '../../membership/verdict/view.ts';
 import { mayName } from '../../network/domains/access/console.ts';
+import { deepNameNotes } from '../../network/domains/zones/deep-names.ts';
 import {
   cachedMs,
   type Fitness,
@@ -129,5 +130,9 @@ export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records
     host.whyOut ? `the DNS records do not point to ${host.name}: ${host.whyOut}` : [],
   );
   if (records.state === 'foreign') return { records, faults, notes: [takeNote(name)] };
-  return { records, faults, notes: records.state === 'unchecked' ? [] : leftOut };
+  return {
+    records,
+    faults,
+    notes: [...(records.state === 'unchecked' ? [] : leftOut), ...deepNameNotes(state, name)],
+  };
 }

@@ -19,6 +19,7 @@ import { backupPlans } from '../backups/plans.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { unfencedVolumes, volumesWithoutFailover } from './failover.ts';
 import { keyExpires } from './key-expires.ts';
+import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
 
 interface Kind {
@@ -75,6 +76,11 @@ export const RISKS: Record<string, Kind> = {
         ),
     text: (domains) => `a single task serves ${domains}`,
     fix: 'deploy: {replicas: 2}',
+  },
+  'open-path': {
+    subjects: openPaths,
+    text: (paths) => `anyone can visit ${paths}, although other parts of the domain are private`,
+    fix: ([path = '']) => `shoal access set RULE --domain '${path.split('/')[0]}'`,
   },
   'scattered-data': scatteredData,
   'no-failover': {

@@ -1,7 +1,14 @@
 /** An access rule is missing, can be got round, or is not applied by a proxy. */
 
 import { unconfirmedText } from '../../base/formats/domains.ts';
-import { consoleGuard, type Guard, guardOf, lockInfo } from '../../network/domains/access/guards.ts';
+import {
+  consoleGuard,
+  domainGuard,
+  type Guard,
+  guardOf,
+  lockInfo,
+} from '../../network/domains/access/guards.ts';
+import { concerns, domainLocks } from '../../network/domains/access/names.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
@@ -31,6 +38,12 @@ const accessFault: Check<Guard | undefined> = (state, guard) => {
 
 export const serviceAccess: Check<ServiceReport> = (state, { service }) =>
   accessFault(state, guardOf(state, service));
+
+export const domainAccess: Check<Domain> = (state, { name }) => {
+  const locks = domainLocks(state).filter(({ domain }) => concerns(domain, name));
+  const found = locks.flatMap((lock) => accessFault(state, domainGuard(state, lock)) ?? []);
+  return found.find(({ severity }) => severity === 'critical') ?? found[0] ?? null;
+};
 
 export const consoleAccess: Check<Domain> = (state, { consoleRule }) =>
   consoleRule === undefined ? null : accessFault(state, consoleGuard(state));

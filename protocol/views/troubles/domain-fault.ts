@@ -1,8 +1,9 @@
-/** Requests for a domain reach no task. */
+/** Requests for a domain reach no task, or not even a proxy. */
 
 import type { State } from '../../base/state.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
+import { visitFault } from '../../network/domains/visits.ts';
 import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
 import { serviceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
@@ -23,6 +24,19 @@ export const domainFault: Check<Domain> = (state, domain) => {
         ? `requests for ${domain.name} are not reaching any task`
         : `two services have the domain ${domain.name}`,
     cause: [...faults].join('; '),
+    done: null,
+    command: shoal('domain', 'ls'),
+  };
+};
+
+export const domainUnreachable: Check<Domain> = (state, { name }) => {
+  const cause = visitFault(state, 'domains', name);
+  if (cause === null) return null;
+  return {
+    kind: 'domain-fault',
+    severity: 'critical',
+    text: `visitors cannot reach ${name}`,
+    cause,
     done: null,
     command: shoal('domain', 'ls'),
   };

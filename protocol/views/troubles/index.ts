@@ -16,13 +16,13 @@ import { zonesOf } from '../../network/domains/zones/zone.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { consoleAccess, serviceAccess } from './access.ts';
+import { consoleAccess, domainAccess, serviceAccess } from './access.ts';
 import { backupTrouble } from './backups.ts';
 import { largePackets, noLink } from './bad-paths.ts';
 import { certificate } from './certificate.ts';
 import { crashing, slowCrashes } from './crashing.ts';
 import { dataDiskFull, diskFull } from './disk-full.ts';
-import { domainFault } from './domain-fault.ts';
+import { domainFault, domainUnreachable } from './domain-fault.ts';
 import { drillFailed } from './drill-failed.ts';
 import { engineDown } from './engine-down.ts';
 import { failingStarts } from './failing-starts.ts';
@@ -116,6 +116,8 @@ const OF_DOMAINS = {
   certificate: [certificate],
   routes: [domainFault, requestsFail],
   console: [consoleAccess],
+  rule: [domainAccess],
+  outside: [domainUnreachable],
 };
 const OF_ZONES = { zone: [publicDnsFault] };
 const OF_BACKUPS = { backup: [backupTrouble] };

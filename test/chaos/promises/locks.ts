@@ -3,7 +3,8 @@ import { clockOf, type History } from '../history.ts';
 
 export const locksHold = ({ entries, commands }: History): string[] =>
   entries
-    .flatMap(({ client, at, end }) => {
+    .flatMap(({ client, at, end, below }) => {
+      if (below) return `${client} got into ${below} at ${clockOf(at)}, although that name has a rule`;
       const last = commands.findLast((one) => one.claims.lock === 'yes' && one.code === 0 && one.end < at);
       const isOpened = commands.some(
         (one) => one.claims.lock === 'no' && one.at > (last?.end ?? 0) && one.at < end,

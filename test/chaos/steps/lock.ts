@@ -1,12 +1,15 @@
 // An operator opens the locked domain for a moment, and locks it again.
 import { setTimeout as pause } from 'node:timers/promises';
-import { ADMIN } from '../history.ts';
+import { ADMIN, BELOW_ADMIN } from '../history.ts';
 import type { Operator } from '../operator.ts';
 import { runs, type Step } from '../step.ts';
 
 export async function lockAdmin({ shoal }: Operator) {
-  await shoal('access set office --allow 192.0.2.0/24');
-  return shoal(`expose --detach staging_app ${ADMIN} --access office`, { claims: { lock: 'yes' } });
+  const ruled = await shoal('access set office --allow 192.0.2.0/24 --domain *.admin.test');
+  const routes = ruled?.code === 0 ? [ADMIN, ...BELOW_ADMIN] : [ADMIN];
+  return shoal(`expose --detach staging_app ${routes.join(' ')} --access office`, {
+    claims: { lock: 'yes' },
+  });
 }
 
 export default {

@@ -274,6 +274,31 @@ describe.skipIf(!ready.ok)('an access rule', () => {
     });
   });
 
+  it('on a name covers each stack there, and refuses a sign-in that admits everybody', async () => {
+    const preview = `services: { web: { image: "${APP_IMAGE}", labels: { shoal.host: "http://a.pr.preview.test" }, ${ON_H1} } }`;
+    const statusOf = async (path: string) => (await visit(at(2), `http://a.pr.preview.test${path}`)).status;
+    await shoal(
+      'access',
+      'set',
+      'inner',
+      '--allow',
+      '192.0.2.0/24',
+      '--domain',
+      '*.preview.test',
+      '--except',
+      '/api/health',
+    );
+    await deploy(bed, 1, 'preview', preview);
+    await expect.poll(() => statusOf('/api/health'), { timeout: HEAL_MS }).toBe(200);
+    expect(await statusOf('/stranger')).toBe(403);
+    expect(await cli(bed.host(1), 'access', 'set', 'lax', '--ask', 'preview_web:80')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('admits everybody'),
+    });
+    await shoal('access', 'set', 'inner', '--rm-domain', '*.preview.test');
+    await expect.poll(() => statusOf('/'), { timeout: HEAL_MS }).toBe(200);
+  });
+
   it('admits nobody after a restore without keys', async () => {
     const file = join(bed.host(1).dir, 'plain.json');
     await shoal('backup', file);

@@ -33,6 +33,14 @@ it.each<[string, string, Answers, string[], RegExp]>([
     [],
     /^fault Cloudflare .* 403 .*its rules/,
   ],
+  [
+    'a CDN without a certificate',
+    CLOUDFLARE,
+    { http: mesh, https: 'EPROTO' },
+    [],
+    /^fault the TLS handshake .*one level/,
+  ],
+  ['one that also redirects', CLOUDFLARE, { http: toHttps, https: 'EPROTO' }, [], /^fault the TLS handshake/],
   ['a slow CDN', CLOUDFLARE, SILENT, [], /^fault DNS points to Cloudflare/],
   ['a balancer without port 80', OTHER, { http: 'ECONNREFUSED', https: mesh }, [], /^fault .*port 80 too/],
   [

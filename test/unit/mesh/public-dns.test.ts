@@ -277,8 +277,10 @@ it('new records are proxied if the name has a proxied one, and all with Cloudfla
   until('123', MINUTE);
   runFor(mesh, 2_000);
   tell(changingSettings(stateOf(hostOf(mesh, 1)), { trustedProxies: ['cloudflare'] }));
-  expose('shop.z.test, plain.z.test, new.z.test');
+  expose('shop.z.test, plain.z.test, new.z.test, pr.deep.z.test');
   runFor(mesh, 5_000);
+  // Cloudflare's free certificate would not cover this name.
+  expect(proxied('pr.deep.z.test')).toEqual([false, false, false]);
   expect(['shop', 'plain', 'new'].map((name) => `${proxied(`${name}.z.test`)}`)).toEqual([
     'true,true,true',
     'false,false,false',

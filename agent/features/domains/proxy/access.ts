@@ -2,6 +2,7 @@
 
 import { type Lock, SEGMENT } from '../../../../protocol/base/formats/access.ts';
 import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
+import { askedHost } from '../../../../protocol/network/domains/visits.ts';
 import { answer } from './answers.ts';
 import { type Context, proxyTo, SECOND } from './upstream.ts';
 
@@ -69,7 +70,7 @@ function asking({ ask, asked, headers: names }: ProxyRule, setting: Context): ob
     'X-Forwarded-Method': ['{http.request.method}'],
     'X-Forwarded-Uri': ['{http.request.uri}'],
     // oauth2-proxy reads these only if `X-Forwarded-Host` is another name.
-    Host: [`${ask.service}:${ask.port}`],
+    Host: [askedHost(ask)],
     Upgrade: [''],
   };
   // After a 2xx these routes write no answer, so the request goes on.

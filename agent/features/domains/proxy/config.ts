@@ -1,6 +1,7 @@
 /** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores no key on disk. */
 
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
+import { locksOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
 import { lockRoutes } from './access.ts';
 import { answer, ERROR_PAGES, UNAVAILABLE } from './answers.ts';
@@ -194,10 +195,11 @@ const stripping = (path: string): object => ({
 /** An operator wants this answer, so it is not counted and raises no alert. */
 const STOPPED = { handle: [{ handler: 'vars', log_skip: true }, UNAVAILABLE] };
 
-function pathRoutes(domain: string, { path, to, lock, options = [] }: SiteRoute, setting: Context): object[] {
+function pathRoutes(domain: string, route: SiteRoute, setting: Context): object[] {
+  const { path, to, options = [] } = route;
   if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];
   const routes = [
-    ...(lock ? lockRoutes(lock, setting) : []),
+    ...locksOfRoute(route).flatMap((lock) => lockRoutes(lock, setting)),
     ...(path !== '' && options.includes('strip-path') ? [stripping(path)] : []),
     ...('isStopped' in to ? [STOPPED] : upstreamRoutes(to, setting, { domain, path }, options)),
   ];

@@ -62,7 +62,7 @@ export async function takeName({ loop }: Core, name: string, shown: string[] | u
       `adding records for ${name} would stop the existing wildcard record from matching ${sibling.slice(2)}: first give ${sibling.slice(2)} a record of its own`,
     );
   const held = found.isOfWildcard ? [] : [...found.records, ...found.marks];
-  const isProxied = loop.read((state) => isProxiedFor(state, found));
+  const isProxied = loop.read((state) => isProxiedFor(state, name, found));
   const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), markOf(name, mesh)];
   const before = [...found.records, ...found.marks].map(lineOf).sort();
   if (shown && `${shown}` !== `${before}`)

@@ -1,7 +1,13 @@
 /** Endpoints for access rules and the published console. */
+
 import { z } from 'zod';
 import { cleanName, isWildcard, nameFault } from '../../../../protocol/base/formats/route.ts';
-import { CONSOLE, publishedConsole } from '../../../../protocol/model/objects/types/access.ts';
+import {
+  CONSOLE,
+  MAX_HEADERS,
+  MAX_OPEN_PATHS,
+  publishedConsole,
+} from '../../../../protocol/model/objects/types/access.ts';
 import {
   listAccess,
   publishingConsole,
@@ -10,8 +16,10 @@ import {
 } from '../../../../protocol/network/domains/access/rules.ts';
 import { unsafeAskText } from '../../../../protocol/network/domains/old-proxy.ts';
 import { consoleOf } from '../../../../protocol/network/domains/routes.ts';
+import { signInTarget } from '../../../../protocol/views/queries/visits.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { allowFault } from '../../../features/domains/ranges.ts';
+import { trySignIn } from '../../../features/domains/visit.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';
@@ -34,7 +42,13 @@ const ruleBody = z.strictObject({
     .array(
       z.string().regex(/^[a-z][\w-]{0,99}$/i, 'write the name of a header, such as X-Auth-Request-Email'),
     )
-    .max(10, 'a rule has at most 10 headers')
+    .max(MAX_HEADERS, `a rule has at most ${MAX_HEADERS} headers`)
+    .optional(),
+  domains: z.array(z.string().max(300)).max(50).optional(),
+  removeDomains: z.array(z.string().max(300)).max(50).optional(),
+  except: z
+    .array(z.string().regex(/^\/[^\s,]*$/, 'write a path such as /api/health or /hooks/*'))
+    .max(MAX_OPEN_PATHS)
     .optional(),
 });
 const consoleBody = z.strictObject({ domain: z.string().max(300), rule: z.string().max(200) });
@@ -49,13 +63,20 @@ export const access = {
       name: user.name,
       hash: await (await import('bcryptjs')).hash(user.password, BCRYPT_COST),
     };
-    const answer = await command(
-      request,
-      orFail(read(request, (state) => settingRule(state, change, hashed))),
-    );
-    const rule = read(request, listAccess).rules.find(({ name }) => name === change.name);
-    const warning = rule?.ask ? read(request, unsafeAskText) : null;
-    return { ...answer, data: { name: change.name, notes: warning === null ? [] : [warning] } };
+    const plan = () => orFail(read(request, (state) => settingRule(state, change, hashed)));
+    const { ask } = plan().value;
+    // Other changes, such as a narrower range, must work even while the service admits everybody.
+    if (ask && (change.ask || change.domains)) {
+      const target = read(request, (state) =>
+        signInTarget(state, ask, change.name, change.domains?.map(cleanName)),
+      );
+      const admits = await trySignIn(target);
+      if (admits) throw new ApiError('BAD_REQUEST', admits);
+    }
+    const answers = [];
+    for (const one of plan().commands) answers.push(await command(request, one));
+    const warning = ask ? read(request, unsafeAskText) : null;
+    return { ...answers.at(-1), data: { name: change.name, notes: warning === null ? [] : [warning] } };
   },
   'DELETE /access/:name': (request) =>
     command(request, orFail(read(request, (state) => removingRule(state, request.params['name'] ?? '')))),

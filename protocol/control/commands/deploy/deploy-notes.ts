@@ -1,10 +1,15 @@
 /** Collects the notes of a deploy that compare it with the present state, so they are made before it is written. */
 
+import { accessOf } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
 import type { Content } from '../../../model/objects/files/content.ts';
 import { volumeNotes } from '../../../model/volumes/notes.ts';
 import { silenceNotes } from '../../../model/volumes/search.ts';
+import { openPortNotes, stillPrivateNotes } from '../../../network/domains/access/notes.ts';
+import { routesOf } from '../../../network/domains/routes.ts';
+import { deepNameNotes } from '../../../network/domains/zones/deep-names.ts';
 import type { Change, Step } from '../../guards/change.ts';
+import { untouchedBy } from '../../guards/change.ts';
 import type { Prepared } from '../objects/new-files.ts';
 import { routeNotes } from '../services/expose.ts';
 import { lockNotes } from '../services/locks.ts';
@@ -43,7 +48,12 @@ export function notesBefore(
     ...emptiedNotes(step),
     ...folderNotes(state, change, step),
   ]);
-  return { ofEach, ofVolumes, ofAll: backupNotes(state, services) };
+  const others = untouchedBy(state, change).map(({ spec }) => spec);
+  return {
+    ofEach,
+    ofVolumes,
+    ofAll: [...backupNotes(state, services), ...openPortNotes(state, specs, others)],
+  };
 }
 
 const serviceNotes = (state: State, { findings }: Change, { held, spec }: Step): string[] => [
@@ -54,4 +64,11 @@ const serviceNotes = (state: State, { findings }: Change, { held, spec }: Step):
   ...(held ? routeNotes(held.spec, spec) : []),
   ...defaultPortNotes(spec),
   ...lockNotes(spec),
+  ...stillPrivateNotes(state, spec, accessOf(spec)),
+  ...newNames(held?.spec, spec).flatMap((name) => deepNameNotes(state, name)),
 ];
+
+function newNames(held: Step['spec'] | undefined, spec: Step['spec']): string[] {
+  const old = held ? routesOf(held).map(({ name }) => name) : [];
+  return [...new Set(routesOf(spec).map(({ name }) => name))].filter((name) => !old.includes(name));
+}

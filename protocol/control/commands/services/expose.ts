@@ -18,6 +18,8 @@ import type { State } from '../../../base/state.ts';
 import { findService, isFailure, notFound } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { withLabels } from '../../../model/services/write.ts';
+import { hasDomainRule } from '../../../network/domains/access/names.ts';
+import { stillPrivateNotes } from '../../../network/domains/access/notes.ts';
 import {
   defaultPort,
   domainsOf,
@@ -27,6 +29,7 @@ import {
   writtenRoutes,
 } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
+import { newOpenPath } from '../../guards/access-rules.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
 /** Replaces the routes of `shoal expose` that `isGone` names by `added`, with these options. */
@@ -93,14 +96,21 @@ export function expose(
     service.spec,
     access === undefined ? routed : withLabels(routed, { [LOCK_LABEL]: unlessPublic(access) }),
   );
-  const applied = applyChange(state, {
-    origin: 'label',
-    services: [{ held: service, spec, part: 'labels' }],
-  });
+  const change = { origin: 'label', services: [{ held: service, spec, part: 'labels' }] } as const;
+  const open = access === undefined && newOpenPath(state, change, spec);
+  if (open)
+    return failure(
+      'BAD_REQUEST',
+      `${open} would be open, although other paths of that domain are private: add --access with a rule, or --access public`,
+    );
+  const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or the domain will be unprotected if you remove the service and deploy it again`;
-  const isOfFile = unlessPublic(access) !== undefined && writtenRoutes(spec).length > 0;
-  return { service: service.name, routes: routes.map(routeText), ...(isOfFile && { notes: [note] }) };
+  const isOfFile =
+    unlessPublic(access) !== undefined &&
+    writtenRoutes(spec).some((route) => !hasDomainRule(state, route.name));
+  const notes = [...(isOfFile ? [note] : []), ...stillPrivateNotes(state, spec, access)];
+  return { service: service.name, routes: routes.map(routeText), ...(notes.length > 0 && { notes }) };
 }
 
 /** A domain without a path stands for all its paths, and for the redirects to it. */

@@ -3,13 +3,17 @@
 import { integer, list, nullable, object, text } from '../../../base/wire/shape.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { DOMAIN_NAMES } from './shapes.ts';
+
+export const MAX_HEADERS = 30;
+export const MAX_OPEN_PATHS = 50;
 
 /** `hash`: of bcrypt; `headers`: those that a task gets from the answer of the service that is asked */
 const shape = object({
   allow: list(text(50), 200),
   users: list(object({ name: text(64), hash: text(100) }), 50),
   ask: nullable(object({ service: text(63), port: integer(1, 65_535), path: text(200) })),
-  headers: list(text(100), 10),
+  headers: list(text(100), MAX_HEADERS),
 });
 export type Rule = ReturnType<typeof shape>;
 
@@ -25,6 +29,18 @@ export const access: ObjectType<Rule> = {
   wakes: 'services',
   isInBackups: true,
   most: 100,
+};
+
+/** Attaches a rule to a name, or with `*.` to all names below one. It is not sealed, so a host without the rule still knows of it (rule E22). */
+export const domainRule: ObjectType<{ rule: string; except: string[] }> = {
+  type: 'domain-rule',
+  shape: object({ rule: text(100), except: list(text(200), MAX_OPEN_PATHS) }),
+  names: DOMAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'services',
+  isInBackups: true,
+  most: 200,
 };
 
 /** The name of the only object of its type. */

@@ -8,25 +8,29 @@ import { routeKey } from '../../../base/formats/route.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { hash32 } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
-import { isTooOld } from '../../../membership/verdict/level.ts';
+import { isTooOld, LEVEL, levelOf } from '../../../membership/verdict/level.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { hostBody, hostName, hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
 import { list } from '../../../model/objects/store.ts';
 import { access, type Rule } from '../../../model/objects/types/access.ts';
 import { specOf } from '../../../model/services/history.ts';
-import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
 import { hasOpenLabels, lockStamp } from '../../../model/services/private.ts';
-import { hostPortsOf, idOfName, portsOf, type Service } from '../../../model/services/read.ts';
+import { hostPortsOf, idOfName, type Service } from '../../../model/services/read.ts';
 import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
+import { askText, visitFault } from '../visits.ts';
+import { misfitsUnder, policyOf, wayRound } from './fit.ts';
+import { type DomainLock, domainLocks, routesUnder } from './names.ts';
+import { hasClosedMark } from './older-hosts.ts';
 
-/** A service or the console, with its rule. */
+/** A service, a domain or the console, with its rule. */
 export interface Guard extends Lock {
-  /** the name of the service, or the domain of the console */
+  /** the name of the service, or the domain */
   name: string;
   service?: Service;
+  ofDomain?: DomainLock;
   /** null: the rule is missing, or this host lacks its key */
   value: Rule | null;
   /** changes with the rule, and with each change of the lock or its routes. A host lists the marks that its proxy has. */
@@ -49,36 +53,47 @@ export function consoleGuard(state: State): Guard | undefined {
   return rule === undefined ? undefined : guardWith(state, { rule, except: [] }, domain);
 }
 
+export function domainGuard(state: State, ofDomain: DomainLock): Guard {
+  const { domain, rule, except, stamp } = ofDomain;
+  const guard = guardWith(state, { rule, except }, domain);
+  return { ...guard, ofDomain, mark: hash32(`${guard.mark} ${stamp}`) };
+}
+
 export const guardsOf = (state: State): Guard[] =>
-  [consoleGuard(state), ...[...state.services.values()].map((one) => guardOf(state, one))].flatMap(
-    (one) => one ?? [],
-  );
+  [
+    consoleGuard(state),
+    ...domainLocks(state).map((lock) => domainGuard(state, lock)),
+    ...[...state.services.values()].map((one) => guardOf(state, one)),
+  ].flatMap((one) => one ?? []);
 
 export const servesConsole = (state: State, host: HostId): boolean =>
   hasProxy(state, host) && isOperator(state, host) && !isTooOld(state, host);
 
 /** Returns how visitors would get round the rule of a service, or null. */
 export function bypassOf(spec: ServiceSpec): string | null {
-  if (!lockOf(spec)) return null;
-  if (isOnHostNetwork(spec)) return 'network_mode: host bypasses the access rule: remove it';
-  const open = portsOf(spec).find(
-    (one) => one.Protocol !== 'udp' && routedPorts(spec).includes(one.TargetPort),
-  );
-  return open
-    ? `its published port ${open.TargetPort} bypasses the access rule: remove the port from \`ports\`, and put it after the domain, as in NAME:PORT`
-    : null;
+  return lockOf(spec) ? wayRound(spec, routedPorts(spec)) : null;
+}
+
+const servicesBehind = (state: State, { service, ofDomain }: Guard): Service[] => {
+  if (!ofDomain) return service ? [service] : [];
+  return [...state.services.values()].filter(({ spec }) => routesUnder(ofDomain.domain, spec).length > 0);
+};
+
+function bypasses({ ofDomain }: Guard, spec: ServiceSpec): boolean {
+  if (!ofDomain) return bypassOf(spec) !== null;
+  return routesUnder(ofDomain.domain, spec).some(({ port }) => wayRound(spec, [port]) !== null);
 }
 
 /** Returns the hosts that still run a container of a former version with a way round the rule. */
-const hostsWithBypass = ({ table }: State, service: Service): HostId[] =>
+const hostsWithBypass = ({ table }: State, guard: Guard, service: Service): HostId[] =>
   entriesOfService(table, service.id).flatMap(({ row, body }) => {
     const isFormer =
       row.kind === 'claim' && row.group !== service.generation && (body as ClaimBody).run !== RUN.released;
     const spec = isFormer ? specOf(table, service, row.group) : null;
-    return spec && bypassOf({ ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
+    return spec && bypasses(guard, { ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
   });
 
-function faultOf(state: State, { rule, value, service }: Guard): string | null {
+function faultOf(state: State, { rule, value, service, ofDomain }: Guard): string | null {
   const lost = domainsOf(state)
     .flatMap((domain) => domain.lost)
     .find((route) => route.service === service);
@@ -87,11 +102,16 @@ function faultOf(state: State, { rule, value, service }: Guard): string | null {
     return `the access rule ${rule} is missing, so all visitors get status 503: create it with \`shoal access set ${rule}\``;
   if (value?.ask && idOfName(state.table, value.ask.service) === undefined)
     return `the access rule ${rule} checks visitors with the service ${value.ask.service}, which is missing, so all visitors get status 503: deploy that service`;
-  return null;
+  const admits = value?.ask && visitFault(state, 'sign-in', askText(value.ask));
+  if (admits) return admits;
+  return ofDomain ? (misfitsUnder(state, policyOf(state), ofDomain)[0] ?? null) : null;
 }
 
 /** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
-function servesNothing(state: State, host: HostId, { service }: Guard): boolean {
+function servesNothing(state: State, host: HostId, guard: Guard): boolean {
+  const { service, ofDomain } = guard;
+  if (ofDomain && levelOf(state, host) < LEVEL && hostState(state, host) === 'alive')
+    return servicesBehind(state, guard).every(({ spec }) => hasClosedMark(spec));
   if (!isTooOld(state, host) || hostState(state, host) !== 'alive') return false;
   if (!service) return true;
   const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
@@ -99,14 +119,24 @@ function servesNothing(state: State, host: HostId, { service }: Guard): boolean 
 }
 
 export function lockInfo(state: State, guard: Guard): LockInfo {
-  const { name, rule, except, service, mark } = guard;
-  const open = service ? hostsWithBypass(state, service) : [];
+  const { name, rule, except, service, mark, ofDomain } = guard;
+  const open = servicesBehind(state, guard).flatMap((one) => hostsWithBypass(state, guard, one));
+  // Without a domain no proxy runs that could confirm anything.
+  const isAwaited = !ofDomain || domainsOf(state).length > 0;
   const isBehind = (host: HostId): boolean =>
     !hostBody(state, host)?.locks?.includes(mark) && !servesNothing(state, host, guard);
   const unconfirmed = presentHosts(state)
-    .filter((host) => open.includes(host) || (hasProxy(state, host) && isBehind(host)))
+    .filter((host) => open.includes(host) || (isAwaited && hasProxy(state, host) && isBehind(host)))
     .map((host) => ({ host: hostName(state, host), state: hostState(state, host) }))
     .sort((a, b) => (a.host < b.host ? -1 : 1));
   const fault = (service && bypassOf(service.spec)) ?? faultOf(state, guard);
-  return { name, isConsole: !service, rule, except, unconfirmed, fault };
+  return {
+    name,
+    isConsole: !service && !ofDomain,
+    ...(ofDomain && { isDomain: true }),
+    rule,
+    except,
+    unconfirmed,
+    fault,
+  };
 }

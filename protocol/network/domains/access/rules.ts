@@ -9,6 +9,8 @@ import { isPortText } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hint } from '../../../base/text/nearest.ts';
+import { sameValue } from '../../../base/wire/same.ts';
+import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { list } from '../../../model/objects/store.ts';
 import {
   access,
@@ -19,6 +21,9 @@ import {
 } from '../../../model/objects/types/access.ts';
 import { portsFault } from '../ports.ts';
 import { domainsOf, routesOf } from '../routes.ts';
+import { askText } from '../visits.ts';
+import { attachingRule } from './attach.ts';
+import { passwordClash, policyOf } from './fit.ts';
 import { guardsOf, lockInfo } from './guards.ts';
 
 const refused = (why: string): Failure => failure('BAD_REQUEST', why);
@@ -34,7 +39,7 @@ export const listAccess = (state: State): AccessInfo => ({
         allow,
         headers,
         users: users.map((user) => user.name),
-        ask: ask && `${ask.service}:${ask.port}${ask.path}`,
+        ask: ask && askText(ask),
       };
     }),
   locks: guardsOf(state).map((guard) => lockInfo(state, guard)),
@@ -74,7 +79,7 @@ function faultOf(state: State, name: string, rule: Rule): string | null {
   if (!signsIn(rule) && rule.allow.length === 0)
     return 'the rule would admit everybody: give it --allow, --user or --ask';
   const faults = guardsOf(state)
-    .filter((guard) => guard.rule === name)
+    .filter((guard) => guard.rule === name && !guard.ofDomain)
     .map(({ service }) => {
       if (!service)
         return signsIn(rule)
@@ -86,6 +91,8 @@ function faultOf(state: State, name: string, rule: Rule): string | null {
   return faults.find((fault) => fault !== null) ?? null;
 }
 
+/** Hosts of 0.4 cannot read a rule with more. */
+const MAX_OLD_HEADERS = 10;
 const ASKED = /^([a-z\d][\w.-]{0,62}):(\d+)((?:\/[\w.~@+=-]*){0,20})$/i;
 
 /** `user`: has the hash of the password */
@@ -93,7 +100,7 @@ export function settingRule(
   state: State,
   change: Omit<RuleChange, 'user'>,
   user?: Rule['users'][number],
-): Command | Failure {
+): { value: Rule; commands: Command[] } | Failure {
   const { name, removeUsers = [] } = change;
   const held = list(state, access).some((one) => one.name === name) ? findRule(state, name) : NO_RULE;
   if (typeof held === 'string') return refused(held);
@@ -120,12 +127,31 @@ export function settingRule(
       `${name} would lose its last user, and no longer ask for a password: add another user, or specify the address ranges with --allow`,
     );
   const fault = faultOf(state, name, value);
-  return fault ? refused(fault) : { command: 'putObject', type: access.type, name, value };
+  // A rule that a restore has not brought back can still be detached.
+  const isOnlyDetached =
+    fault !== null &&
+    sameValue(value, NO_RULE) &&
+    held === NO_RULE &&
+    change.removeDomains &&
+    !change.domains;
+  if (fault && !isOnlyDetached) return refused(fault);
+  const refusal =
+    value.headers.length > MAX_OLD_HEADERS &&
+    refuseUntilUpgraded(state, `a rule with over ${MAX_OLD_HEADERS} headers`);
+  if (refusal) return refusal;
+  const ofDomains = attachingRule(state, change, value);
+  if (!Array.isArray(ofDomains)) return ofDomains;
+  if (isOnlyDetached) return { value, commands: ofDomains };
+  return { value, commands: [{ command: 'putObject', type: access.type, name, value }, ...ofDomains] };
 }
 
 export function removingRule(state: State, name: string): Command | Failure {
   const [guard] = guardsOf(state).filter(({ rule }) => rule === name);
   if (!guard) return { command: 'removeObject', type: access.type, name };
+  if (guard.ofDomain)
+    return refused(
+      `${guard.name} has the access rule ${name}: first run \`shoal access set ${name} --rm-domain '${guard.name}'\``,
+    );
   const advice = guard.service
     ? `give it another rule, or \`${PUBLIC}\``
     : 'run `shoal console unpublish` first';
@@ -137,6 +163,8 @@ export function publishingConsole(state: State, value: { domain: string; rule: s
   if (typeof rule === 'string') return refused(rule);
   if (!signsIn(rule))
     return refused(`the console needs a rule that signs people in: give ${value.rule} --user or --ask`);
+  const clash = passwordClash(policyOf(state), value.domain, value.rule);
+  if (clash) return refused(clash);
   const taken = portsFault([...state.services.values()].map(({ spec }) => spec));
   if (taken) return refused(taken);
   const [route] = domainsOf(state).find(({ name }) => name === value.domain)?.routes ?? [];

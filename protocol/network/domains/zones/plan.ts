@@ -7,6 +7,7 @@ import { mayName } from '../access/console.ts';
 import { settingsOf } from '../documents.ts';
 import { consoleOf } from '../routes.ts';
 import { type Evidence, judgeAddresses, type Verdict } from './addresses.ts';
+import { isDeepName } from './deep-names.ts';
 import { addressRecord, type Change, type Found, isMarked, markOf } from './records.ts';
 import { MAX_NAMES, type NameMemory, namesIn, type Zone, type ZoneMemory } from './zone.ts';
 
@@ -44,8 +45,11 @@ function stateOf(mesh: string, all: ReadonlyMap<string, Found>, name: string): N
   return isWildcard(name) ? 'empty' : 'wildcard';
 }
 
-export const isProxiedFor = (state: State, { records }: Found): boolean =>
-  records.some(({ isProxied }) => isProxied) || settingsOf(state).trustedProxies.includes('cloudflare');
+export function isProxiedFor(state: State, name: string, { records, isOfWildcard }: Found): boolean {
+  const wasProxied = records.some(({ isProxied }) => isProxied);
+  if (isDeepName(state, name)) return wasProxied && !isOfWildcard;
+  return wasProxied || settingsOf(state).trustedProxies.includes('cloudflare');
+}
 
 function changeOf(state: State, entry: NameMemory, found: Found, all: readonly Verdict[]): Change {
   const { name, unusedSince } = entry;
@@ -60,7 +64,7 @@ function changeOf(state: State, entry: NameMemory, found: Found, all: readonly V
     return { add: [], remove: [...records.filter(({ value }) => verdictOn(value)), ...found.marks] };
   const add = verdicts
     .filter(({ is, memory }) => is === 'add' && !records.some(({ value }) => value === memory.address))
-    .map(({ memory }) => addressRecord(name, memory.address, isProxiedFor(state, found)));
+    .map(({ memory }) => addressRecord(name, memory.address, isProxiedFor(state, name, found)));
   if (entry.state === 'empty')
     return { add: add.length > 0 ? [...add, markOf(name, state.identity.mesh)] : [], remove: [] };
   const { gone = [], kept = [] } = Object.groupBy(records, ({ value }) =>

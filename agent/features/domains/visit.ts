@@ -1,0 +1,108 @@
+/** Tries sign-in services and domains as a visitor would (rule E24). A fault is null if all is well, and undefined if this host cannot tell. */
+
+import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
+import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
+import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
+import type { NameTarget, SignInTarget, Vantage } from '../../../protocol/views/queries/visits.ts';
+import { type Answers, httpsFault, NO_ROUTE } from './in-front.ts';
+import { addressesOf, askForMesh } from './public-dns.ts';
+import { isIn } from './ranges.ts';
+import { askHttp } from './request.ts';
+
+type Fault = VisitResult[number]['fault'];
+
+const SIGN_IN_MS = 1_500;
+const VISIT_MS = 4_000;
+const MAX_ADDRESSES = 16;
+const NAMES_AT_ONCE = 10;
+
+/** Asks as the proxy does, for a stranger and a path that nobody has opened on purpose. */
+export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promise<Fault> {
+  async function statusAt(endpoint: string, name: string): Promise<number | undefined> {
+    const [host, port] = endpoint.split(':');
+    const headers = {
+      host: askedHost(ask),
+      'x-forwarded-for': '192.0.2.1',
+      'x-forwarded-host': name.replace('*', 'any-name'),
+      'x-forwarded-method': 'GET',
+      'x-forwarded-proto': 'https',
+      'x-forwarded-uri': '/shoal-access-check',
+    };
+    const answer = await askHttp({ host, port, path: ask.path || '/', headers }, SIGN_IN_MS).catch(
+      () => null,
+    );
+    return answer?.status;
+  }
+  const visited = names.length > 0 ? names : ['any-name.invalid'];
+  const statuses = await Promise.all(
+    endpoints.flatMap((endpoint) => visited.map((name) => statusAt(endpoint, name))),
+  );
+  const admitting = statuses.find((status = 0) => status >= 200 && status < 300);
+  if (admitting === undefined) return statuses.some(Boolean) ? null : undefined;
+  return `${askText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
+}
+
+type Tried = Answers & { address: string };
+
+const isSilent = ({ http, https }: Answers): boolean => typeof http === 'string' && typeof https === 'string';
+
+/** `reached` has the addresses that have ever led this host to its mesh. */
+export function judgeVisit(
+  target: NameTarget,
+  all: Tried[],
+  { own, others }: Vantage,
+  reached: ReadonlySet<string>,
+): Fault {
+  // Many routers do not lead their own network back inside, and a host may not know its router's address.
+  const isTelling = ({ address }: Tried): boolean => {
+    if (reached.has(address) || isIn(CLOUDFLARE, address)) return true;
+    return !own.includes(address) && (own.length > 0 || others.includes(address));
+  };
+  const tried = all.filter(({ http }) => !NO_ROUTE.some((code) => code === http));
+  if (tried.every(isSilent)) {
+    if (tried.length === 0 || !tried.every(isTelling)) return undefined;
+    const addresses = fewOf(
+      tried.map(({ address }) => address),
+      3,
+    );
+    return `none of its addresses answers (${addresses}): correct its DNS records, or allow TCP 80 and 443 in the firewall`;
+  }
+  if (!target.hasCertificate) return null;
+  const answering = tried.filter((one) => isTelling(one) && !isSilent(one));
+  return answering.flatMap((one) => httpsFault(one.address, one) ?? [])[0] ?? null;
+}
+
+const everReached = new Set<string>();
+
+async function tryName(target: NameTarget, vantage: Vantage): Promise<Fault> {
+  const name = target.name.replace('*', 'any-name');
+  const addresses = await addressesOf(name, VISIT_MS);
+  if (addresses === null) return undefined;
+  // Only the visitors' own DNS may know the name.
+  if (addresses.length === 0) return null;
+  const tried = await Promise.all(
+    addresses
+      .slice(0, MAX_ADDRESSES)
+      .map(async (address) => ({ address, ...(await askForMesh(address, name, VISIT_MS)) })),
+  );
+  for (const { address, http, https } of tried)
+    if ([http, https].some((one) => typeof one === 'object' && one.text === vantage.mesh))
+      everReached.add(address);
+  return judgeVisit(target, tried, vantage, everReached);
+}
+
+export async function actOnVisit(action: VisitAction): Promise<VisitResult> {
+  if ('signIns' in action)
+    return Promise.all(
+      action.signIns.map(async (one) => ({ name: askText(one.ask), fault: await trySignIn(one) })),
+    );
+  const result: VisitResult = [];
+  for (let at = 0; at < action.names.length; at += NAMES_AT_ONCE) {
+    const tries = action.names
+      .slice(at, at + NAMES_AT_ONCE)
+      .map(async (one) => ({ name: one.name, fault: await tryName(one, action.vantage) }));
+    result.push(...(await Promise.all(tries)));
+  }
+  return result;
+}

@@ -1,0 +1,73 @@
+/** Tries the domains and the sign-in services as a visitor would, and remembers their faults (rule E24). */
+
+import type { Millis } from '../../../base/time.ts';
+import { LEVEL, levelOf } from '../../../membership/verdict/level.ts';
+import { list } from '../../../model/objects/store.ts';
+import { access } from '../../../model/objects/types/access.ts';
+import { consoleOf, givenRoutes } from '../../../network/domains/routes.ts';
+import { MAX_VISIT_FAULTS, VISIT, type VisitMemory } from '../../../network/domains/visits.ts';
+import type { Subject } from '../../../rows/records/duty.ts';
+import {
+  type NameTarget,
+  nameTargets,
+  type SignInTarget,
+  signInTargets,
+  type Vantage,
+  vantageOf,
+} from '../../../views/queries/visits.ts';
+import type { Duty } from '../duty.ts';
+
+const REST_MS = 120_000;
+const AGAIN_MS = 20_000;
+/** A domain must fail this often in a row, which gives DNS the time to drop a failed host. */
+const MIN_FAILURES = 4;
+
+export type VisitAction = { signIns: SignInTarget[] } | { names: NameTarget[]; vantage: Vantage };
+
+/** `fault` is null if all is well, and undefined if this host cannot tell. */
+export type VisitResult = { name: string; fault: string | null | undefined }[];
+
+interface Notes {
+  dueAt: Millis | null;
+  /** the sign-in services as they were last tried */
+  tried: string;
+  failures: Map<string, number>;
+}
+
+export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> = {
+  ...VISIT,
+  timeoutMs: 600_000,
+  longestPauseMs: REST_MS,
+  subjects(state) {
+    const subjects: Subject[] = [];
+    if (list(state, access).some(({ value }) => value?.ask)) subjects.push({ name: 'sign-in', id: '' });
+    if (consoleOf(state) || [...state.services.values()].some(({ spec }) => givenRoutes(spec).length > 0))
+      subjects.push({ name: 'domains', id: '' });
+    return subjects;
+  },
+  isAble: (state, _, host) => levelOf(state, host) >= LEVEL,
+  newNotes: () => ({ dueAt: null, tried: '', failures: new Map() }),
+
+  look(state, { subject, notes }) {
+    notes.dueAt ??= state.now + AGAIN_MS;
+    const isDue = state.now >= notes.dueAt;
+    if (subject.name === 'domains')
+      return isDue ? { action: { names: nameTargets(state), vantage: vantageOf(state) } } : null;
+    const action = { signIns: signInTargets(state) };
+    return isDue || JSON.stringify(action) !== notes.tried ? { action } : null;
+  },
+
+  finish(state, { memory, notes }, action, result) {
+    const isSignIn = 'signIns' in action;
+    const failed = result.filter(({ fault }) => fault);
+    notes.failures = new Map(failed.map(({ name }) => [name, (notes.failures.get(name) ?? 0) + 1]));
+    notes.dueAt = state.now + (isSignIn || failed.length > 0 ? AGAIN_MS : REST_MS);
+    if (isSignIn) notes.tried = JSON.stringify(action);
+    const faults = result.flatMap(({ name, fault }) => {
+      if (fault === null) return [];
+      if (fault && (isSignIn || (notes.failures.get(name) ?? 0) >= MIN_FAILURES)) return { name, fault };
+      return memory?.faults.find((one) => one.name === name) ?? [];
+    });
+    return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;
+  },
+};

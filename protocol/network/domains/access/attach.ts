@@ -1,0 +1,81 @@
+/** Attaches access rules to names, and detaches them (rule E22). */
+
+import type { RuleChange } from '../../../base/contract/access.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { readLock, textOfLock } from '../../../base/formats/access.ts';
+import { cleanName, nameFault } from '../../../base/formats/route.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { hint } from '../../../base/text/nearest.ts';
+import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
+import { domainRule, type Rule } from '../../../model/objects/types/access.ts';
+import { misfitsUnder, type Policy, policyOf } from './fit.ts';
+import type { DomainLock } from './names.ts';
+
+type Attaching = Pick<RuleChange, 'name' | 'domains' | 'removeDomains' | 'except'>;
+type ObjectCommand = Extract<Command, { command: 'putObject' | 'removeObject' }>;
+
+function inputFault(
+  held: DomainLock[],
+  { name, domains = [], removeDomains = [], except }: Attaching,
+): string | null {
+  const wrong = domains.find((domain) => nameFault(domain) !== null);
+  if (wrong !== undefined)
+    return `--domain ${wrong}: write only a name, such as staging.example.com or '*.example.com'`;
+  if (except && domains.length === 0)
+    return '--except opens a path of the names given with --domain: add --domain too';
+  const lock = readLock(textOfLock({ rule: 'any', except: except ?? [] }));
+  if ('why' in lock) return `--except ${lock.why}`;
+  const both = domains.find((domain) => removeDomains.includes(domain));
+  if (both) return `${both} is given with both --domain and --rm-domain: keep one`;
+  const own = held.filter(({ rule }) => rule === name).map(({ domain }) => domain);
+  const stray = removeDomains.find((domain) => !own.includes(domain));
+  return stray === undefined ? null : `the rule ${name} is not attached to ${stray}${hint(stray, own)}`;
+}
+
+function newMisfit(state: State, before: Policy, after: Policy): string | undefined {
+  const misfitsOf = (policy: Policy) => policy.locks.flatMap((lock) => misfitsUnder(state, policy, lock));
+  const old = misfitsOf(before);
+  return misfitsOf(after).find((misfit) => !old.includes(misfit));
+}
+
+/** Returns the commands, those that open a name last. `value` is the rule as it will be. */
+export function attachingRule(
+  state: State,
+  change: Attaching,
+  value: Rule | null,
+): ObjectCommand[] | Failure {
+  const domains = [...new Set(change.domains?.map(cleanName))];
+  const removeDomains = [...new Set(change.removeDomains?.map(cleanName))];
+  const before = policyOf(state);
+  const fault = inputFault(before.locks, { ...change, domains, removeDomains });
+  if (fault) return failure('BAD_REQUEST', fault);
+  const refusal = domains.length > 0 && refuseUntilUpgraded(state, 'an access rule on a domain');
+  if (refusal) return refusal;
+  const added = domains.map((domain): DomainLock => {
+    const held = before.locks.find((one) => one.domain === domain && one.rule === change.name);
+    return { domain, rule: change.name, except: change.except ?? held?.except ?? [], stamp: 0 };
+  });
+  const kept = before.locks.filter(
+    ({ domain }) => !domains.includes(domain) && !removeDomains.includes(domain),
+  );
+  const locks = [...added, ...kept];
+  const { type, most = 0 } = domainRule;
+  if (added.length > 0 && locks.length > most)
+    return failure('BAD_REQUEST', `at most ${most} domains can have an access rule: use a wildcard`);
+  const ruleOf = (name: string) => (name === change.name ? value : before.ruleOf(name));
+  const misfit = newMisfit(state, before, { locks, ruleOf });
+  if (misfit) return failure('BAD_REQUEST', misfit);
+  return [
+    ...added.map(
+      ({ domain, rule, except }): ObjectCommand => ({
+        command: 'putObject',
+        type,
+        name: domain,
+        value: { rule, except },
+      }),
+    ),
+    ...removeDomains.map((name): ObjectCommand => ({ command: 'removeObject', type, name })),
+  ];
+}

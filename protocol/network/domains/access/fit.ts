@@ -1,0 +1,72 @@
+/** Finds out why the rules of names would not work for a service or the console. */
+
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { lockOf } from '../../../base/formats/access.ts';
+import type { State } from '../../../base/state.ts';
+import { read } from '../../../model/objects/store.ts';
+import { access, type Rule, signsIn } from '../../../model/objects/types/access.ts';
+import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
+import { portsOf } from '../../../model/services/read.ts';
+import { consoleOf } from '../routes.ts';
+import { covers, type DomainLock, domainLocks, locksOver, routesUnder } from './names.ts';
+
+/** The rules as they are, or as a command would leave them. */
+export interface Policy {
+  locks: DomainLock[];
+  ruleOf(name: string): Rule | null;
+}
+
+export const policyOf = (state: State): Policy => ({
+  locks: domainLocks(state),
+  ruleOf: (name) => read(state, access, name),
+});
+
+/** Returns how visitors would reach these ports of a service without the proxy, or null. */
+export function wayRound(spec: ServiceSpec, ports: readonly number[]): string | null {
+  if (isOnHostNetwork(spec)) return 'network_mode: host bypasses the access rule: remove it';
+  const open = portsOf(spec).find((one) => one.Protocol !== 'udp' && ports.includes(one.TargetPort));
+  return open
+    ? `its published port ${open.TargetPort} bypasses the access rule: remove the port from \`ports\`, and put it after the domain, as in NAME:PORT`
+    : null;
+}
+
+export function passwordClash(
+  { locks, ruleOf }: Policy,
+  name: string,
+  own: string | undefined,
+): string | null {
+  const rules = new Set([...locksOver(locks, name).map(({ rule }) => rule), ...(own ? [own] : [])]);
+  const asking = [...rules].filter((rule) => ruleOf(rule)?.users.length);
+  if (asking.length < 2) return null;
+  return `the access rules ${asking.join(' and ')} would each ask for a password at ${name}, but browsers send only one: use one of them`;
+}
+
+export function misfitOf(policy: Policy, lock: DomainLock, spec: ServiceSpec): string | null {
+  const routes = routesUnder(lock.domain, spec);
+  const rule = policy.ruleOf(lock.rule);
+  for (const route of routes) {
+    const name = covers(lock.domain, route.name) ? route.name : lock.domain;
+    if (rule && signsIn(rule) && route.isPlain)
+      return `passwords and cookies for http://${name} would be sent unencrypted: use HTTPS, or a rule with only --allow`;
+    const inForce = locksOver(policy.locks, name).find((one) => one.rule === lock.rule);
+    if (rule?.ask?.service === spec.Name && inForce?.except.length === 0)
+      return `it signs visitors in for ${lock.rule}, which covers ${name} too, so nobody could sign in: give it another domain, or open its paths with --except`;
+    const fault = passwordClash(policy, name, lockOf(spec)?.rule) ?? wayRound(spec, [route.port]);
+    if (fault) return fault;
+  }
+  return null;
+}
+
+/** Lists the misfits of everything that is under one domain. */
+export function misfitsUnder(state: State, policy: Policy, lock: DomainLock): string[] {
+  const ofServices = [...state.services.values()].flatMap(({ name, spec }) => {
+    const misfit = misfitOf(policy, lock, spec);
+    return misfit ? `service ${name}: ${misfit}` : [];
+  });
+  const published = consoleOf(state);
+  const clash =
+    published &&
+    covers(lock.domain, published.domain) &&
+    passwordClash(policy, published.domain, published.rule);
+  return clash ? [...ofServices, clash] : ofServices;
+}

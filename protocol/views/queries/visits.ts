@@ -1,0 +1,81 @@
+/** Lists what this host tries as a visitor would (rule E24). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { listedAddress, presentHosts } from '../../membership/verdict/view.ts';
+import { list } from '../../model/objects/store.ts';
+import { access } from '../../model/objects/types/access.ts';
+import { serviceNamed } from '../../model/services/find.ts';
+import { backendsIn } from '../../network/dns/entries.ts';
+import { guardsOf } from '../../network/domains/access/guards.ts';
+import { servedRoutes } from '../../network/domains/access/names.ts';
+import { certificateOf } from '../../network/domains/documents.ts';
+import { domainsOf } from '../../network/domains/routes.ts';
+import type { Ask } from '../../network/domains/visits.ts';
+import { publicAddressesOf } from '../../network/domains/zones/hosts.ts';
+import { recordsOf } from './zones.ts';
+
+const MAX_TRIED = 3;
+/** These names belong to nobody's mesh (RFC 2606). */
+const OF_EXAMPLES = /(^|\.)example\.(com|net|org)$/;
+
+export interface SignInTarget {
+  ask: Ask;
+  /** `address:port` of some of its tasks */
+  endpoints: string[];
+  /** some of the names that it protects */
+  names: string[];
+}
+
+export interface NameTarget {
+  name: string;
+  hasCertificate: boolean;
+}
+
+/** Where this host stands. */
+export interface Vantage {
+  mesh: string;
+  /** its own public addresses, as far as it knows them */
+  own: string[];
+  /** the addresses of the other hosts */
+  others: string[];
+}
+
+export function signInTarget(state: State, ask: Ask, rule: string, more: string[] = []): SignInTarget {
+  const service = serviceNamed(state, ask.service);
+  const zone = service && state.zone.services.get(service.id);
+  const backends = service && zone ? backendsIn(state, service, zone, [ask.port]) : [];
+  const endpoints = backends.find(({ port }) => port === ask.port)?.to ?? [];
+  const names = guardsOf(state)
+    .filter((guard) => guard.rule === rule)
+    .flatMap((guard) =>
+      guard.service ? servedRoutes(guard.service.spec).map(({ name }) => name) : guard.name,
+    );
+  return {
+    ask,
+    endpoints: endpoints.slice(0, MAX_TRIED),
+    names: [...new Set([...more, ...names])].slice(0, MAX_TRIED),
+  };
+}
+
+export const signInTargets = (state: State): SignInTarget[] =>
+  list(state, access).flatMap(({ name, value }) => (value?.ask ? signInTarget(state, value.ask, name) : []));
+
+/** A look-up before shoal has written the records of a name would make resolvers remember "no such name". */
+export const nameTargets = (state: State): NameTarget[] =>
+  domainsOf(state)
+    .filter(({ name }) => !OF_EXAMPLES.test(name) && recordsOf(state, name).records?.pointsTo.length !== 0)
+    .map(({ name, isPlain }) => ({ name, hasCertificate: !isPlain && certificateOf(state, name) !== null }));
+
+export function vantageOf(state: State): Vantage {
+  const addressesOf = (host: HostId) => [
+    ...publicAddressesOf(state, host),
+    listedAddress(state, host)?.address ?? '',
+  ];
+  const others = presentHosts(state).filter((host) => host !== state.self);
+  return {
+    mesh: state.identity.mesh,
+    own: publicAddressesOf(state, state.self),
+    others: others.flatMap(addressesOf),
+  };
+}

@@ -1,0 +1,204 @@
+/** A name with an access rule is never served openly, in virtual time (rules E22 to E24). */
+import { expect, it } from 'vitest';
+import { definitionOf } from '../../../agent/data/backups/definition.ts';
+import type { RuleChange } from '../../../protocol/base/contract/access.ts';
+import { readLock, textOfLock } from '../../../protocol/base/formats/access.ts';
+import { readRoutes } from '../../../protocol/base/formats/route.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { hash32 } from '../../../protocol/base/random.ts';
+import { decode } from '../../../protocol/base/wire/codec.ts';
+import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { settingRule } from '../../../protocol/network/domains/access/rules.ts';
+import { locksOfRoute } from '../../../protocol/network/domains/access/sites.ts';
+import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
+import { listDomains } from '../../../protocol/views/queries/domains.ts';
+import { listRisks } from '../../../protocol/views/risks/index.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
+import { addHost, runFor } from '../../../sim/mesh/mesh.ts';
+import { madeUpKey } from '../made-up-key.ts';
+import { CI, deploying, spec, usersMesh } from './users.ts';
+
+const BELOW = '*.preview.test';
+const PORT = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' }] } };
+
+const site = (name: string, host: string, access?: string, rest = {}) =>
+  spec(name, {}, { Labels: { 'shoal.host': host, ...(access && { 'shoal.access': access }) }, ...rest });
+
+function withRules() {
+  const world = usersMesh(2);
+  function set(name: string, change: Partial<RuleChange>, user?: string): string {
+    const plan = settingRule(
+      world.state(),
+      { name, ...change },
+      user ? { name: user, hash: 'x' } : undefined,
+    );
+    return 'code' in plan ? plan.message : plan.commands.map((one) => world.tell(one)).join('');
+  }
+  for (const name of ['office', 'staff']) set(name, { allow: ['192.0.2.0/24'] });
+  return {
+    ...world,
+    set,
+    deploy: (...services: ReturnType<typeof spec>[]) => world.tell(deploying('shop', services)),
+    served: () =>
+      proxyPlan(world.state(2))!.sites.flatMap(({ name, routes }) =>
+        routes.map(
+          (route) => `${name}${route.path} ${locksOfRoute(route).map(textOfLock).join(' + ') || 'open'}`,
+        ),
+      ),
+    causes: () =>
+      listTroubles(world.state(2))
+        .map(({ severity, cause }) => `${severity} ${cause}`)
+        .join(),
+  };
+}
+
+it('a new open path beside private ones must say so, and an old one becomes a risk', () => {
+  const { deploy, tell, state } = withRules();
+  deploy(site('shop_old', 'a.test/old'));
+  expect(deploy(site('shop_web', 'a.test', 'office'), site('shop_old', 'a.test/old'))).toBe('');
+  expect(deploy(site('shop_api', 'a.test/api'))).toContain('a.test/api would be open');
+  expect(tell({ command: 'expose', service: 'shop_old', routes: readRoutes('a.test/new') as [] })).toContain(
+    '--access public',
+  );
+  expect(deploy(site('shop_api', 'a.test/api', 'public'))).toBe('');
+  expect(listRisks(state()).find(({ kind }) => kind === 'open-path')?.subjects).toEqual(['a.test/old']);
+});
+
+it("a user's rule covers what an admin deploys, and outlives the user", () => {
+  const { tell, deploy, served, state } = withRules();
+  const user = { ...CI, access: 'office' };
+  expect(tell({ command: 'addUser', added: { ...user, keys: [madeUpKey(1)] } })).toBe('');
+  expect(tell(deploying('pr-1', [site('pr-1_web', 'a.preview.test')]), user)).toBe('');
+  tell({ command: 'removeUser', name: 'ci' });
+  deploy(site('shop_web', 'b.c.preview.test, preview.test', 'public'));
+  expect(served()).toEqual(['a.preview.test office', 'b.c.preview.test office', 'preview.test open']);
+  expect(listDomains(state()).map(({ routes }) => routes[0]?.access)).toEqual([
+    'office',
+    'office',
+    undefined,
+  ]);
+});
+
+it('rules add up, also behind a wildcard, and a service opens no path of a name', () => {
+  const { set, deploy, served } = withRules();
+  set('office', { domains: ['a.z.test', 'b.test'], except: ['/hooks/*'] });
+  deploy(site('shop_all', '*.z.test', 'staff'), site('shop_b', 'b.test', 'office, except /hooks/a /admin'));
+  expect(served()).toEqual([
+    '*.z.test staff',
+    'b.test office, except /hooks/a',
+    'a.z.test office, except /hooks/* + staff',
+  ]);
+});
+
+it('a rule that could not work is refused, whichever comes first', () => {
+  const { set, deploy } = withRules();
+  set('one', { domains: ['a.test'] }, 'qa');
+  set('two', {}, 'ops');
+  expect(deploy(site('shop_web', 'a.test', undefined, PORT))).toContain('bypasses');
+  expect(deploy(site('shop_web', 'http://a.test'))).toContain('unencrypted');
+  expect(deploy(site('shop_web', 'a.test', 'two'))).toContain('each ask for a password');
+  deploy(site('shop_web', 'b.test', undefined, PORT));
+  expect(set('office', { domains: ['b.test'] })).toContain('bypasses');
+});
+
+it('a deploy names the published ports of a private stack', () => {
+  const command = deploying('shop', [site('shop_web', 'a.test', 'office'), spec('shop_db', {}, PORT)]);
+  const results = carryOut(copyOf(withRules().state()), command as never);
+  expect(JSON.stringify(results)).toContain('published ports (81 of shop_db)');
+});
+
+it("a stack's backup keeps its names closed in a mesh without their rule", () => {
+  const [old, next] = [withRules(), withRules()];
+  old.set('testers', { allow: ['192.0.2.1'], domains: [BELOW, 'other.test'] });
+  old.deploy(site('shop_web', 'a.preview.test'));
+  const { objects = [], services } = definitionOf(old.state(), 'shop');
+  expect(objects.map(({ name }) => name)).toEqual([BELOW]);
+  for (const { type, name, content } of objects)
+    next.tell({
+      command: 'putObject',
+      type,
+      name,
+      value: decode(new Uint8Array(Buffer.from(content!, 'base64'))),
+    });
+  next.tell(
+    deploying(
+      null,
+      services.map((one) => one.spec),
+      { exact: true },
+    ),
+  );
+  expect([next.served(), proxyPlan(next.state())?.rules.size]).toEqual([['a.preview.test testers'], 0]);
+  expect(next.causes()).toContain('critical the access rule testers is missing');
+  expect(next.set('testers', { removeDomains: [BELOW] })).toBe('');
+  expect(next.served()).toEqual(['a.preview.test open']);
+});
+
+it('a host of 0.4 that joins finds an unreadable rule, and no container is replaced', () => {
+  const { mesh, set, deploy, held, served } = withRules();
+  set('office', { domains: [BELOW] });
+  deploy(site('shop_a', 'a.preview.test'));
+  const { generation } = held('shop_a')!;
+  mesh.options.older = ['h3'];
+  addHost(mesh);
+  runFor(mesh, 10_000);
+  deploy(site('shop_b', 'b.preview.test', 'staff'));
+  for (const name of ['shop_a', 'shop_b'])
+    expect(readLock(held(name, 3)?.spec.Labels?.['shoal.locked'] ?? 'public')).toHaveProperty('why');
+  expect(served()).toEqual(['a.preview.test office', 'b.preview.test office + staff']);
+  expect(set('office', { domains: ['c.test'] })).toContain('shoal host upgrade h3');
+  set('office', { removeDomains: [BELOW] });
+  expect(served()).toEqual(['a.preview.test open', 'b.preview.test staff']);
+  expect([held('shop_a')?.generation, held('shop_a')?.spec.Labels?.['shoal.locked']]).toEqual([
+    generation,
+    undefined,
+  ]);
+});
+
+it('a sign-in that admits everybody is a problem at once, and a silent name after several tries', () => {
+  const { mesh, set, deploy, causes } = withRules();
+  let result: object[] = [
+    { name: 'shop_auth:80', fault: 'admits' },
+    { name: 'a.test', fault: 'silent' },
+  ];
+  mesh.world.outside.acts['visit'] = () => ({ ok: true, result });
+  deploy(spec('shop_auth'), site('shop_web', 'a.test'));
+  set('sso', { ask: 'shop_auth:80', domains: ['a.test'] });
+  runFor(mesh, 30_000);
+  expect(causes()).toContain('critical admits');
+  expect(causes()).not.toContain('silent');
+  runFor(mesh, 90_000);
+  expect(causes()).toContain('critical silent');
+  result = result.map((one) => ({ ...one, fault: null }));
+  runFor(mesh, 30_000);
+  expect(causes()).not.toMatch(/admits|silent/);
+});
+
+it.each([1, 2, 3])('no deploy, rollback, rename or removal opens a name with a rule (seed %i)', (seed) => {
+  const { set, tell, served } = withRules();
+  set('office', { domains: [BELOW] });
+  let draws = 0;
+  const pick = <T>(...all: T[]): T => all[(hash32(`${draws++} of seed ${seed}`) >>> 8) % all.length]!;
+  const seen = new Set<string>();
+  for (let step = 0; step < 60; step++) {
+    const stack = pick('pr-1', 'pr-2');
+    const service = `${stack}_${pick('web', 'api')}`;
+    const host = `${pick('a', 'b', 'c.a', '*')}.preview.test${pick('', '/api')}`;
+    const access = pick(undefined, undefined, 'public', 'staff', 'office, except /api/*');
+    const version = { TaskTemplate: { ContainerSpec: { Image: `web:${step}` } } };
+    const deploy = deploying(stack, [site(service, host, access, version)], { prune: pick(true, false) });
+    const other = pick<Command>(
+      { command: 'rollback', service },
+      { command: 'rollbackStack', stack },
+      { command: 'removeServices', services: [service] },
+      { command: 'removeStack', stack },
+      { command: 'expose', service, routes: readRoutes(host) as [], access: 'public' },
+    );
+    tell(pick(deploy, other), pick(undefined, CI), pick(1, 2));
+    for (const route of served()) {
+      expect(route, `step ${step}`).toMatch(/^\S+ office( \+ staff)?$/);
+      seen.add(route);
+    }
+  }
+  expect(seen.size).toBeGreaterThan(3);
+});
