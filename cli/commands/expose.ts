@@ -3,7 +3,7 @@
 import { readLock } from '../../protocol/base/formats/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { type Context, show } from '../context.ts';
-import { untilLocked } from '../domains/locks.ts';
+import { untilServicesLocked } from '../domains/locks.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
@@ -70,11 +70,10 @@ const expose = async (
   ];
   const [text, names] = [`${answer.data.service} now has ${has.join(', ')}`, routes.map(({ name }) => name)];
   if (names.length === 0) show(context, answer, () => text);
-  const served = names.length === 0 ? 0 : await untilServed(context, { answer, text }, names, options);
-  return (
-    (access === undefined ? 0 : await untilLocked(context, ({ name }) => name === answer.data.service)) ||
-    served
-  );
+  const served =
+    names.length === 0 ? 0 : await untilServed(context, { answer, text, needsHttps: true }, names, options);
+  const own = [answer.data.service];
+  return (await untilServicesLocked(context, access === undefined ? [] : own, own)) || served;
 };
 
 export const examples: CommandModule['examples'] = [

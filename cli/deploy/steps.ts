@@ -2,14 +2,13 @@
 
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { lockText } from '../../protocol/base/formats/access.ts';
 import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
 import { isOlder, RELEASE } from '../../protocol/base/formats/releases.ts';
 import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import { watchTrials } from '../backup/trials.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, show } from '../context.ts';
-import { untilLocked } from '../domains/locks.ts';
+import { untilDeployLocked } from '../domains/locks.ts';
 import { recordNotes } from '../domains/records.ts';
 import { EXIT } from '../failure.ts';
 import { createDetails, type Details } from '../output/details.ts';
@@ -117,9 +116,7 @@ async function carryOut(
     if (body.named || options.isEdited) return;
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   };
-  const locked = services.flatMap((spec) => (lockText(spec) === undefined ? [] : spec.Name));
-  const confirm = () =>
-    locked.length > 0 ? untilLocked(context, ({ name }) => locked.includes(name)) : EXIT.done;
+  const confirm = () => untilDeployLocked(context, services);
   if (body.prune && !body.alsoInFile) await tellPruned(context, stack, loaded.inactive);
   const hasBackup = services.some(({ Labels }) => Labels?.[BACKUP_LABEL]);
   const untilTried =

@@ -11,6 +11,8 @@ import type { WaitOptions } from '../wait/settle.ts';
 import { domainTable } from './table.ts';
 
 const LOOK_MS = 500;
+/** The look that first finds a domain served may have tried its HTTPS just before that. */
+const HTTPS_GRACE_MS = 10_000;
 
 /** True if the domain still has the certificate with this serial number. */
 const isOld = ({ certificate }: DomainInfo, replaces: string | null): boolean =>
@@ -18,6 +20,12 @@ const isOld = ({ certificate }: DomainInfo, replaces: string | null): boolean =>
 
 const waitLine = ({ name, isPlain, certificate, order, records }: DomainInfo): string =>
   `${name}: waiting for the proxies${records?.pointsTo.length === 0 ? ', its DNS records' : ''}${isPlain || (certificate && !order) ? '' : ' and the certificate'}`;
+
+const lookAt = async (context: Context, names: readonly string[]): Promise<DomainInfo[]> =>
+  (await context.call('GET /domains', {})).data.filter(({ name }) => names.includes(name));
+
+const withoutHttps = (domains: DomainInfo[]): string[] =>
+  domains.filter(({ state, failsHttps }) => state === 'ready' && failsHttps).map(({ name }) => name);
 
 const watch = (
   context: Context,
@@ -29,7 +37,7 @@ const watch = (
     context,
     (progress) =>
       lookUntil(
-        async () => (await context.call('GET /domains', {})).data.filter(({ name }) => names.includes(name)),
+        () => lookAt(context, names),
         (domains) => {
           const waiting = domains.filter((one) =>
             isOld(one, replaces) ? one.order !== 'refused' : one.state === 'waiting',
@@ -43,22 +51,39 @@ const watch = (
     'shoal domain ls',
   );
 
-/** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. `replaces`: serial number of a certificate that must go. */
+interface Answered {
+  answer: Envelope<unknown>;
+  text: string;
+  /** serial number of a certificate that must go */
+  replaces?: string | null;
+  /** the command fails if HTTPS does not work in front of the hosts */
+  needsHttps?: boolean;
+}
+
+/** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. */
 export async function untilServed(
   context: Context,
-  { answer, text, replaces = null }: { answer: Envelope<unknown>; text: string; replaces?: string | null },
+  { answer, text, replaces = null, needsHttps = false }: Answered,
   names: readonly string[],
   { detach, timeout }: WaitOptions,
 ): Promise<number> {
   if (detach || !context.json) show(context, answer, () => text);
   if (detach) return EXIT.done;
-  const domains = await watch(context, names, timeout, replaces);
+  let domains = await watch(context, names, timeout, replaces);
+  const hasHttps = (all: DomainInfo[]): boolean => !needsHttps || withoutHttps(all).length === 0;
+  const grace = { timeoutMs: Math.min(timeout, HTTPS_GRACE_MS), everyMs: LOOK_MS };
+  if (!hasHttps(domains)) domains = await lookUntil(() => lookAt(context, names), hasHttps, grace);
   const late = domains.filter((one) => one.state !== 'ready' || isOld(one, replaces)).map(({ name }) => name);
-  if (context.json) sayJson(context, { ...answer, converged: late.length === 0, domains });
+  const converged = late.length === 0 && hasHttps(domains);
+  if (context.json) sayJson(context, { ...answer, converged, domains });
   else context.say(domainTable(domains, context.style));
-  if (late.length === 0) return EXIT.done;
-  context.tell(
-    `shoal: not ${replaces === null ? 'served' : 'renewed'} yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domain ls\` shows the progress`,
-  );
-  return EXIT.failed;
+  if (!hasHttps(domains))
+    context.tell(
+      `shoal: the hosts serve ${withoutHttps(domains).join(', ')}, but HTTPS fails from outside: \`shoal domain ls\` shows how to fix that`,
+    );
+  if (late.length > 0)
+    context.tell(
+      `shoal: not ${replaces === null ? 'served' : 'renewed'} yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domain ls\` shows the progress`,
+    );
+  return converged ? EXIT.done : EXIT.failed;
 }

@@ -57,6 +57,8 @@ it.each([
   ['access set office --domain a.test --except /a/../b', 1, 'write a path'],
   ['access set office --rm-domain a.test', 1, 'not attached to a.test'],
   ['access set staff --domain web.test', 1, 'each ask for a password'],
+  ['access set staff --domain *.Preview.test', 0, 'staff replaces the access rule office'],
+  ['access set office --domain *.preview.test --except /hooks/*', 0, 'office replaces the access rule staff'],
   ['access rm office', 1, "--rm-domain '*.preview.test'"],
   ['access rm testers', 1, 'test_web has the access rule'],
   ['access rm staff', 1, 'console unpublish'],

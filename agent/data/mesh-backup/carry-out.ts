@@ -3,9 +3,10 @@
 import type { DeployResult, Envelope } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { lostAdvice } from '../../../protocol/base/words/lost-advice.ts';
+import { routesUnder } from '../../../protocol/network/domains/access/names.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
-import type { Change } from './change.ts';
+import { type Change, lockedDomain } from './change.ts';
 import { availabilityIn, labelsToSet } from './difference.ts';
 import { HELD_BACK, isSetting, restoreEncryption } from './encryption.ts';
 import type { StoredBackup } from './request.ts';
@@ -59,8 +60,9 @@ const restoreFile = async (
 const restoreNetwork = (routes: OwnRoutes, { networks = [] }: StoredBackup, { at }: Change) =>
   routes.call('POST /networks', { body: networks[at]! });
 
-const restoreObject = (routes: OwnRoutes, { objects = [] }: StoredBackup, { at }: Change) => {
-  const { type, name, content } = objects[at]!;
+const restoreObject = (routes: OwnRoutes, { objects = [] }: StoredBackup, change: Change) => {
+  const { type, name: saved, content } = objects[change.at]!;
+  const name = lockedDomain(change) ?? saved;
   return routes.call('POST /objects', { body: { type, name, content: content ?? '' } });
 };
 
@@ -69,6 +71,13 @@ const restorerOf = ({ type }: Change) => {
   if (type === 'object') return restoreObject;
   return type === 'network' ? restoreNetwork : restoreFile;
 };
+
+/** Finds a domain of these services that would be open, since its rule could not be attached. */
+const unlockedDomain = (results: readonly Result[], specs: readonly ServiceSpec[]): string | undefined =>
+  results
+    .filter(({ error, action }) => error !== null || action === 'impossible')
+    .flatMap((result) => lockedDomain(result) ?? [])
+    .find((domain) => specs.some((spec) => routesUnder(domain, spec).length > 0));
 
 /** Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts know. */
 async function restoreVolume(
@@ -128,6 +137,9 @@ export async function carryOut(
     if (change.type === 'service') {
       if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
       const specs = withSharers(stored, change.at, changes);
+      const open = unlockedDomain(results, specs);
+      if (open)
+        return { ...change, error: `the access rule of ${open} was not restored: fix that error first` };
       const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
       if (missing !== undefined)
         return { ...change, error: `its data was not restored: ${failed.get(missing)}` };

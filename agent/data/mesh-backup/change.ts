@@ -1,9 +1,16 @@
 /** A change that a restore makes, and the rule that decides whether it is needed. */
 import type { Restored } from '../../../protocol/base/contract/restore.ts';
+import { domainRule } from '../../../protocol/model/objects/types/access.ts';
 
 export interface Change extends Omit<Restored, 'error' | 'waits'> {
   /** position in the backup's list of its type */
   at: number;
+}
+
+/** Returns the domain that a change attaches an access rule to, or null. */
+export function lockedDomain({ type, name }: Change): string | null {
+  const [kind, domain = ''] = name.split(' ');
+  return type === 'object' && kind === domainRule.type ? domain : null;
 }
 
 export interface Policy {

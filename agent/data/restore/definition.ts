@@ -18,6 +18,7 @@ import { carryOut, deployStored, type Result } from '../mesh-backup/carry-out.ts
 import type { Change } from '../mesh-backup/change.ts';
 import { differences } from '../mesh-backup/difference.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
+import { sparingOtherSites } from './domain-rules.ts';
 
 const definitionShape = backupShape.extend({ isEncrypted: z.boolean().default(false) });
 
@@ -66,6 +67,7 @@ export async function changesOf(routes: OwnRoutes, { stack, stored, saved }: Def
   const policy = { isSameMesh: stored.mesh === held.mesh, overwrite: false };
   return differences(stored, held, await presentIn(routes), policy)
     .filter(({ type, name }) => type !== 'volume' || !saved.includes(name))
+    .flatMap((change) => sparingOtherSites(change, stack, stored, held))
     .map((change) => withoutOverwrite(change, stack, held));
 }
 

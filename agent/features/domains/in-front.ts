@@ -11,6 +11,7 @@ export type Visited = Pick<DomainInfo, 'name' | 'isPlain' | 'orderedBy'>;
 export interface Findings {
   faults: string[];
   notes: string[];
+  failsHttps?: boolean;
 }
 
 /** The answers to a request for the mesh's id. A text is the code of an error. */
@@ -49,7 +50,7 @@ export function judgeAnswers(
   const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
   const lacksHttps = !domain.isPlain && !https && (isUpgraded || http?.text === mesh);
   const ofHttps = lacksHttps && httpsFault(address, answers);
-  if (ofHttps) return fault(ofHttps);
+  if (ofHttps) return { ...fault(ofHttps), failsHttps: true };
   // Clients of an HTTPS domain end up at port 443, so an error there counts.
   const isOfTask = http?.text === mesh && https?.text !== mesh && (https?.status ?? 0) < 500;
   const last = ((domain.isPlain && !isUpgraded) || isOfTask ? (http ?? https) : (https ?? http)) ?? null;
@@ -62,7 +63,10 @@ export function judgeAnswers(
   }
   if (isIP(address) === 6 && NO_ROUTE.some((code) => code === answers.http))
     return { faults: [], notes: ['this host cannot check the IPv6 addresses of the domain'] };
-  if (isCloudflare) return fault(cloudflareFault(domain, last));
+  if (isCloudflare) {
+    const failsHttps = !domain.isPlain && TLS_STATUSES.includes(https?.status ?? 0);
+    return { ...fault(cloudflareFault(domain, last)), failsHttps };
+  }
   const outcome = last
     ? `answers with status ${last.status} instead of forwarding to this mesh`
     : 'does not answer';

@@ -41,8 +41,9 @@ export async function lookUpName(
   const found = await Promise.all(
     addresses.slice(0, MAX_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around)),
   );
-  const all = (kind: keyof Findings): string[] => [...new Set(found.flatMap((one) => one[kind]))];
-  return { addresses, faults: all('faults'), notes: all('notes') };
+  const all = (kind: 'faults' | 'notes'): string[] => [...new Set(found.flatMap((one) => one[kind]))];
+  const failsHttps = found.some((one) => one.failsHttps);
+  return { addresses, faults: all('faults'), notes: all('notes'), ...(failsHttps && { failsHttps }) };
 }
 
 /** Null: DNS does not answer. */

@@ -63,7 +63,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const hasFailed =
       isStuck || (lacksRecords && published.length === 0) || (!isAwaited && serving.length === 0);
     const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
-    const { addresses = [], faults = [], notes = [] } = found[at] ?? {};
+    const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
     const hosts = serving.map(({ host }) => host);
     return {
@@ -71,6 +71,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
       state,
       hosts,
       addresses,
+      ...(failsHttps && { failsHttps }),
       faults: [...new Set([...faults, ...domain.faults]), ...ofTasks, ...ofProxies],
       notes: [...(domain.notes ?? []), ...notes, ...ofImages],
     };

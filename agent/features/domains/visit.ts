@@ -1,5 +1,7 @@
 /** Tries sign-in services and domains as a visitor would (rule E24). A fault is null if all is well, and undefined if this host cannot tell. */
 
+import { isIP } from 'node:net';
+import { isPublic } from '../../../protocol/base/formats/public-address.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
 import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
@@ -47,6 +49,10 @@ type Tried = Answers & { address: string };
 
 const isSilent = ({ http, https }: Answers): boolean => typeof http === 'string' && typeof https === 'string';
 
+/** Any other address may be of a VPN or a network that only the visitors are in. */
+const isOnInternet = (address: string): boolean =>
+  isIP(address) === 6 ? isIn(['2000::/3'], address) : isPublic(address);
+
 /** `reached` has the addresses that have ever led this host to its mesh. */
 export function judgeVisit(
   target: NameTarget,
@@ -57,11 +63,13 @@ export function judgeVisit(
   // Many routers do not lead their own network back inside, and a host may not know its router's address.
   const isTelling = ({ address }: Tried): boolean => {
     if (reached.has(address) || isIn(CLOUDFLARE, address)) return true;
-    return !own.includes(address) && (own.length > 0 || others.includes(address));
+    if (own.includes(address) || !isOnInternet(address)) return false;
+    return others.includes(address) || own.some((one) => isOnInternet(one) && isIP(one) === isIP(address));
   };
   const tried = all.filter(({ http }) => !NO_ROUTE.some((code) => code === http));
   if (tried.every(isSilent)) {
-    if (tried.length === 0 || !tried.every(isTelling)) return undefined;
+    // A former fault must end here too, since this host may never reach the corrected address.
+    if (tried.length === 0 || !tried.every(isTelling)) return null;
     const addresses = fewOf(
       tried.map(({ address }) => address),
       3,

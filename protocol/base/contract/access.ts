@@ -3,7 +3,7 @@
 export interface AccessRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
   'GET /access': { out: AccessInfo };
-  /** Makes an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule. */
+  /** Makes an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule, and of rules that it replaces. */
   'POST /access': { body: RuleChange; out: { name: string; notes?: string[] } };
   /** Removes an access rule that nothing uses. */
   'DELETE /access/:name': { out: { removed: string } };
@@ -37,6 +37,8 @@ export interface LockInfo {
   isConsole: boolean;
   /** the rule belongs to the domain, whichever services have it */
   isDomain?: boolean;
+  /** the services under such a domain */
+  services?: string[];
   rule: string;
   /** the paths that stay open */
   except: string[];

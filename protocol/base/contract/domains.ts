@@ -70,6 +70,8 @@ export interface DomainInfo {
   hosts: string[];
   /** addresses that DNS has for the name */
   addresses: string[];
+  /** a CDN, load balancer or router answers at one of them, but HTTPS fails there; `faults` says why */
+  failsHttps?: boolean;
   /** the records of the name, if a zone of the mesh keeps them */
   records?: Pointing;
   /** faults and how to fix them, one line each */

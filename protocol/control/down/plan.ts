@@ -2,13 +2,14 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { DownPlan, DownRequest } from '../../base/contract/stacks.ts';
 import type { VolumeInfo } from '../../base/contract/volume-info.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { accessOf, lockText } from '../../base/formats/access.ts';
 import { ownSourcesOf } from '../../base/formats/own-volumes.ts';
 import { limited } from '../../base/formats/rights.ts';
-import { routeKey } from '../../base/formats/route.ts';
+import { type Route, routeKey } from '../../base/formats/route.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isFailure } from '../../model/services/find.ts';
@@ -22,6 +23,7 @@ import { listVolumes } from '../../views/queries/volumes.ts';
 import { copyOf } from '../commands/copy-state.ts';
 import { carryOut } from '../commands/execute.ts';
 import { readOnlyRefusal } from '../commands/state.ts';
+import { newOpenPath } from '../guards/access-rules.ts';
 import { firstOf, heldAs } from '../users/asked.ts';
 import { refuseReturn } from '../users/changes.ts';
 import { refusal, refuseService } from '../users/host-access.ts';
@@ -89,11 +91,17 @@ function refuseDown(
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
   const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
-  const [byHand] = meant.flatMap((one) => [...exposedDomains(one), ...unprotectedDomains(one)]);
+  const [byHand] = meant.flatMap((one) => [...exposedDomains(one), ...lockedByHand(one).map(routeKey)]);
   const later = byHand
     ? refusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
-    : refuseReturn(after, deployer, stack, specs);
+    : (refuseReturn(after, deployer, stack, specs) ?? refuseReopening(after, deployer, specs));
   return later && advised(later, '`up` could not undo this `down`, because ', advice);
+}
+
+function refuseReopening(after: State, deployer: User, specs: ServiceSpec[]): Failure | null {
+  const services = specs.map((spec) => ({ held: undefined, spec }));
+  const [path] = specs.flatMap((spec) => newOpenPath(after, { origin: 'file', services }, spec) ?? []);
+  return path ? refusal(deployer, `open ${path} beside the private paths of that domain`) : null;
 }
 
 /** Replaces the advice of a deployer's refusal, which concerns a deploy. */
@@ -109,12 +117,13 @@ function exposedDomains({ spec }: Service): string[] {
 }
 
 /** These domains come back with the file, but their access rule is from `shoal domain add`. */
-const unprotectedDomains = (state: State, { spec }: Service): string[] =>
-  lockText(spec) !== undefined && accessOf(spec) === undefined
-    ? writtenRoutes(spec)
-        .filter(({ name }) => !hasDomainRule(state, name))
-        .map(routeKey)
-    : [];
+const lockedByHand = ({ spec }: Service): Route[] =>
+  lockText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
+
+const unprotectedDomains = (state: State, service: Service): string[] =>
+  lockedByHand(service)
+    .filter(({ name }) => !hasDomainRule(state, name))
+    .map(routeKey);
 
 /** A host that was removed from the mesh holds nothing that could be deleted. */
 function hostsOf({ copies, standby }: VolumeInfo): string[] {

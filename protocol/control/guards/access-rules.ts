@@ -9,10 +9,13 @@ import {
   optionsFault,
   PUBLIC,
   readLock,
+  unlessPublic,
   writtenLabel,
 } from '../../base/formats/access.ts';
+import { baseName } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { type Route, routeKey } from '../../base/formats/route.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
 import { misfitOf, policyOf } from '../../network/domains/access/fit.ts';
@@ -24,6 +27,7 @@ import {
 } from '../../network/domains/access/names.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
+import { storedGrants } from '../../views/queries/grants.ts';
 import { type Change, faultsOfEach, type Guard, type Step, untouchedBy } from './change.ts';
 
 export const accessRules: Guard = (state, change) =>
@@ -48,7 +52,13 @@ function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
   });
 }
 
-/** Finds a path that is not open now, and would be open on a name whose other paths are private. */
+/** True if the stack has had this route without a rule, and no admin has taken it away since. */
+const isGrantedOpen = (state: State, { Labels }: ServiceSpec, key: string): boolean =>
+  storedGrants(state)
+    .filter(({ kind, stack }) => kind === 'domain' && stack === Labels?.[STACK_LABEL])
+    .some((one) => baseName(one) === key && unlessPublic(one.access) === undefined && !one.isByHand);
+
+/** Finds a path that would be newly open on a name whose other paths are private. */
 export function newOpenPath(state: State, change: Change, spec: ServiceSpec): string | undefined {
   if (routesOf(spec).length === 0) return undefined;
   const after = [...untouchedBy(state, change), ...change.services].map((one) => one.spec);
@@ -58,7 +68,7 @@ export function newOpenPath(state: State, change: Change, spec: ServiceSpec): st
     );
   return openBesidePrivate(state, spec, after)
     .map(routeKey)
-    .find((key) => !isOpenNow(key));
+    .find((key) => !isOpenNow(key) && !isGrantedOpen(state, spec, key));
 }
 
 function openPathFault(state: State, change: Change, spec: ServiceSpec): string | null {

@@ -63,7 +63,11 @@ export function listGrants(state: State, only: string | null): GrantInfo[] {
   return stacks.sort().flatMap((stack) =>
     ownGrants(state, stack)
       .toSorted((a, b) => (grantText(a) < grantText(b) ? -1 : 1))
-      .map(({ isShared: _, ...grant }) => ({ stack, ...grant, usedBy: namesUsing(state, stack, grant) })),
+      .map(({ isShared: _shared, isByHand: _byHand, ...grant }) => ({
+        stack,
+        ...grant,
+        usedBy: namesUsing(state, stack, grant),
+      })),
   );
 }
 

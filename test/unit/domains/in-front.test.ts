@@ -72,3 +72,14 @@ it.each<[string, string, Answers, string[], RegExp]>([
     advice,
   );
 });
+
+it.each<[string, Answers, boolean]>([
+  ['a failed handshake', { http: mesh, https: 'EPROTO' }, true],
+  ['a refused certificate', { http: toHttps, https: answer(526) }, true],
+  ['the former server of the name', { http: toHttps, https: answer(404) }, false],
+  ['silence', SILENT, false],
+])('whether %s means that HTTPS fails', (_, answers, fails) => {
+  const domain = { name: 'a.test', isPlain: false, orderedBy: 'h1' };
+  const { failsHttps = false } = judgeAnswers(CLOUDFLARE, domain, answers, { mesh: 'mesh', trusted: [] });
+  expect(failsHttps).toBe(fails);
+});

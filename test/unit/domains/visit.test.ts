@@ -24,8 +24,11 @@ const silent = (address: string) => ({ address, http: 'ABORT_ERR', https: 'ABORT
 
 it.each<[string, Parameters<typeof judgeVisit>[1], string[], string[], RegExp]>([
   ['a silent address', [silent(OTHER)], [OWN], [], /^none of its addresses/],
-  ['its own silent address', [silent(OWN)], [OWN], [], /^undefined$/],
-  ['what may be its router', [silent(OTHER)], [], [], /^undefined$/],
+  ['its own silent address', [silent(OWN)], [OWN], [], /^null$/],
+  ['what may be its router', [silent(OTHER)], [], [], /^null$/],
+  ['its router, if it knows only its IPv6 address', [silent(OTHER)], ['2001:db8::1'], [], /^null$/],
+  ['an address of a VPN', [silent('100.64.0.7')], [OWN], [], /^null$/],
+  ['a private IPv6 address', [silent('fd00::7')], ['2001:db8::1'], [], /^null$/],
   ['a router that has answered before', [silent(OTHER)], [], [OTHER], /^none of its addresses/],
   [
     'one silent address of two',

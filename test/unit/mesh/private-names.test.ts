@@ -1,6 +1,10 @@
 /** A name with an access rule is never served openly, in virtual time (rules E22 to E24). */
 import { expect, it } from 'vitest';
 import { definitionOf } from '../../../agent/data/backups/definition.ts';
+import { desiredStateOf } from '../../../agent/data/backups/desired-state.ts';
+import { carryOut as restore } from '../../../agent/data/mesh-backup/carry-out.ts';
+import { backupShape } from '../../../agent/data/mesh-backup/request.ts';
+import { changesOf } from '../../../agent/data/restore/definition.ts';
 import type { RuleChange } from '../../../protocol/base/contract/access.ts';
 import { readLock, textOfLock } from '../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../protocol/base/formats/route.ts';
@@ -9,7 +13,8 @@ import { hash32 } from '../../../protocol/base/random.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/control/commands/execute.ts';
-import { settingRule } from '../../../protocol/network/domains/access/rules.ts';
+import { planDown } from '../../../protocol/control/down/plan.ts';
+import { listAccess, settingRule } from '../../../protocol/network/domains/access/rules.ts';
 import { locksOfRoute } from '../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
@@ -39,6 +44,8 @@ function withRules() {
   return {
     ...world,
     set,
+    answer: (command: Command) => JSON.stringify(carryOut(copyOf(world.state()), command as never)),
+    down: () => JSON.stringify(planDown(world.state(), 'shop', { services: null }, CI)),
     deploy: (...services: ReturnType<typeof spec>[]) => world.tell(deploying('shop', services)),
     served: () =>
       proxyPlan(world.state(2))!.sites.flatMap(({ name, routes }) =>
@@ -63,6 +70,59 @@ it('a new open path beside private ones must say so, and an old one becomes a ri
   );
   expect(deploy(site('shop_api', 'a.test/api', 'public'))).toBe('');
   expect(listRisks(state()).find(({ kind }) => kind === 'open-path')?.subjects).toEqual(['a.test/old']);
+});
+
+it('a path that `domain add` has made public is no risk, also after a deploy', () => {
+  const { deploy, tell, state, served } = withRules();
+  const add = (access?: string) =>
+    tell({ command: 'expose', service: 'shop_api', routes: readRoutes('a.test/api') as [], access });
+  deploy(site('shop_web', 'a.test', 'office'), spec('shop_api'));
+  expect([add('public'), add(), deploy(spec('shop_api', { Image: 'web:2' }))]).toEqual(['', '', '']);
+  expect(served()).toContain('a.test/api open');
+  expect(listRisks(state()).map(({ kind }) => kind)).not.toContain('open-path');
+});
+
+it('a deployer brings back an open path beside private ones, but a bare grant opens none', () => {
+  const { deploy, tell, down } = withRules();
+  const [web, admin] = [site('shop_web', 'a.test'), site('shop_admin', 'a.test/admin', 'office')];
+  deploy(web);
+  deploy(web, admin);
+  expect(down()).not.toContain('could not undo');
+  expect(tell({ command: 'removeServices', services: ['shop_web', 'shop_admin'] }, CI)).toBe('');
+  expect(tell(deploying('shop', [web, admin]), CI)).toBe('');
+  expect(tell({ command: 'grant', stack: 'shop', grants: [{ kind: 'domain', name: 'a.test/api' }] })).toBe(
+    '',
+  );
+  expect(tell(deploying('shop', [site('shop_api', 'a.test/api')]), CI)).toContain('would be open');
+});
+
+it("a deployer's `down` is refused if `up` could not bring back a path or a rule", () => {
+  const { set, deploy, tell, down } = withRules();
+  tell(deploying('shop', [site('shop_web', 'a.preview.test')]), CI);
+  tell(deploying('shop', [site('shop_admin', 'a.preview.test/admin', 'office')]), CI);
+  expect(down()).toContain('open a.preview.test beside');
+  deploy(site('shop_web', 'a.test'));
+  tell({ command: 'expose', service: 'shop_web', routes: [], access: 'staff' });
+  set('office', { domains: ['a.test'] });
+  expect(down()).toContain('repeat the `shoal domain add`');
+});
+
+it("`user add --access` locks no other stack's site, and a rule that is not attached is pointed out", () => {
+  const { set, tell, answer, served } = withRules();
+  const adding = (access?: string): Command => ({
+    command: 'addUser',
+    added: { ...CI, access, keys: [madeUpKey(1)] },
+  });
+  tell(adding('office'));
+  set('office', { removeDomains: [BELOW] });
+  const bank = deploying('bank', [site('bank_web', 'www.preview.test')]);
+  expect(answer(bank)).toContain('anyone can visit www.preview.test');
+  tell(bank);
+  expect(answer(adding())).toContain('no longer has --access');
+  expect(answer(adding('office'))).toContain('to cover www.preview.test too');
+  expect(tell(adding('office'))).toBe('');
+  expect(tell(adding('staff'))).toContain('would also cover www.preview.test');
+  expect(served()).toEqual(['www.preview.test open']);
 });
 
 it("a user's rule covers what an admin deploys, and outlives the user", () => {
@@ -129,9 +189,42 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
     ),
   );
   expect([next.served(), proxyPlan(next.state())?.rules.size]).toEqual([['a.preview.test testers'], 0]);
+  expect(listAccess(next.state()).locks).toMatchObject([{ name: BELOW, services: ['shop_web'] }]);
   expect(next.causes()).toContain('critical the access rule testers is missing');
   expect(next.set('testers', { removeDomains: [BELOW] })).toBe('');
   expect(next.served()).toEqual(['a.preview.test open']);
+});
+
+/** Restores `shop`, which had a rule on a wildcard, beside a site of `bank`. The mesh refuses the route `failing`. */
+async function restoreBeside(host: string, failing?: string) {
+  const { set, deploy, tell, state } = withRules();
+  set('office', { domains: [BELOW] });
+  deploy(site('shop_web', 'a.preview.test'), spec('shop_db'));
+  const stored = backupShape.parse(definitionOf(state(), 'shop'));
+  tell({ command: 'removeServices', services: ['shop_web', 'shop_db'] });
+  set('office', { removeDomains: [BELOW] });
+  tell(deploying('bank', [site('bank_web', host)]));
+  const attached: unknown[] = [];
+  async function call(route: string, request?: { body: { name: string } }) {
+    if (route === failing) throw new Error('refused');
+    if (route === 'POST /objects') attached.push(request?.body.name);
+    return { data: route === 'GET /backup' ? desiredStateOf(state(), true) : [] };
+  }
+  const routes = { call } as never;
+  const changes = await changesOf(routes, { stack: 'shop', stored, saved: [], isEncrypted: false });
+  const { results } = await restore(routes, stored, changes, false, () => undefined);
+  return { attached, failed: results.flatMap(({ name, error }) => (error ? name : [])) };
+}
+
+it("a restored wildcard locks no other stack's site", async () => {
+  expect(await restoreBeside('bank.test')).toEqual({ attached: [BELOW], failed: [] });
+  expect(await restoreBeside('www.preview.test')).toEqual({ attached: ['a.preview.test'], failed: [] });
+  await expect(restoreBeside('a.preview.test/bank')).rejects.toThrow('would also cover a.preview.test');
+});
+
+it('a restore holds back the services whose domain did not get its rule', async () => {
+  const { failed } = await restoreBeside('bank.test', 'POST /objects');
+  expect(failed).toEqual([`domain-rule ${BELOW}`, 'shop_web']);
 });
 
 it('a host of 0.4 that joins finds an unreadable rule, and no container is replaced', () => {

@@ -8,6 +8,7 @@ import {
   MAX_OPEN_PATHS,
   publishedConsole,
 } from '../../../../protocol/model/objects/types/access.ts';
+import { replacedRuleNotes } from '../../../../protocol/network/domains/access/notes.ts';
 import {
   listAccess,
   publishingConsole,
@@ -73,10 +74,12 @@ export const access = {
       const admits = await trySignIn(target);
       if (admits) throw new ApiError('BAD_REQUEST', admits);
     }
+    const notes = read(request, (state) => replacedRuleNotes(state, change));
     const answers = [];
     for (const one of plan().commands) answers.push(await command(request, one));
     const warning = ask ? read(request, unsafeAskText) : null;
-    return { ...answers.at(-1), data: { name: change.name, notes: warning === null ? [] : [warning] } };
+    if (warning !== null) notes.push(warning);
+    return { ...answers.at(-1), data: { name: change.name, notes } };
   },
   'DELETE /access/:name': (request) =>
     command(request, orFail(read(request, (state) => removingRule(state, request.params['name'] ?? '')))),

@@ -5,7 +5,7 @@ import type { State } from '../../../base/state.ts';
 import type { Content } from '../../../model/objects/files/content.ts';
 import { volumeNotes } from '../../../model/volumes/notes.ts';
 import { silenceNotes } from '../../../model/volumes/search.ts';
-import { openPortNotes, stillPrivateNotes } from '../../../network/domains/access/notes.ts';
+import { openPortNotes, stillPrivateNotes, userRuleNotes } from '../../../network/domains/access/notes.ts';
 import { routesOf } from '../../../network/domains/routes.ts';
 import { deepNameNotes } from '../../../network/domains/zones/deep-names.ts';
 import type { Change, Step } from '../../guards/change.ts';
@@ -64,6 +64,7 @@ const serviceNotes = (state: State, { findings }: Change, { held, spec }: Step):
   ...(held ? routeNotes(held.spec, spec) : []),
   ...defaultPortNotes(spec),
   ...lockNotes(spec),
+  ...userRuleNotes(state, spec),
   ...stillPrivateNotes(state, spec, accessOf(spec)),
   ...newNames(held?.spec, spec).flatMap((name) => deepNameNotes(state, name)),
 ];

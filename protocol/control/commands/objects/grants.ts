@@ -90,7 +90,11 @@ export function grant(state: State, stack: string, typed: readonly Grant[]): Gra
   }
   const held = ownGrants(state, stack);
   // A domain keeps its access rule, also if it is now granted with another scheme.
-  const added = grants.map((one) => ({ ...held.find((old) => subjectOf(old) === subjectOf(one)), ...one }));
+  const added = grants.map((one) => {
+    const former = held.find((old) => subjectOf(old) === subjectOf(one));
+    if (former) return { ...former, ...one };
+    return one.kind === 'domain' ? { ...one, isByHand: true } : one;
+  });
   const refusal = put(state, stackGrants, stack, { grants: uniqueGrants([...held, ...added]) });
   if (refusal) return refusal;
   tell(state, 'stack.granted', stack, grants);

@@ -3,21 +3,48 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { lockText } from '../../../base/formats/access.ts';
+import { hasStack } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { LEVEL, meshLevel } from '../../../membership/verdict/level.ts';
+import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { attachingRule } from '../../../network/domains/access/attach.ts';
 import { policyOf } from '../../../network/domains/access/fit.ts';
-import { routesUnder } from '../../../network/domains/access/names.ts';
+import { covers, hasDomainRule, servedRoutes } from '../../../network/domains/access/names.ts';
+import { consoleOf } from '../../../network/domains/routes.ts';
 import { putObject } from './objects.ts';
 
+const attachCommand = (rule: string, domain: string): string =>
+  `\`shoal access set ${rule} --domain '${domain}'\``;
+
+/** Lists the sites under a domain that this rule does not wholly cover now. The console has no stack. */
+function sitesWithout(state: State, rule: string, domain: string): { name: string; stack: string | null }[] {
+  const sites = [...state.services.values()]
+    .filter(({ spec }) => lockText(spec) !== rule)
+    .flatMap(({ spec, stack }) => servedRoutes(spec).map(({ name }) => ({ name, stack })));
+  const published = consoleOf(state);
+  if (published && published.rule !== rule) sites.push({ name: published.domain, stack: null });
+  return sites.filter(({ name }) => covers(domain, name) && !hasDomainRule(state, name, rule));
+}
+
+const namesOf = (sites: { name: string }[]): string => fewOf([...new Set(sites.map(({ name }) => name))]);
+
+function droppedRuleNotes(state: State, { name, domains }: User, rule: string): string[] {
+  return domains
+    .filter((domain) => !hasDomainRule(state, domain))
+    .map(
+      (domain) =>
+        `${name} no longer has --access, so anyone can visit its new sites at ${domain}: keep them private with ${attachCommand(rule, domain)}`,
+    );
+}
+
 /** Returns a refusal, or a function that writes the rules and returns notes. */
-export function lockingUserDomains(
-  state: State,
-  { name, access, domains }: User,
-): Failure | (() => string[]) {
-  if (access === null) return () => [];
+export function lockingUserDomains(state: State, user: User): Failure | (() => string[]) {
+  const { name, access, domains } = user;
+  const held = knownUsers(state).find((one) => one.name === name);
+  if (access === null) return () => (held?.access ? droppedRuleNotes(state, user, held.access) : []);
   if (meshLevel(state) < LEVEL)
     return () => [
       `${access} only covers what ${name} deploys: upgrade all hosts, and run this command again`,
@@ -27,20 +54,37 @@ export function lockingUserDomains(
   if (other)
     return failure(
       'BAD_REQUEST',
-      `${other.domain} has the access rule ${other.rule}: omit --access, or first run \`shoal access set ${access} --domain '${other.domain}'\``,
+      `${other.domain} has the access rule ${other.rule}: omit --access, or first run ${attachCommand(access, other.domain)}`,
     );
-  const commands = attachingRule(state, { name: access, domains }, ruleOf(access));
+  const attached: string[] = [];
+  const notes: string[] = [];
+  for (const domain of domains) {
+    const sites = sitesWithout(state, access, domain);
+    const advice = attachCommand(access, domain);
+    // Repeating the command is a way to change a key, which must lock no site.
+    const isRepeated = held?.access === access && held.domains.includes(domain);
+    if (isRepeated && sites.length > 0) {
+      notes.push(
+        `${access} only covers what ${name} deploys at ${domain}: to cover ${namesOf(sites)} too, run ${advice}`,
+      );
+      continue;
+    }
+    const foreign = sites.filter(({ stack }) => !hasStack(user, stack));
+    if (foreign.length > 0)
+      return failure(
+        'BAD_REQUEST',
+        `--access ${access} would also cover ${namesOf(foreign)}: give ${name} another domain than ${domain}, or first run ${advice}`,
+      );
+    attached.push(domain);
+    if (sites.length > 0)
+      notes.push(
+        `${access} now also covers ${namesOf(sites)}: \`shoal access ls\` shows when the rule is in effect`,
+      );
+  }
+  const commands = attachingRule(state, { name: access, domains: attached }, ruleOf(access));
   if (isFailure(commands)) return commands;
-  const fresh = domains.filter((domain) => !locks.some((lock) => lock.domain === domain));
-  const routes = [...state.services.values()].flatMap(({ spec }) =>
-    fresh.flatMap((domain) => routesUnder(domain, spec)),
-  );
-  const names = [...new Set(routes.map((route) => route.name))];
   return () => {
     for (const command of commands) if (command.command === 'putObject') putObject(state, command);
-    if (names.length === 0) return [];
-    return [
-      `${access} now also covers ${fewOf(names)}: \`shoal access ls\` shows when the rule is in effect`,
-    ];
+    return notes;
   };
 }

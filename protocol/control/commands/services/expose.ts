@@ -3,7 +3,7 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { readOptions, unlessPublic, writtenLabel } from '../../../base/formats/access.ts';
+import { PUBLIC, readOptions, unlessPublic, writtenLabel } from '../../../base/formats/access.ts';
 import {
   ACCESS_LABEL,
   DEFAULT_PORT_LABEL,
@@ -18,7 +18,7 @@ import type { State } from '../../../base/state.ts';
 import { findService, isFailure, notFound } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { withLabels } from '../../../model/services/write.ts';
-import { hasDomainRule } from '../../../network/domains/access/names.ts';
+import { exposedAsPublic, hasDomainRule } from '../../../network/domains/access/names.ts';
 import { stillPrivateNotes } from '../../../network/domains/access/notes.ts';
 import {
   defaultPort,
@@ -31,6 +31,9 @@ import {
 import { applyChange } from '../../change/apply.ts';
 import { newOpenPath } from '../../guards/access-rules.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
+
+const optionsText = (all: ReturnType<typeof readOptions>): string | undefined =>
+  all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined;
 
 /** Replaces the routes of `shoal expose` that `isGone` names by `added`, with these options. */
 function withRoutes(
@@ -50,8 +53,21 @@ function withRoutes(
   ];
   return withLabels(spec, {
     [EXPOSED_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
-    [EXPOSED_OPTIONS_LABEL]: all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined,
+    [EXPOSED_OPTIONS_LABEL]: optionsText(all),
   });
+}
+
+/** Stores the choice of `--access`. Without one, the routes that `held` has as public stay so. */
+function withAccess(held: ServiceSpec, spec: ServiceSpec, access: string | undefined): ServiceSpec {
+  const lock = unlessPublic(access);
+  const chosen = lock === undefined ? exposedRoutes(spec).map(routeKey) : [];
+  const open = access === undefined ? exposedAsPublic(held) : chosen;
+  const options = [
+    ...readOptions(spec.Labels?.[EXPOSED_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC),
+    ...open.map((route) => ({ option: PUBLIC, route })),
+  ];
+  const marked = withLabels(spec, { [EXPOSED_OPTIONS_LABEL]: optionsText(options) });
+  return access === undefined ? marked : withLabels(marked, { [LOCK_LABEL]: lock });
 }
 
 /** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
@@ -92,10 +108,7 @@ export function expose(
       `the compose file decides who can access ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there, and deploy again`,
     );
   const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
-  const spec = withDefaultPort(
-    service.spec,
-    access === undefined ? routed : withLabels(routed, { [LOCK_LABEL]: unlessPublic(access) }),
-  );
+  const spec = withDefaultPort(service.spec, withAccess(service.spec, routed, access));
   const change = { origin: 'label', services: [{ held: service, spec, part: 'labels' }] } as const;
   const open = access === undefined && newOpenPath(state, change, spec);
   if (open)

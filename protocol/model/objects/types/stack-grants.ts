@@ -8,6 +8,8 @@ export const MAX_STACK_GRANTS = 1_500;
 export interface StoredGrant extends Grant {
   /** An admin has deployed it both to a service that counts as root and to one that does not. */
   isShared?: boolean | undefined;
+  /** A domain from `shoal stack grant`, which does not say whether it may be open. */
+  isByHand?: boolean | undefined;
 }
 
 const grant = object({
@@ -15,6 +17,7 @@ const grant = object({
   name: text(5_000),
   access: optional(text(5_000)),
   isShared: optional(flag),
+  isByHand: optional(flag),
 });
 
 export const stackGrants: ObjectType<{ grants: StoredGrant[] }> = {

@@ -133,7 +133,12 @@ export function lockInfo(state: State, guard: Guard): LockInfo {
   return {
     name,
     isConsole: !service && !ofDomain,
-    ...(ofDomain && { isDomain: true }),
+    ...(ofDomain && {
+      isDomain: true,
+      services: servicesBehind(state, guard)
+        .map((one) => one.name)
+        .sort(),
+    }),
     rule,
     except,
     unconfirmed,

@@ -1,7 +1,8 @@
 /** Finds the access rules that belong to names, whichever service has them (rule E22). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { accessOf, type Lock, lockText } from '../../../base/formats/access.ts';
+import { accessOf, type Lock, lockText, PUBLIC, readOptions } from '../../../base/formats/access.ts';
+import { EXPOSED_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
 import { isWildcard, type Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { list } from '../../../model/objects/store.ts';
@@ -62,3 +63,9 @@ export function openBesidePrivate(state: State, spec: ServiceSpec, all: readonly
   const locked = all.filter((one) => lockText(one) !== undefined).flatMap(servedRoutes);
   return own.filter(({ name }) => locked.some((one) => one.name === name) && !hasDomainRule(state, name));
 }
+
+/** Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all releases ignore. */
+export const exposedAsPublic = ({ Labels }: ServiceSpec): string[] =>
+  readOptions(Labels?.[EXPOSED_OPTIONS_LABEL]).flatMap(({ option, route }) =>
+    option === PUBLIC && route ? route : [],
+  );

@@ -1,11 +1,14 @@
 /** Says where a stack is more private, or less so, than its author may think. */
 
+import type { RuleChange } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { PUBLIC, readLock } from '../../../base/formats/access.ts';
+import { accessOf, lockText, PUBLIC, readLock } from '../../../base/formats/access.ts';
+import { cleanName, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
+import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { domainLocksOf, isPrivate } from './names.ts';
+import { domainLocks, domainLocksOf, hasDomainRule, isPrivate, routesUnder } from './names.ts';
 
 /** `written` is what a file or a command says about the service's own rule. */
 export function stillPrivateNotes(state: State, spec: ServiceSpec, written: string | undefined): string[] {
@@ -31,3 +34,29 @@ export function openPortNotes(state: State, deployed: ServiceSpec[], others: Ser
     `access rules do not cover published ports (${[...new Set(ports)].join(', ')}): remove them from \`ports\` if they should be private too`,
   ];
 }
+
+/** Lists the open routes under the domains of users with `--access`. A user of 0.4 has its rule without it being attached to them. */
+export function openUnderUsers(state: State, spec: ServiceSpec) {
+  if (lockText(spec) !== undefined || accessOf(spec) !== undefined) return [];
+  const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>
+    rule === null ? [] : domains.map((domain) => ({ user, rule, domain })),
+  );
+  return meant
+    .flatMap((one) => routesUnder(one.domain, spec).map((route) => ({ ...one, route })))
+    .filter(({ route }) => !hasDomainRule(state, route.name));
+}
+
+export const userRuleNotes = (state: State, spec: ServiceSpec): string[] =>
+  openUnderUsers(state, spec).map(
+    ({ user, rule, route }) =>
+      `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers what ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
+  );
+
+/** Call this before the change. */
+export const replacedRuleNotes = (state: State, { name, domains = [] }: RuleChange): string[] =>
+  domainLocks(state)
+    .filter(({ domain, rule }) => rule !== name && domains.map(cleanName).includes(domain))
+    .map(
+      ({ domain, rule }) =>
+        `${name} replaces the access rule ${rule} at ${domain}, since only one can be attached there: to require both an address and a sign-in, put them into one rule`,
+    );
