@@ -200,6 +200,8 @@ describe.skipIf(!ready.ok)('an access rule', () => {
         for (const index of [1, 2])
           await until(wanted, HEAL_MS, async () => ok(await bed.docker(index, ...proxies)) === wanted);
         await untilReady(bed, 'admin.test');
+        // The reports may still be those of the previous proxies.
+        await expect.poll(() => statuses('/'), { timeout: HEAL_MS }).toEqual([401, 401]);
       };
       await useImage(image);
       await deploy(bed, 1, 'auth', ASKED);
