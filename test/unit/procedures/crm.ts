@@ -104,6 +104,8 @@ export async function withCrm(hosts = 1): Promise<Mesh> {
 
 export async function successorOf(old: Mesh, hosts = 2): Promise<Mesh> {
   const fresh = await newMesh(hosts);
+  // Each bed starts its clock anew, which would put the backups into the future.
+  await play(fresh.bed, old.bed.mesh.world.now - fresh.bed.mesh.world.now);
   fresh.bed.repository.snapshots = JSON.parse(
     JSON.stringify(asOfAnotherMesh(old.bed)).replaceAll('"h1', '"old1'),
   );
