@@ -68,10 +68,9 @@ export const isRebooting = (state: State, host: HostId): boolean =>
 export function watchShutdowns(state: State): void {
   const { shutdowns } = state.local;
   for (const host of shutdowns.keys()) if (!hostBody(state, host)?.shutdown) shutdowns.delete(host);
-  for (const [host, { body }] of state.table.hosts) {
-    if (!body.shutdown) continue;
+  for (const host of state.table.shutdowns) {
     const before = shutdowns.get(host);
-    const backSince = body.shutdown.backAt === undefined ? undefined : (before?.backSince ?? state.now);
+    const backSince = isShuttingDown(state, host) ? undefined : (before?.backSince ?? state.now);
     const wasRebooting = isRebooting(state, host);
     // Tasks that have waited for the host may now run elsewhere.
     if (before?.wasRebooting && !wasRebooting) noteAllServices(state);

@@ -137,7 +137,7 @@ const parse = object({
   missingVolumes: optional(list(text(300), 20)),
   /** true if this host has an IPv6 address that clients can reach */
   ipv6: optional(flag),
-  /** `upTo`: the time of this host's stamps when its clock was set back; `isAgreed`: so were half of the operator hosts' (rule R18) */
+  /** `upTo`: the time of this host's stamps when its clock was set back; `isAgreed`: so were most operator hosts' (rule R18) */
   setBack: optional(object({ upTo: integer(), isAgreed: flag })),
 });
 export type HostBody = ReturnType<typeof parse>;

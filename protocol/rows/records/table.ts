@@ -34,6 +34,8 @@ export interface Table {
   unnamedBySlot: Map<string, Entries>;
   /** the host records, which are read even more */
   hosts: Map<HostId, Entry<Bodies['host']>>;
+  /** the hosts whose record has a shutdown */
+  shutdowns: Set<HostId>;
   /** epoch of each origin's newest certificate: its older rows about itself are void (rule R5) */
   epochs: Map<HostId, number>;
   /** size of each origin's rows, including rows set aside */
@@ -86,6 +88,7 @@ export const createTable = (): Table => ({
   claimsByOrigin: new Map(),
   unnamedBySlot: new Map(),
   hosts: new Map(),
+  shutdowns: new Set(),
   epochs: new Map(),
   heldBytes: new Map(),
   aside: new Map(),
@@ -124,12 +127,17 @@ export function copyTable(table: Table): Table {
   });
 }
 
+function indexHost(table: Table, entry: Entry<Bodies['host']>): void {
+  table.hosts.set(entry.row.id, entry);
+  if (entry.body.shutdown) table.shutdowns.add(entry.row.id);
+}
+
 export function insertEntry(table: Table, key: RowKey, entry: Entry): void {
   const { row } = entry;
   table.rows.set(key, row);
   addTo(table.byOrigin, row.origin, key, entry);
   if (row.kind === 'claim') addTo(table.claimsByOrigin, row.origin, key, entry);
-  else if (row.kind === 'host') table.hosts.set(row.id, entry as Entry<Bodies['host']>);
+  else if (row.kind === 'host') indexHost(table, entry as Entry<Bodies['host']>);
   const service = serviceOf(row);
   if (service !== undefined) addTo(table.byService, service, key, entry);
   const slot = slotOfCopy(entry);
@@ -153,7 +161,10 @@ export function removeRow(table: Table, row: Row): Row {
   if (slot !== undefined) takeFrom(table.unnamedBySlot, slot, key);
   takeFrom(table.byOrigin, row.origin, key);
   if (row.kind === 'claim') takeFrom(table.claimsByOrigin, row.origin, key);
-  else if (row.kind === 'host') table.hosts.delete(row.id);
+  else if (row.kind === 'host') {
+    table.hosts.delete(row.id);
+    table.shutdowns.delete(row.id);
+  }
   const service = serviceOf(row);
   if (service !== undefined) takeFrom(table.byService, service, key);
   const index = table.kinds.get(row.kind);

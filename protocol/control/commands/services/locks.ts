@@ -9,6 +9,7 @@ import { liveHosts } from '../../../membership/verdict/view.ts';
 import { isOperator, maintainerOf } from '../../../model/objects/readers.ts';
 import { hasOpenLabels } from '../../../model/services/private.ts';
 import { beginCommand, withLabels } from '../../../model/services/write.ts';
+import { domainLocks } from '../../../network/domains/access/names.ts';
 import { closedToOlderHosts, hasClosedMark } from '../../../network/domains/access/older-hosts.ts';
 import { routesOf, writtenLabels } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -54,9 +55,9 @@ export function lockNotes(spec: ServiceSpec): string[] {
 
 /** Marks the services under a name with a rule when a host of 0.4 joins, and ends that when it is upgraded (rule E23). */
 function markForOlderHosts(state: State): void {
-  const isMixed = meshLevel(state) < LEVEL;
+  const needsMarks = domainLocks(state).length > 0 && meshLevel(state) < LEVEL;
   const due = [...state.services.values()].filter(
-    ({ spec }) => (isMixed || hasClosedMark(spec)) && closedToOlderHosts(state, spec) !== spec,
+    ({ spec }) => (needsMarks || hasClosedMark(spec)) && closedToOlderHosts(state, spec) !== spec,
   );
   if (due.length === 0 || state.commands.readOnly !== null || state.zone.serial === 0) return;
   const able = liveHosts(state).filter((host) => isOperator(state, host) && levelOf(state, host) >= LEVEL);
