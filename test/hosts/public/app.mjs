@@ -37,7 +37,14 @@ server.on('upgrade', ({ headers }, socket) => {
     `HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
   );
   socket.on('error', () => undefined).on('end', () => socket.end());
-  socket.on('data', (frame) => {
+  let unread = Buffer.alloc(0);
+  socket.on('data', (bytes) => {
+    // A proxy may pass a frame on in pieces.
+    unread = Buffer.concat([unread, bytes]);
+    const length = 6 + (unread[1] & 0x7f);
+    if (unread.length < length) return;
+    const frame = unread.subarray(0, length);
+    unread = unread.subarray(length);
     const text = frame.subarray(6).map((byte, at) => byte ^ frame[2 + (at % 4)]);
     socket.write(Buffer.from([frame[0], text.length, ...text]));
   });
