@@ -61,7 +61,7 @@ export function openGate(host: Host, newCounter: () => ServerContext['countStrea
       if (!connection || !user)
         throw new ApiError(
           'NOT_ALLOWED',
-          'this SSH key belongs to no user, or has expired: ask an admin to add it with `shoal user add`',
+          'this SSH key belongs to no user, or has expired: ask an admin to add it with `shoal user add`, or to renew it with `shoal user update`',
         );
       connection.user ??= user;
       const countStream = counters.get(user.name) ?? newCounter();

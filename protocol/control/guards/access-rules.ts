@@ -27,7 +27,7 @@ import {
 } from '../../network/domains/access/names.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
-import { storedGrants } from '../../views/queries/grants.ts';
+import { servicesUsing, storedGrants } from '../../views/queries/grants.ts';
 import { type Change, faultsOfEach, type Guard, type Step, untouchedBy } from './change.ts';
 
 export const accessRules: Guard = (state, change) =>
@@ -41,7 +41,11 @@ export const accessRules: Guard = (state, change) =>
     const isMeant = change.origin === 'label' || accessOf(spec) !== undefined;
     return isMeant
       ? common
-      : [...common, openingFault(state, change, step), openPathFault(state, change, spec)];
+      : [
+          ...common,
+          openingFault(state, change, step) ?? reopeningFault(state, spec),
+          openPathFault(state, change, spec),
+        ];
   });
 
 function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
@@ -120,4 +124,18 @@ function openingFault(state: State, change: Change, { held, spec }: Step): strin
   const route = own.find((key) => before.includes(key) && !after.includes(key));
   if (route === undefined && !wasLocked) return null;
   return `${route ?? 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+}
+
+/** Finds a route that had a rule when a deployer dropped it. Its grant remembers that rule. */
+function reopeningFault(state: State, spec: ServiceSpec): string | null {
+  const dropped = storedGrants(state).filter(
+    (one) => unlessPublic(one.access) !== undefined && servicesUsing(state, one).length === 0,
+  );
+  const grant = dropped.find((one) =>
+    routesOf(spec).some(
+      (route) => routeKey(route) === baseName(one) && !hasDomainRule(state, route.name, one.access),
+    ),
+  );
+  if (!grant) return null;
+  return `${baseName(grant)} would lose its access rule without the label \`${ACCESS_LABEL}: ${grant.access}\`: add that label, or as an admin write \`${ACCESS_LABEL}: ${PUBLIC}\``;
 }

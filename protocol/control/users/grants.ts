@@ -1,7 +1,9 @@
 /** Tells what is granted to a stack (rule A10). */
+
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant, GrantInfo } from '../../base/contract/users.ts';
+import { unlessPublic } from '../../base/formats/access.ts';
 import { covers, grantText, subjectOf, uniqueGrants } from '../../base/formats/grants.ts';
 import { hasStack, matchesStack } from '../../base/formats/rights.ts';
 import type { State } from '../../base/state.ts';
@@ -9,7 +11,7 @@ import { list, read } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrants } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import type { Service } from '../../model/services/read.ts';
-import { servicesUsing, storedGrants, subjectsIn } from '../../views/queries/grants.ts';
+import { exclusiveGrants, servicesUsing, storedGrants, subjectsIn } from '../../views/queries/grants.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { isRootAsWritten, whyBarred } from './host-access.ts';
 import { grantsToReturn, type Place } from './shared-things.ts';
@@ -37,6 +39,18 @@ export function grantsInUse(state: State, stack: string, named?: readonly string
 /** Lists the grants under the name of a stack or pattern. */
 export const ownGrants = (state: State, stack: string): StoredGrant[] =>
   read(state, stackGrants, stack)?.grants ?? grantsInUse(state, stack);
+
+/** Gives each open domain the access rule that it has in the stack now, so that it cannot be dropped and come back open. */
+export function withPresentRules(state: State, stack: string, grants: StoredGrant[]): StoredGrant[] {
+  const locked = membersOf(state, stack)
+    .flatMap((one) => exclusiveGrants(wantedSpec(one)))
+    .filter(({ access }) => unlessPublic(access) !== undefined);
+  return grants.map((grant) => {
+    const present = locked.find((one) => subjectOf(one) === subjectOf(grant));
+    const isOpen = unlessPublic(grant.access) === undefined;
+    return present && isOpen ? { ...grant, access: present.access } : grant;
+  });
+}
 
 /** Adds the grants of the patterns that match the stack. */
 export const grantsOf = (state: State, stack: string): StoredGrant[] => [

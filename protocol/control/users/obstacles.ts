@@ -21,6 +21,8 @@ export interface Obstacle {
   service: string;
   what: string;
   isRoot?: boolean;
+  /** The domain is granted, but only with its access rule. */
+  lacksRule?: boolean;
   /** the grant that would allow it */
   grant?: Grant;
 }
@@ -42,12 +44,13 @@ function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTempl
   return [spec, withLabels(spec, { [EXTERNAL_LABEL]: undefined })].flatMap((one) => sharedThings(place, one));
 }
 
-function explain(place: Place, grants: Grant[], { what, grant }: Thing): Pick<Obstacle, 'what' | 'grant'> {
+function explain(place: Place, grants: Grant[], { what, grant }: Thing): Omit<Obstacle, 'stack' | 'service'> {
   if (!grant || isOpening(grant.access) || meshLevel(place.state) < LEVEL) return { what };
   const holder = barredHolder(place, grant);
   if (holder) return { what: `${what}, which belongs to ${holder.name}` };
   const rule = grants.find((one) => grantText(one) === grantText(grant))?.access;
-  if (rule !== undefined) return { what: `${what} without the label \`${ACCESS_LABEL}: ${rule}\`` };
+  if (rule !== undefined)
+    return { what: `${what} without the label \`${ACCESS_LABEL}: ${rule}\``, lacksRule: true };
   const isFound = grant.kind === 'volume' && foundVolumes(place.findings).includes(baseName(grant));
   return { what: isFound ? `${what}, which already exists on a host` : what, grant };
 }
@@ -84,6 +87,7 @@ function clauseOf(service: string, all: readonly Obstacle[]): string {
 }
 
 function adviceOn(all: readonly Obstacle[]): string {
+  if (all.every(({ lacksRule }) => lacksRule)) return 'add that label to the compose file';
   const commands = [...Map.groupBy(all, ({ stack }) => stack)].flatMap(([stack, own]) => {
     const grants = own.flatMap(({ grant }) => grant ?? []);
     return grants.length > 0 ? grantCommand('grant', stack, grants) : [];

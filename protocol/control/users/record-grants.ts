@@ -14,7 +14,7 @@ import { readService } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
 import { subjectsIn } from '../../views/queries/grants.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
-import { grantsInUse, grantsOf, ownGrants, wantedSpec } from './grants.ts';
+import { grantsInUse, grantsOf, ownGrants, wantedSpec, withPresentRules } from './grants.ts';
 import { ungranted } from './obstacles.ts';
 import { isGranted } from './shared-things.ts';
 
@@ -110,7 +110,7 @@ export function grantRecorder(state: State, command: Command): (answer: unknown)
       const mayBegin = user !== undefined && meshLevel(state) >= LEVEL;
       if (!mayBegin && !read(state, stackGrants, stack)) continue;
       const grants = user
-        ? ownGrants(before, stack)
+        ? withPresentRules(after, stack, ownGrants(before, stack))
         : uniqueGrants(afterAdmin(before, after, stack, command));
       storeGrants(state, stack, grants, after);
     }

@@ -7,6 +7,8 @@ import type { Command } from '../../../protocol/base/input.ts';
 import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/control/commands/execute.ts';
 import { listGrants } from '../../../protocol/control/users/grants.ts';
+import { read } from '../../../protocol/model/objects/store.ts';
+import { stackGrants } from '../../../protocol/model/objects/types/stack-grants.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from './users.ts';
 
 const KEY = secret('mail_key');
@@ -67,6 +69,24 @@ it.each(['staff', 'staff, except /health'])('a domain comes back only with its r
   expect(tried(shop(locked(rule)))).toBe('');
 });
 
+it.each(['a deployer', 'an admin'])('a domain that %s has made private does not come back open', (who) => {
+  const locked = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
+  const { must, tell, tried } = scene(web({}, DOMAIN));
+  if (who === 'a deployer') must(shop(locked('staff')), CI);
+  else {
+    must(shop(locked('staff')));
+    must(order('revoke', 'shop', 'domain', 'shop.test'));
+    must(order('grant', 'shop', 'domain', 'shop.test'));
+  }
+  must(REMOVAL, CI);
+  expect(tried(shop(web({}, DOMAIN)))).toContain('`shoal.access: staff`: add that label');
+  expect(tell(shop(web({}, DOMAIN)))).toContain('shop.test would lose its access rule');
+  expect(tried(shop(locked('staff')))).toBe('');
+  must(shop(locked('public')));
+  must(REMOVAL, CI);
+  expect(tried(shop(locked('public')))).toBe('');
+});
+
 it('a grant keeps the address of a port, and a volume read-only', () => {
   const given = (binding: string, ReadOnly: boolean) =>
     web({ Labels: { 'shoal.port-addresses': binding }, Mounts: [volume('media', { ReadOnly })] }, PORT);
@@ -102,6 +122,7 @@ it('previews share a secret that they cannot set, and keep no grant once it is r
   const files = [content('mail_key', 'two')];
   expect(tried(deploying('pr-1', [spec('pr-1_web', KEY)], { files }))).toContain('may not');
   must(order('revoke', 'pr-*', 'secret', 'mail_key'));
+  expect(read(state(), stackGrants, 'pr-*')).toEqual({ grants: [] });
   must({ command: 'scale', service: 'pr-1_web', replicas: 2 });
   expect(listGrants(state(), null)).toEqual([]);
 });
@@ -138,6 +159,13 @@ it('a deployer hears of what it drops for good', () => {
     user: CI,
   });
   expect(JSON.stringify(results)).toContain('shop_web loses the label shoal.metrics, which only an admin');
+});
+
+it('a rollback says that a dropped domain does not return', () => {
+  const { must, state } = scene(web(KEY, DOMAIN));
+  must(shop(web()), CI);
+  const result = carryOut(copyOf(state()), { command: 'rollback', service: 'shop_web', user: CI });
+  expect(JSON.stringify(result)).toContain('the domains of shop_web, which are not rolled back');
 });
 
 it('a granted volume may exist on a host already', () => {

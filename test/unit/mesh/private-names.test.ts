@@ -1,4 +1,5 @@
 /** A name with an access rule is never served openly, in virtual time (rules E22 to E24). */
+
 import { expect, it } from 'vitest';
 import { definitionOf } from '../../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../../agent/data/backups/desired-state.ts';
@@ -14,6 +15,7 @@ import { decode } from '../../../protocol/base/wire/codec.ts';
 import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/control/commands/execute.ts';
 import { planDown } from '../../../protocol/control/down/plan.ts';
+import { openedNotes } from '../../../protocol/network/domains/access/notes.ts';
 import { listAccess, settingRule } from '../../../protocol/network/domains/access/rules.ts';
 import { locksOfRoute } from '../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
@@ -191,6 +193,9 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
   expect([next.served(), proxyPlan(next.state())?.rules.size]).toEqual([['a.preview.test testers'], 0]);
   expect(listAccess(next.state()).locks).toMatchObject([{ name: BELOW, services: ['shop_web'] }]);
   expect(next.causes()).toContain('critical the access rule testers is missing');
+  expect(openedNotes(next.state(), { name: 'testers', removeDomains: [BELOW] })).toEqual([
+    'anyone can now visit a.preview.test',
+  ]);
   expect(next.set('testers', { removeDomains: [BELOW] })).toBe('');
   expect(next.served()).toEqual(['a.preview.test open']);
 });

@@ -8,7 +8,7 @@ import {
   MAX_OPEN_PATHS,
   publishedConsole,
 } from '../../../../protocol/model/objects/types/access.ts';
-import { replacedRuleNotes } from '../../../../protocol/network/domains/access/notes.ts';
+import { openedNotes, replacedRuleNotes } from '../../../../protocol/network/domains/access/notes.ts';
 import {
   listAccess,
   publishingConsole,
@@ -74,7 +74,10 @@ export const access = {
       const admits = await trySignIn(target);
       if (admits) throw new ApiError('BAD_REQUEST', admits);
     }
-    const notes = read(request, (state) => replacedRuleNotes(state, change));
+    const notes = read(request, (state) => [
+      ...replacedRuleNotes(state, change),
+      ...openedNotes(state, change),
+    ]);
     const answers = [];
     for (const one of plan().commands) answers.push(await command(request, one));
     const warning = ask ? read(request, unsafeAskText) : null;

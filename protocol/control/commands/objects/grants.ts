@@ -25,7 +25,14 @@ import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { consoleOf } from '../../../network/domains/routes.ts';
 import { servicesUsing, storedGrants } from '../../../views/queries/grants.ts';
-import { barredHolder, listGrants, namesUsing, ownGrants, placeOf } from '../../users/grants.ts';
+import {
+  barredHolder,
+  listGrants,
+  namesUsing,
+  ownGrants,
+  placeOf,
+  withPresentRules,
+} from '../../users/grants.ts';
 import { isBackupSecret } from '../../users/host-access.ts';
 import { storeGrants } from '../../users/record-grants.ts';
 
@@ -95,7 +102,8 @@ export function grant(state: State, stack: string, typed: readonly Grant[]): Gra
     if (former) return { ...former, ...one };
     return one.kind === 'domain' ? { ...one, isByHand: true } : one;
   });
-  const refusal = put(state, stackGrants, stack, { grants: uniqueGrants([...held, ...added]) });
+  const all = withPresentRules(state, stack, uniqueGrants([...held, ...added]));
+  const refusal = put(state, stackGrants, stack, { grants: all });
   if (refusal) return refusal;
   tell(state, 'stack.granted', stack, grants);
   const notes = grants.flatMap((one) => notesOn(state, stack, one));
@@ -126,7 +134,9 @@ export function revoke(state: State, stack: string, typed: readonly Grant[]): Gr
   }
   const ended = new Set(grants.map(subjectOf));
   const kept = ownGrants(state, stack).filter((one) => !ended.has(subjectOf(one)));
-  storeGrants(state, stack, kept);
+  // An empty record stays, or a restore would take the grants for lost and bring them back.
+  if (kept.length === 0) put(state, stackGrants, stack, { grants: [] });
+  else storeGrants(state, stack, kept);
   tell(state, 'stack.revoked', stack, grants);
   return { stack, grants, notes };
 }

@@ -10,10 +10,12 @@ import type {
   TaskTemplate,
 } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
+import { BUILT_ID_LABEL, DOMAINS_LABEL } from '../../../base/formats/labels.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
+import { read } from '../../../model/objects/store.ts';
+import { stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import { historyOf, previousVersion, versionNumbered, withMade } from '../../../model/services/history.ts';
 import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
@@ -135,9 +137,19 @@ export function rollbackService(
   const spec = withMade(service.spec, made);
   const applied = applyChange(state, { origin: 'rollback', services: [{ held: service, spec }] });
   if (isFailure(applied)) return applied;
-  const result = resultOf(applied, swapNotes(state, service.spec, spec));
+  const result = resultOf(applied, [...swapNotes(state, service.spec, spec), ...domainNotes(state, service)]);
   if (result.result !== 'unchanged') tellRollback(state, result);
   return result;
+}
+
+/** Labels of the service belong to no version, so a domain that the last deploy has dropped there does not return. */
+function domainNotes(state: State, { id, name, stack }: Service): string[] {
+  const deploys = (stack === null ? null : read(state, stackDeploys, stack)) ?? [];
+  const last = deploys.flatMap(({ services }) => services).findLast((one) => one.id === id);
+  if (!last?.rest.includes(`label ${DOMAINS_LABEL}`)) return [];
+  return [
+    `the last deploy changed the domains of ${name}, which are not rolled back: deploy the previous file for that`,
+  ];
 }
 
 export function tellRollback(state: State, { service, id, changes }: DeployResult): void {

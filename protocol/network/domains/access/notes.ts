@@ -6,9 +6,10 @@ import { accessOf, lockText, PUBLIC, readLock } from '../../../base/formats/acce
 import { cleanName, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
+import { fewOf } from '../../../base/text/few-of.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { domainLocks, domainLocksOf, hasDomainRule, isPrivate, routesUnder } from './names.ts';
+import { covers, domainLocks, domainLocksOf, hasDomainRule, isPrivate, routesUnder } from './names.ts';
 
 /** `written` is what a file or a command says about the service's own rule. */
 export function stillPrivateNotes(state: State, spec: ServiceSpec, written: string | undefined): string[] {
@@ -49,7 +50,7 @@ export function openUnderUsers(state: State, spec: ServiceSpec) {
 export const userRuleNotes = (state: State, spec: ServiceSpec): string[] =>
   openUnderUsers(state, spec).map(
     ({ user, rule, route }) =>
-      `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers what ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
+      `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers the new names that ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
   );
 
 /** Call this before the change. */
@@ -60,3 +61,16 @@ export const replacedRuleNotes = (state: State, { name, domains = [] }: RuleChan
       ({ domain, rule }) =>
         `${name} replaces the access rule ${rule} at ${domain}, since only one can be attached there: to require both an address and a sign-in, put them into one rule`,
     );
+
+/** Names the routes that lose their last rule. Call this before the change. */
+export function openedNotes(state: State, { domains = [], removeDomains = [] }: RuleChange): string[] {
+  const removed = removeDomains.map(cleanName);
+  const all = [...domainLocks(state).map(({ domain }) => domain), ...domains.map(cleanName)];
+  const kept = all.filter((domain) => !removed.includes(domain));
+  const opened = [...state.services.values()]
+    .filter(({ spec }) => lockText(spec) === undefined)
+    .flatMap(({ spec }) => removed.flatMap((domain) => routesUnder(domain, spec)))
+    .filter(({ name }) => !kept.some((domain) => covers(domain, name)))
+    .map(routeKey);
+  return opened.length > 0 ? [`anyone can now visit ${fewOf([...new Set(opened)])}`] : [];
+}
