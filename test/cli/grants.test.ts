@@ -79,6 +79,8 @@ it('the advised command grants what a file needs, and a backup of the mesh holds
   expect(await admin(advised.replace('grant', 'revoke'))).toMatch(DONE);
   expect(await ci('stack grants pr-1')).toContain('no grants');
   await admin('restore mesh.json');
+  expect(await ci('stack grants pr-1')).toContain('no grants');
+  await admin('restore mesh.json --overwrite');
   expect(await ci('deploy -d pr-1')).toMatch(DONE);
   expect(await ci('stack grants pr-1')).toMatch(/pr-1 +secret +mail_key +pr-1_web/);
 });
