@@ -82,7 +82,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
 
   it('hold all volumes of a stack with what its commands wrote, and keep only whole backups', async () => {
     const first = notes({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
-    await expect(first).rejects.toThrow(`the folder ${folder} does not exist`);
+    await expect(first).rejects.toThrow('deploy ended with 1');
     await expectFailure(folder);
     mkdirSync(folder);
     for (const _ of [1, 2]) await tell(bed.host(1), 'backups', 'run', 'notes');
@@ -127,11 +127,11 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
   it('fail with one line, and create no repository in place of one that is gone', async () => {
     await notes({ before: { a: 'echo no dump; exit 3' } });
     await expectFailure('the before command exited with code 3: no dump');
-    await expect(notes({ password: 'keys' })).rejects.toThrow('wrong password');
+    await expect(notes({ password: 'keys' })).rejects.toThrow('deploy ended with 1');
     await expectFailure('password');
     renameSync(folder, `${folder}.away`);
     mkdirSync(folder);
-    await expect(notes({})).rejects.toThrow('--init');
+    await expect(notes({})).rejects.toThrow('deploy ended with 1');
     await expectFailure('--init');
     expect(existsSync(join(folder, 'config'))).toBe(false);
     await notes(
