@@ -11,7 +11,6 @@ import {
   DEFAULT_KEEP,
   DEFAULT_SCHEDULE,
   keepText,
-  kindOfAddress,
   MAX_KEPT,
 } from '../../protocol/base/formats/backups.ts';
 import { type Context, show } from '../context.ts';
@@ -20,12 +19,9 @@ import { tellResults } from '../deploy/results.ts';
 import { UsageError } from '../failure.ts';
 import { askHidden } from '../files/read.ts';
 import { showOperation } from '../output/operation.ts';
-import { readSecretText } from './secret-text.ts';
+import { type RepositoryOptions, readRepository } from './repository.ts';
 
-export interface SetOptions {
-  passwordFile?: string;
-  credentialsFile?: string;
-  resticImage?: string;
+export interface SetOptions extends RepositoryOptions {
   schedule?: string;
   timezone?: string;
   keep?: Keep | 'all';
@@ -71,32 +67,16 @@ export const withSetOptions = (command: Command): Command =>
     .option('--init', 'create the backup repository again if it no longer exists');
 
 /** Asks twice, since a typing error would show only when all hosts are lost. */
-async function askPassword(context: Context, to: string): Promise<string> {
-  if (!context.io.stdin?.isTTY)
-    throw new UsageError('there is no terminal to ask for the password: add --password-file FILE');
-  const password = await askHidden(context, `Password for ${to}`);
+async function askTwice(context: Context, prompt: string): Promise<string> {
+  const password = await askHidden(context, prompt);
   if (password === (await askHidden(context, 'Repeat the password'))) return password;
   throw new UsageError('the passwords differ: try again');
 }
 
-async function readRepository(context: Context, to: string, options: SetOptions): Promise<Repository> {
-  const { passwordFile, credentialsFile, resticImage: image } = options;
+async function readNewRepository(context: Context, to: string, options: SetOptions): Promise<Repository> {
   const fault = addressFault(to);
   if (fault !== null) throw new UsageError(fault);
-  if (kindOfAddress(to) !== 'folder' && credentialsFile === undefined)
-    throw new UsageError('S3 and SFTP need credentials: add --credentials-file FILE');
-  if (passwordFile === '-' && credentialsFile === '-')
-    throw new UsageError('only one of --password-file and --credentials-file can read standard input');
-  const credentials =
-    credentialsFile === undefined
-      ? null
-      : await readSecretText(context, '--credentials-file', credentialsFile);
-  const password =
-    passwordFile === undefined
-      ? await askPassword(context, to)
-      : await readSecretText(context, '--password-file', passwordFile);
-  if (password.trim() === '') throw new UsageError('the password is empty');
-  return { to, password, credentials, image };
+  return await readRepository(context, to, options, askTwice);
 }
 
 const setText = ({ settings: { to, schedule, timezone = 'UTC', keep }, stacks }: MeshBackupSet): string =>
@@ -114,7 +94,7 @@ const ADVICE = [
 
 export async function setBackups(context: Context, to: string, options: SetOptions): Promise<void> {
   const { schedule, timezone, keep, exclude, init } = options;
-  const repository = await readRepository(context, to, options);
+  const repository = await readNewRepository(context, to, options);
   await refuseOldAgent(context, '`shoal backups set`');
   const body = { repository, schedule, timezone, keep: keep === 'all' ? null : keep, exclude, init };
   const envelope = await showOperation(context, context.operation('POST /backups', { body }));

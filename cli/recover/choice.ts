@@ -2,19 +2,15 @@
 
 import type { Command } from 'commander';
 import type { BackupChoice } from '../../protocol/base/contract/recover.ts';
-import { addressFault, kindOfAddress } from '../../protocol/base/formats/backups.ts';
-import { readSecretText } from '../backup/secret-text.ts';
+import { addressFault } from '../../protocol/base/formats/backups.ts';
+import { type RepositoryOptions, readRepository } from '../backup/repository.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
-import { askHidden } from '../files/read.ts';
 import { parseMoment } from '../text/moment.ts';
 
-export interface ChoiceOptions {
+export interface ChoiceOptions extends RepositoryOptions {
   from?: string;
   at?: number | 'latest';
-  passwordFile?: string;
-  credentialsFile?: string;
-  resticImage?: string;
 }
 
 export const withRepositoryOptions = (command: Command): Command =>
@@ -46,20 +42,5 @@ export async function readChoice(context: Context, options: ChoiceOptions): Prom
   }
   const fault = addressFault(to);
   if (fault !== null) throw new UsageError(`--from: ${fault}`);
-  if (kindOfAddress(to) !== 'folder' && credentialsFile === undefined)
-    throw new UsageError('S3 and SFTP need credentials: add --credentials-file FILE');
-  if (passwordFile === '-' && credentialsFile === '-')
-    throw new UsageError('only one of --password-file and --credentials-file can read standard input');
-  if (passwordFile === undefined && !context.io.stdin?.isTTY)
-    throw new UsageError('there is no terminal to ask for the password: add --password-file FILE');
-  const credentials =
-    credentialsFile === undefined
-      ? null
-      : await readSecretText(context, '--credentials-file', credentialsFile);
-  const password =
-    passwordFile === undefined
-      ? await askHidden(context, `Password for ${to}`)
-      : await readSecretText(context, '--password-file', passwordFile);
-  if (password.trim() === '') throw new UsageError('the password is empty');
-  return { ...time, from: { to, password, credentials, ...(image !== undefined && { image }) } };
+  return { ...time, from: await readRepository(context, to, options) };
 }
