@@ -60,6 +60,9 @@ export function failWork(
     // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished (rule D11).
     if (hostBody(state, state.self)?.left) return;
     if (service.schedule) return endRun(state, service, work, entry, reason);
+    // Every user can read a claim, and the last line of a successful job may be a generated password.
+    if (kind === 'ended well')
+      return finish(state, work, entry, { reason: { kind: 'exited', code: 0 }, lastFailure: undefined });
     const isGivenUp = kind === 'crash' && before > 0;
     const lastFailure = isGivenUp ? { host: state.self, times: before + 1, reason } : undefined;
     return finish(state, work, entry, {

@@ -115,7 +115,7 @@ describe('an ended container is removed', () => {
   });
 });
 
-it('a job that ends at once still names its container', () => {
+it('a job that ends at once still names its container, and keeps its output to itself', () => {
   const mesh = readyMesh(1, { image: () => ({ exitMs: 0, exitCode: 0, lastLine: 'migrated' }) });
   const host = hostOf(mesh, 1);
   const RestartPolicy = { Condition: 'none' as const };
@@ -134,6 +134,7 @@ it('a job that ends at once still names its container', () => {
       .toSorted(),
   );
   expect(ids).toHaveLength(12);
+  expect(JSON.stringify(claims().map(({ body }) => body))).not.toContain('migrated');
 });
 
 it.each([
