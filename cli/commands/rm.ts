@@ -12,9 +12,10 @@ interface Removed {
   volumes?: string[];
   /** those of `volumes` whose files are in a folder of a host or on a file server, where no command deletes them */
   outside?: string[];
+  notes?: string[];
 }
 
-const text = ({ removed, volumes = [], outside = [] }: Removed): string => {
+const text = ({ removed, volumes = [], outside = [], notes = [] }: Removed): string => {
   if (removed.length === 0) return 'nothing to remove';
   const folders = volumes.filter((name) => isFolder(name) || outside.includes(name));
   const named = volumes.filter((name) => !folders.includes(name));
@@ -25,6 +26,7 @@ const text = ({ removed, volumes = [], outside = [] }: Removed): string => {
       ? [`kept the data in ${named.join(', ')}: \`shoal volume rm ${named.join(' ')}\` deletes ${them}`]
       : []),
     ...(folders.length > 0 ? [`kept the files in ${folders.join(', ')}: shoal never deletes a folder`] : []),
+    ...notes,
   ].join('\n');
 };
 
@@ -43,6 +45,7 @@ const removeServices = async (context: Context, services: readonly string[]): Pr
   const removed: string[] = [];
   const volumes: string[] = [];
   const outside: string[] = [];
+  const notes: string[] = [];
   let last: Envelope<Removed> | undefined;
   try {
     for (const service of services) {
@@ -50,13 +53,15 @@ const removeServices = async (context: Context, services: readonly string[]): Pr
       removed.push(...last.data.removed);
       volumes.push(...(last.data.volumes ?? []));
       outside.push(...(last.data.outside ?? []));
+      notes.push(...(last.data.notes ?? []));
     }
   } catch (error) {
     // Name the services that were removed before the failure.
-    if (last) context.tell(text({ removed, volumes, outside }));
+    if (last) context.tell(text({ removed, volumes, outside, notes }));
     throw error;
   }
-  if (last) show(context, { ...last, data: { removed, volumes, outside } }, text);
+  if (last)
+    show(context, { ...last, data: { removed, volumes, outside, ...(notes.length > 0 && { notes }) } }, text);
 };
 
 export const examples: CommandModule['examples'] = [

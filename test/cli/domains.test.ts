@@ -149,7 +149,10 @@ it('`access set` warns of a Caddy that is not safe for --ask, with a command tha
   expect([code, err]).toEqual([0, expect.stringMatching(/caddy:2\.11\.4 .* --ask \(GHSA-6365-7ppr-5r92\)/)]);
   const [, remedy = ''] = /`shoal (.+)`/.exec(err) ?? [];
   await on(host, ...remedy.split(' '));
-  expect(await setRule('--ask', 'auth_proxy:4180')).toMatchObject({ code: 0, err: '' });
+  expect(await setRule('--ask', 'auth_proxy:4180')).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/^note: there is no service auth_proxy.*\n$/),
+  });
   await on(host, 'access', 'rm', 'staff');
 });
 

@@ -11,6 +11,7 @@ import { type Version, versions } from '../../../protocol/model/objects/files/ve
 import { read } from '../../../protocol/model/objects/store.ts';
 import { domainRule } from '../../../protocol/model/objects/types/access.ts';
 import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
+import { stackVolumes } from '../../../protocol/model/objects/types/stack-volumes.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { isBuilt } from '../../../protocol/model/services/options/built.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
@@ -28,7 +29,7 @@ import { objectsOf } from './desired-state.ts';
 import type { BackingUp } from './request.ts';
 
 /** A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic between containers. */
-type Definition = Omit<Backup, 'rows' | 'keys'> & { isEncrypted: boolean };
+type Definition = Omit<Backup, 'rows' | 'keys'> & { isEncrypted: boolean; expires?: true };
 
 const ASK_MS = 15_000;
 
@@ -65,6 +66,7 @@ export function definitionOf(state: State, stack: string): Definition {
     networks: backupNetworks(state).filter(({ name }) => networks.includes(name)),
     ...(objects.length > 0 && { objects }),
     isEncrypted: read(state, encryption, OVERLAY)?.isOn ?? false,
+    ...(read(state, stackVolumes, stack)?.expiry && { expires: true }),
   };
 }
 

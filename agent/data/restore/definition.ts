@@ -5,11 +5,13 @@ import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
 import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
+import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import type { Core } from '../../loop/core.ts';
@@ -20,7 +22,10 @@ import { differences } from '../mesh-backup/difference.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
 import { sparingOtherSites } from './domain-rules.ts';
 
-const definitionShape = backupShape.extend({ isEncrypted: z.boolean().default(false) });
+const definitionShape = backupShape.extend({
+  isEncrypted: z.boolean().default(false),
+  expires: z.boolean().optional(),
+});
 
 export interface Definition {
   stack: string;
@@ -28,6 +33,8 @@ export interface Definition {
   /** names of the volumes whose files the restore brings */
   saved: string[];
   isEncrypted: boolean;
+  /** true if the stack was deployed with `--expires` */
+  expires?: boolean | undefined;
 }
 
 export const presentIn = async (routes: OwnRoutes) =>
@@ -40,7 +47,7 @@ export function readDefinition(manifest: Manifest): Definition {
       'BAD_REQUEST',
       `this version of shoal cannot read the services in the backup of ${manifest.name}: restore it with the version that wrote it`,
     );
-  const { isEncrypted, volumes: known = [], ...rest } = data;
+  const { isEncrypted, expires, volumes: known = [], ...rest } = data;
   const saved = manifest.volumes.map(({ name }) => name);
   const volumes = [
     ...manifest.volumes.map(({ name, host: hostName }) => {
@@ -49,7 +56,7 @@ export function readDefinition(manifest: Manifest): Definition {
     }),
     ...known.filter(({ name }) => !saved.includes(name)),
   ];
-  return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted };
+  return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires };
 }
 
 /** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */
@@ -166,4 +173,13 @@ export function refusePlain(member: Core, definition: Definition): void {
     'NOT_ALLOWED',
     `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to restore without encryption`,
   );
+}
+
+/** `filled` has the volumes whose data is restored. */
+export function expiryNotes(state: State, { stack, expires }: Definition, filled: string[]): string[] {
+  const stillExpires = filled.length === 0 && temporaryStacks(state).has(stack);
+  if (!expires || stillExpires) return [];
+  return [
+    `${stack} no longer expires, since shoal never deletes restored data by itself: deploy it without --expires, and remove it when you are done`,
+  ];
 }

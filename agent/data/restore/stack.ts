@@ -18,6 +18,7 @@ import { isBorrowed } from '../mesh-backup/volumes.ts';
 import { choiceBody, keptText, lostJobNotes } from './data.ts';
 import {
   changesOf,
+  expiryNotes,
   presentIn,
   readDefinition,
   refusePlain,
@@ -181,6 +182,7 @@ function notesOf(member: Restoring, { definition, foreign }: Found, steps: reado
     notes.push(
       `${stack} keeps its schedules, and this mesh now backs it up too: if the old mesh still runs the stack, use a different backup address in one of the two meshes`,
     );
+  notes.push(...member.loop.read((state) => expiryNotes(state, definition, filled)));
   if (foreign)
     notes.push(
       `another mesh has made earlier backups of ${stack}: --at ${secondOf(foreign.at)} chooses the latest of those`,

@@ -187,9 +187,9 @@ export interface Routes
   /** Lists the versions of a service, newest first. The first one is the present version. `details` adds old and new values, and how a rollback would replace the tasks. */
   'GET /services/:service/history': { query: { details?: boolean }; out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
-  'DELETE /services/:service': { out: { removed: string[]; volumes?: string[] } };
+  'DELETE /services/:service': { out: { removed: string[]; volumes?: string[]; notes?: string[] } };
   /** Ends the services of a stack in the reverse order of `depends_on`, and removes them. The data of its volumes stays. */
-  'DELETE /stacks/:stack': { out: { removed: string[]; volumes?: string[] } };
+  'DELETE /stacks/:stack': { out: { removed: string[]; volumes?: string[]; notes?: string[] } };
   /** Lists the volumes and the hosts with their data. `sizes` also measures them, which may take minutes. */
   'GET /volumes': { query: { sizes?: boolean }; out: VolumeInfo[] };
   /** Returns one volume. `sizes` also measures it. */

@@ -258,9 +258,9 @@ function executeOnServices(state: State, command: OnServices | OnVolume): unknow
     case 'runJob':
       return runJob(state, command.service);
     case 'removeServices':
-      return removeServices(state, command.services);
+      return removeServices(state, command.services, command.user);
     case 'removeStack':
-      return removeStack(state, command.stack);
+      return removeStack(state, command.stack, command.user);
     default:
       return executeOnVolume(state, command);
   }

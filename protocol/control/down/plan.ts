@@ -6,17 +6,16 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { DownPlan, DownRequest } from '../../base/contract/stacks.ts';
 import type { VolumeInfo } from '../../base/contract/volume-info.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { accessOf, lockText } from '../../base/formats/access.ts';
 import { ownSourcesOf } from '../../base/formats/own-volumes.ts';
 import { limited } from '../../base/formats/rights.ts';
-import { type Route, routeKey } from '../../base/formats/route.ts';
+import { routeKey } from '../../base/formats/route.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isFailure } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { holdersOf } from '../../model/volumes/home.ts';
 import { isOfSource, unnamedUseOf } from '../../model/volumes/of-slot.ts';
-import { hasDomainRule } from '../../network/domains/access/names.ts';
+import { endingLocks, lockedByHand } from '../../network/domains/access/kept.ts';
 import { givenRoutes, writtenRoutes } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
@@ -116,14 +115,8 @@ function exposedDomains({ spec }: Service): string[] {
     .filter((key) => !written.includes(key));
 }
 
-/** These domains come back with the file, but their access rule is from `shoal domain add`. */
-const lockedByHand = ({ spec }: Service): Route[] =>
-  lockText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
-
 const unprotectedDomains = (state: State, service: Service): string[] =>
-  lockedByHand(service)
-    .filter(({ name }) => !hasDomainRule(state, name))
-    .map(routeKey);
+  endingLocks(state, service).flatMap(({ route, canStay }) => (canStay ? [] : routeKey(route)));
 
 /** A host that was removed from the mesh holds nothing that could be deleted. */
 function hostsOf({ copies, standby }: VolumeInfo): string[] {

@@ -75,10 +75,13 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(tell({ command: 'putObject', type: 'access-rule', name: 'staff', value })).toBe('');
   const routes = readRoutes('added.test') as Route[];
   expect(tell({ command: 'expose', service: 'shop_web', routes, access: 'staff' })).toBe('');
+  expect(plan()).toMatchObject({ unprotected: [] });
+  const Labels = { 'shoal.host': 'file.test/blog', 'shoal.access': 'public' };
+  expect(tell(deploying('blog', [spec('blog_web', {}, { Labels })]))).toBe('');
   const { seq } = state().meta;
   expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: ['file.test'] });
   expect(refusal()).toMatch(/could not undo.*the domain added.test/);
-  expect([state().meta.seq, state().services.size]).toEqual([seq, 1]);
+  expect([state().meta.seq, state().services.size]).toEqual([seq, 2]);
 });
 
 it("without a file, deletes only volumes with the stack's prefix, since external ones may have no mark", () => {

@@ -5,7 +5,7 @@ import { definitionOf } from '../../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../../agent/data/backups/desired-state.ts';
 import { carryOut as restore } from '../../../agent/data/mesh-backup/carry-out.ts';
 import { backupShape } from '../../../agent/data/mesh-backup/request.ts';
-import { changesOf } from '../../../agent/data/restore/definition.ts';
+import { changesOf, expiryNotes, readDefinition } from '../../../agent/data/restore/definition.ts';
 import type { RuleChange } from '../../../protocol/base/contract/access.ts';
 import { readLock, textOfLock } from '../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../protocol/base/formats/route.ts';
@@ -61,6 +61,25 @@ function withRules() {
         .join(),
   };
 }
+
+it('a rule from `domain add` still protects a stack that is removed and deployed again', () => {
+  const { deploy, tell, answer, served } = withRules();
+  deploy(site('shop_web', 'a.test'));
+  tell({ command: 'expose', service: 'shop_web', routes: readRoutes('b.test') as [], access: 'office' });
+  expect(answer({ command: 'removeStack', stack: 'shop' })).toContain('a.test stays private');
+  tell({ command: 'removeStack', stack: 'shop' });
+  expect(deploy(site('shop_web', 'a.test'))).toBe('');
+  expect(served()).toEqual(['a.test office']);
+});
+
+it('the restore of a preview says that it no longer expires', () => {
+  const { tell, state } = usersMesh(1);
+  tell(deploying('pr-1', [spec('pr-1_web')], { expiresMs: 86_400_000 }));
+  const manifest = { name: 'pr-1', stack: definitionOf(state(), 'pr-1'), volumes: [] };
+  const definition = readDefinition(manifest as never);
+  expect(expiryNotes(state(), definition, [])).toEqual([]);
+  expect(expiryNotes(state(), definition, ['pr-1_data']).join()).toContain('pr-1 no longer expires');
+});
 
 it('a new open path beside private ones must say so, and an old one becomes a risk', () => {
   const { deploy, tell, state } = withRules();

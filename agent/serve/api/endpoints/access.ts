@@ -8,7 +8,11 @@ import {
   MAX_OPEN_PATHS,
   publishedConsole,
 } from '../../../../protocol/model/objects/types/access.ts';
-import { openedNotes, replacedRuleNotes } from '../../../../protocol/network/domains/access/notes.ts';
+import {
+  missingAskNotes,
+  openedNotes,
+  replacedRuleNotes,
+} from '../../../../protocol/network/domains/access/notes.ts';
 import {
   listAccess,
   publishingConsole,
@@ -77,6 +81,7 @@ export const access = {
     const notes = read(request, (state) => [
       ...replacedRuleNotes(state, change),
       ...openedNotes(state, change),
+      ...(ask && change.ask ? missingAskNotes(state, ask.service) : []),
     ]);
     const answers = [];
     for (const one of plan().commands) answers.push(await command(request, one));

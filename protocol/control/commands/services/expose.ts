@@ -118,7 +118,7 @@ export function expose(
     );
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, or the domain will be unprotected if you remove the service and deploy it again`;
+  const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
   const isOfFile =
     unlessPublic(access) !== undefined &&
     writtenRoutes(spec).some((route) => !hasDomainRule(state, route.name));

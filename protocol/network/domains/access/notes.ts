@@ -7,6 +7,7 @@ import { cleanName, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
+import { hint } from '../../../base/text/nearest.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
 import { covers, domainLocks, domainLocksOf, hasDomainRule, isPrivate, routesUnder } from './names.ts';
@@ -73,4 +74,10 @@ export function openedNotes(state: State, { domains = [], removeDomains = [] }: 
     .filter(({ name }) => !kept.some((domain) => covers(domain, name)))
     .map(routeKey);
   return opened.length > 0 ? [`anyone can now visit ${fewOf([...new Set(opened)])}`] : [];
+}
+
+export function missingAskNotes(state: State, service: string): string[] {
+  const names = [...state.services.values()].map(({ name }) => name);
+  if (names.includes(service)) return [];
+  return [`there is no service ${service}, so nobody can sign in until you deploy it${hint(service, names)}`];
 }

@@ -1,0 +1,41 @@
+/** Keeps a domain private when its service is removed, if the compose file would bring it back without its rule (rule E22). */
+
+import { accessOf, type Lock, lockOf, lockText } from '../../../base/formats/access.ts';
+import type { Route } from '../../../base/formats/route.ts';
+import type { State } from '../../../base/state.ts';
+import { LEVEL, meshLevel } from '../../../membership/verdict/level.ts';
+import { put } from '../../../model/objects/store.ts';
+import { domainRule } from '../../../model/objects/types/access.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { consoleOf, writtenRoutes } from '../routes.ts';
+import { covers, hasDomainRule, routesUnder } from './names.ts';
+
+/** These domains come back with the file, but their access rule is from `shoal domain add`. */
+export const lockedByHand = ({ spec }: Service): Route[] =>
+  lockText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
+
+/** `canStay`: the rule can be attached to the name without locking anything else. */
+type EndingLock = { route: Route; lock: Lock; canStay: boolean };
+
+export function endingLocks(state: State, service: Service): EndingLock[] {
+  const lock = lockOf(service.spec);
+  if (!lock) return [];
+  const others = [...state.services.values()].filter(({ id }) => id !== service.id);
+  const isShared = (name: string): boolean =>
+    covers(name, consoleOf(state)?.domain ?? '') ||
+    others.some(({ spec }) => routesUnder(name, spec).length > 0);
+  return lockedByHand(service)
+    .filter(({ name }) => !hasDomainRule(state, name))
+    .map((route) => ({ route, lock, canStay: meshLevel(state) >= LEVEL && !isShared(route.name) }));
+}
+
+/** Attaches the rules to their names, and returns a note for each name. */
+export function keepLocks(state: State, ending: readonly EndingLock[]): string[] {
+  const notes = ending.map(({ route: { name }, lock: { rule, except }, canStay }) => {
+    const isKept = canStay && !put(state, domainRule, name, { rule, except });
+    return isKept
+      ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
+      : `the next deploy serves ${name} to everybody, unless you add the label \`shoal.access: ${rule}\` to the compose file`;
+  });
+  return [...new Set(notes)];
+}
