@@ -1,6 +1,7 @@
 /** Finds access rules that cannot work, and changes that would open a private domain without saying so (rule E17). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
 import {
   accessOf,
   labelKeysOf,
@@ -13,7 +14,7 @@ import {
   writtenLabel,
 } from '../../base/formats/access.ts';
 import { baseName } from '../../base/formats/grants.ts';
-import { ACCESS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_LABEL, DOMAINS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { type Route, routeKey } from '../../base/formats/route.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -29,8 +30,19 @@ import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts
 import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
 import { servicesUsing, storedGrants } from '../../views/queries/grants.ts';
 import { type Change, faultsOfEach, type Guard, type Step, untouchedBy } from './change.ts';
+import { openedPaths } from './opened-paths.ts';
 
-export const accessRules: Guard = (state, change) =>
+export const accessRules: Guard = (state, change) => [
+  ...faultsOfServices(state, change),
+  ...openedPaths(state, change).map(({ path, heir }) =>
+    failure(
+      'BAD_SPEC',
+      `${path} is private, but ${heir} would now answer it for everybody: keep its service, or as an admin add it to the label ${DOMAINS_LABEL} of ${heir}, with \`${ACCESS_LABEL}: ${PUBLIC}\``,
+    ),
+  ),
+];
+
+const faultsOfServices: Guard = (state, change) =>
   faultsOfEach(change, (step) => {
     const { spec } = step;
     if (writtenLabel(spec, ONE_OFF_LABEL) !== undefined) return null;

@@ -81,6 +81,23 @@ it('the restore of a preview says that it no longer expires', () => {
   expect(expiryNotes(state(), definition, ['pr-1_data']).join()).toContain('pr-1 no longer expires');
 });
 
+it('a private path does not fall to the open service above it', () => {
+  const { deploy, tell, answer } = withRules();
+  const web = site('shop_web', 'a.test', 'public');
+  const both = [web, site('shop_office', 'a.test/admin', 'office')];
+  const removal: Command = { command: 'removeServices', services: ['shop_office'] };
+  deploy(...both);
+  expect(tell(deploying('shop', [web], { prune: true }), CI)).toContain('a.test/admin is private');
+  expect(tell(removal, CI)).toContain('may not remove the private path a.test/admin');
+  expect(answer(removal)).toContain('shop_web now answers a.test/admin for everybody');
+  expect(tell({ command: 'removeStack', stack: 'shop' }, CI)).toBe('');
+  expect(tell(deploying('shop', [web]), CI)).toContain('a.test/admin is private');
+  expect(tell(deploying('shop', both), CI)).toBe('');
+  const advised = deploying('shop', [site('shop_web', 'a.test, a.test/admin', 'public')], { prune: true });
+  expect(tell(advised, CI)).not.toBe('');
+  expect(tell(advised)).toBe('');
+});
+
 it('a new open path beside private ones must say so, and an old one becomes a risk', () => {
   const { deploy, tell, state } = withRules();
   deploy(site('shop_old', 'a.test/old'));

@@ -9,9 +9,9 @@ import {
   publishedConsole,
 } from '../../../../protocol/model/objects/types/access.ts';
 import {
-  missingAskNotes,
   openedNotes,
   replacedRuleNotes,
+  untriedAskNote,
 } from '../../../../protocol/network/domains/access/notes.ts';
 import {
   listAccess,
@@ -70,6 +70,10 @@ export const access = {
     };
     const plan = () => orFail(read(request, (state) => settingRule(state, change, hashed)));
     const { ask } = plan().value;
+    const notes = read(request, (state) => [
+      ...replacedRuleNotes(state, change),
+      ...openedNotes(state, change),
+    ]);
     // Other changes, such as a narrower range, must work even while the service admits everybody.
     if (ask && (change.ask || change.domains)) {
       const target = read(request, (state) =>
@@ -77,12 +81,8 @@ export const access = {
       );
       const admits = await trySignIn(target);
       if (admits) throw new ApiError('BAD_REQUEST', admits);
+      if (admits === undefined) notes.push(read(request, (state) => untriedAskNote(state, ask.service)));
     }
-    const notes = read(request, (state) => [
-      ...replacedRuleNotes(state, change),
-      ...openedNotes(state, change),
-      ...(ask && change.ask ? missingAskNotes(state, ask.service) : []),
-    ]);
     const answers = [];
     for (const one of plan().commands) answers.push(await command(request, one));
     const warning = ask ? read(request, unsafeAskText) : null;

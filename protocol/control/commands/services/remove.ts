@@ -10,6 +10,8 @@ import type { Service } from '../../../model/services/read.ts';
 import { endingLocks, keepLocks } from '../../../network/domains/access/kept.ts';
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
+import { openedPaths } from '../../guards/opened-paths.ts';
+import { refusal } from '../../users/host-access.ts';
 import { forgetStacks } from './stack-records.ts';
 
 export function removeServices(state: State, names: string[], user?: User): { removed: string[] } | Failure {
@@ -38,12 +40,24 @@ function remove(
 ): { removed: string[]; volumes: string[]; outside?: string[]; notes?: string[] } | Failure {
   const volumes = volumesLeftBy(state, services);
   const outside = volumesOutside(state, volumes);
+  const change = { origin: 'remove', services: [], removed: services } as const;
+  const deployer = limited(user);
+  const opened = openedPaths(state, change);
+  const [first] = opened;
+  if (deployer && first)
+    return refusal(
+      deployer,
+      `remove the private path ${first.path}, since ${first.heir} would then answer it for everybody`,
+    );
   // After a deployer's removal, the stack's grants keep the rule.
-  const ending = limited(user) ? [] : services.flatMap((one) => endingLocks(state, one));
-  const applied = applyChange(state, { origin: 'remove', services: [], removed: services });
+  const ending = deployer ? [] : services.flatMap((one) => endingLocks(state, one));
+  const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   forgetStacks(state, services);
-  const notes = keepLocks(state, ending);
+  const notes = [
+    ...keepLocks(state, ending),
+    ...opened.map(({ path, heir }) => `${heir} now answers ${path} for everybody`),
+  ];
   return {
     removed: services.map((service) => service.name),
     volumes,

@@ -76,8 +76,9 @@ export function openedNotes(state: State, { domains = [], removeDomains = [] }: 
   return opened.length > 0 ? [`anyone can now visit ${fewOf([...new Set(opened)])}`] : [];
 }
 
-export function missingAskNotes(state: State, service: string): string[] {
+export function untriedAskNote(state: State, service: string): string {
   const names = [...state.services.values()].map(({ name }) => name);
-  if (names.includes(service)) return [];
-  return [`there is no service ${service}, so nobody can sign in until you deploy it${hint(service, names)}`];
+  return names.includes(service)
+    ? `${service} does not answer yet, so shoal could not check that it turns strangers away: look at \`shoal status\` once it runs`
+    : `there is no service ${service}, so nobody can sign in until you deploy it${hint(service, names)}`;
 }

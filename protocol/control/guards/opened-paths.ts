@@ -1,0 +1,44 @@
+/** Finds private paths that lose their route, so that an open service of the same stack would get their requests (rule E17). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { lockText, unlessPublic } from '../../base/formats/access.ts';
+import { baseName } from '../../base/formats/grants.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
+import { routesOf } from '../../network/domains/routes.ts';
+import { storedGrants } from '../../views/queries/grants.ts';
+import { type Change, untouchedBy } from './change.ts';
+
+/** `path` includes the domain. `heir` is the service that would get its requests. */
+type OpenedPath = { path: string; heir: string };
+
+function privatePaths(state: State, { services, removed = [] }: Change) {
+  const changed = [...removed, ...services.flatMap(({ held }) => held ?? [])];
+  const served = changed
+    .filter(({ spec }) => lockText(spec) !== undefined)
+    .flatMap(({ spec, stack }) => servedRoutes(spec).map((route) => ({ stack, path: routeKey(route) })));
+  // After a deployer's `down`, only the grants remember which paths were private.
+  const created = services.flatMap(({ held, spec }) => (held ? [] : spec.Labels?.[STACK_LABEL]));
+  const granted = storedGrants(state)
+    .filter((grant) => created.includes(grant.stack) && unlessPublic(grant.access) !== undefined)
+    .map((grant) => ({ stack: grant.stack, path: baseName(grant) }));
+  return [...served, ...granted];
+}
+
+const routeFor = (specs: readonly ServiceSpec[], path: string) =>
+  specs
+    .flatMap((spec) => routesOf(spec).map((route) => ({ ...route, spec })))
+    .filter((route) => `${path}/`.startsWith(`${routeKey(route)}/`))
+    .sort((a, b) => b.path.length - a.path.length)[0];
+
+export function openedPaths(state: State, change: Change): OpenedPath[] {
+  const after = [...untouchedBy(state, change), ...change.services].map(({ spec }) => spec);
+  return privatePaths(state, change).flatMap(({ stack, path }) => {
+    const route = routeFor(after, path);
+    if (!route || routeKey(route) === path || route.redirect !== null) return [];
+    const isOpen = lockText(route.spec) === undefined && !hasDomainRule(state, route.name);
+    return isOpen && route.spec.Labels?.[STACK_LABEL] === stack ? { path, heir: route.spec.Name } : [];
+  });
+}
