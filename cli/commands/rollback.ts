@@ -53,7 +53,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service} stays: ${oneLine(why)}`);
   if (services.length > 0) return followAll(context, services, options, envelope);
-  const message = `deploy ${plan.deploy.number} of ${stack} has no container changes left to roll back: \`shoal history ${stack}\` lists what it changed`;
+  const message = `deploy ${plan.deploy.number} of ${stack} has no container changes left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 

@@ -9,6 +9,7 @@ import { watchTrials } from '../backup/trials.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, show } from '../context.ts';
 import { untilDeployLocked } from '../domains/locks.ts';
+import { newNameNotes } from '../domains/new-names.ts';
 import { recordNotes } from '../domains/records.ts';
 import { EXIT } from '../failure.ts';
 import { createDetails, type Details } from '../output/details.ts';
@@ -148,7 +149,9 @@ async function carryOut(
   const ofOld = options.detach || code !== EXIT.done ? [] : oldTaskNotes(context, wanted);
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
-  tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
+  const ofNames =
+    options.detach || code !== EXIT.done ? [] : await newNameNotes(context, services, envelope.data);
+  tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...ofNames, ...(await ofOld)] }]);
   return (await confirm()) || code || untilTried();
 }
 

@@ -156,6 +156,18 @@ it('`access set` warns of a Caddy that is not safe for --ask, with a command tha
   await on(host, 'access', 'rm', 'staff');
 });
 
+it('a deploy says that its new domain does not answer yet', async () => {
+  const web = {
+    image: 'web',
+    command: 'sleep 1000',
+    healthcheck: { test: 'true', interval: '1s' },
+    labels: { 'shoal.host': 'late.test' },
+  };
+  const file = saved(JSON.stringify({ services: { web } }), 'late.yml');
+  expect((await on(host, 'deploy', '-f', file, 'late')).err).toContain('visitors cannot reach late.test yet');
+  await on(host, 'stack', 'rm', 'late');
+});
+
 it('a wrong label is refused with its line in the compose file', async () => {
   const file = saved(
     'services:\n  a:\n    image: a\n    labels:\n      - b=c\n      - shoal.host=a_b\n',

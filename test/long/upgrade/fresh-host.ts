@@ -15,6 +15,7 @@ export const OWN = [
   '/var/lib/shoal',
   '/var/lib/shoal-users',
   '/var/log',
+  '/var/tmp',
 ];
 /** Programs that a host does not need when shoal is installed, so they are hidden. */
 const HIDDEN = ['/usr/bin/node', '/usr/bin/npm', '/usr/local/bin/node', '/usr/local/bin/npm'];

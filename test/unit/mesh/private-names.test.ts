@@ -289,6 +289,16 @@ it('a host of 0.4 that joins finds an unreadable rule, and no container is repla
   ]);
 });
 
+it('a stopped sign-in service is a problem while something behind it runs', () => {
+  const { set, deploy, tell, causes } = withRules();
+  deploy(spec('shop_auth'), site('shop_web', 'a.test'));
+  set('sso', { ask: 'shop_auth:80', domains: ['a.test'] });
+  tell({ command: 'stop', names: ['shop_auth'] });
+  expect(causes()).toContain('shoal start shop_auth');
+  tell({ command: 'stop', names: ['shop_web'] });
+  expect(causes()).not.toContain('shoal start shop_auth');
+});
+
 it('a sign-in that admits everybody is a problem at once, and a silent name after several tries', () => {
   const { mesh, set, deploy, causes } = withRules();
   let result: object[] = [

@@ -200,7 +200,7 @@ describe('the rollback of a stack', () => {
       'migrate: a job keeps its version, so that it does not run again',
       'app: this change is not rolled back: replicas 1 -> 2',
       'db: it was changed again after this deploy',
-      'web: this deploy added it, so it has no previous version',
+      'web: its containers have no previous version',
     ]);
     expect([images(mesh), starts(mesh) - before]).toEqual([['web:1', 'app:1', 'app:1', 'db:3'], 2]);
   });

@@ -64,7 +64,7 @@ export function runsOnce({ table }: State, service: Service, all: readonly Servi
 function stepOf(state: State, { id, result, versions }: Touched, all: Service[]): Step | string | null {
   const service = state.services.get(id);
   if (!service) return 'it was removed';
-  if (result === 'created') return 'this deploy added it, so it has no previous version';
+  if (result === 'created') return 'its containers have no previous version';
   const [before, after = 0] = versions ?? [];
   if (before === undefined) return null;
   const now = versionsOf(state, id).at(-1)?.number ?? 0;

@@ -14,9 +14,10 @@ import { hostBody, hostName, hostState, presentHosts } from '../../../membership
 import { isOperator } from '../../../model/objects/readers.ts';
 import { list } from '../../../model/objects/store.ts';
 import { access, type Rule } from '../../../model/objects/types/access.ts';
+import { serviceNamed } from '../../../model/services/find.ts';
 import { specOf } from '../../../model/services/history.ts';
 import { hasOpenLabels, lockStamp } from '../../../model/services/private.ts';
-import { hostPortsOf, idOfName, type Service } from '../../../model/services/read.ts';
+import { hostPortsOf, idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
 import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
@@ -93,7 +94,8 @@ const hostsWithBypass = ({ table }: State, guard: Guard, service: Service): Host
     return spec && bypasses(guard, { ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
   });
 
-function faultOf(state: State, { rule, value, service, ofDomain }: Guard): string | null {
+function faultOf(state: State, guard: Guard): string | null {
+  const { rule, value, service, ofDomain } = guard;
   const lost = domainsOf(state)
     .flatMap((domain) => domain.lost)
     .find((route) => route.service === service);
@@ -102,6 +104,10 @@ function faultOf(state: State, { rule, value, service, ofDomain }: Guard): strin
     return `the access rule ${rule} is missing, so all visitors get status 503: create it with \`shoal access set ${rule}\``;
   if (value?.ask && idOfName(state.table, value.ask.service) === undefined)
     return `the access rule ${rule} checks visitors with the service ${value.ask.service}, which is missing, so all visitors get status 503: deploy that service`;
+  const asked = value?.ask && serviceNamed(state, value.ask.service);
+  const isNeeded = !(service || ofDomain) || !servicesBehind(state, guard).every(isAtStop);
+  if (asked && isAtStop(asked) && isNeeded)
+    return `the access rule ${rule} checks visitors with the service ${asked.name}, which is stopped, so nobody can sign in: run \`shoal start ${asked.name}\``;
   const admits = value?.ask && visitFault(state, 'sign-in', askText(value.ask));
   if (admits) return admits;
   return ofDomain ? (misfitsUnder(state, policyOf(state), ofDomain)[0] ?? null) : null;
