@@ -57,6 +57,7 @@ const faultsOfServices: Guard = (state, change) =>
           ...common,
           openingFault(state, change, step) ?? reopeningFault(state, spec),
           openPathFault(state, change, spec),
+          openNameFault(state, step),
         ];
   });
 
@@ -91,6 +92,21 @@ function openPathFault(state: State, change: Change, spec: ServiceSpec): string 
   const path = newOpenPath(state, change, spec);
   if (path === undefined) return null;
   return `${path} would be open, although other paths of that domain are private: name a rule in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+}
+
+/** Finds a domain without a rule for a service that has been private through the rules of its domains. */
+export function newOpenName(state: State, { held, spec }: Step): string | undefined {
+  if (!held || lockText(spec) !== undefined || accessOf(spec) !== undefined) return undefined;
+  const isOpen = ({ name }: Route): boolean => !hasDomainRule(state, name);
+  const before = servedRoutes(held.spec);
+  if (before.length === 0 || before.some(isOpen)) return undefined;
+  return servedRoutes(spec).find(isOpen)?.name;
+}
+
+function openNameFault(state: State, step: Step): string | null {
+  const name = newOpenName(state, step);
+  if (name === undefined) return null;
+  return `it is private now, but ${name} has no access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
 }
 
 function labelFault(state: State, spec: ServiceSpec): string | null {

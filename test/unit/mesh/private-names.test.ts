@@ -98,6 +98,27 @@ it('a private path does not fall to the open service above it', () => {
   expect(tell(advised)).toBe('');
 });
 
+it('a private service that gets another name must say if that is public', () => {
+  const { deploy, set, tell } = withRules();
+  set('office', { domains: ['staging.test'] });
+  deploy(site('shop_web', 'staging.test'));
+  const routes = readRoutes('stage.test') as [];
+  expect(tell({ command: 'expose', service: 'shop_web', routes })).toContain('stage.test has no access rule');
+  expect(deploy(site('shop_web', 'stage.test'))).toContain('stage.test has no access rule');
+  expect(deploy(site('shop_web', 'stage.test', 'public'))).toBe('');
+});
+
+it('a deploy that only changes a domain does not let a rollback undo the release before it', () => {
+  const { tell, held } = usersMesh(1);
+  const release = (Image: string, host: string) =>
+    tell(deploying('shop', [spec('shop_web', { Image }, { Labels: { 'shoal.host': host } })]));
+  release('web:1', 'a.test');
+  release('web:2', 'a.test');
+  release('web:2', 'b.test');
+  tell({ command: 'rollbackStack', stack: 'shop' });
+  expect(held('shop_web')?.spec.TaskTemplate.ContainerSpec.Image).toBe('web:2');
+});
+
 it('a new open path beside private ones must say so, and an old one becomes a risk', () => {
   const { deploy, tell, state } = withRules();
   deploy(site('shop_old', 'a.test/old'));

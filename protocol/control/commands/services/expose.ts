@@ -29,7 +29,7 @@ import {
   writtenRoutes,
 } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
-import { newOpenPath } from '../../guards/access-rules.ts';
+import { newOpenName, newOpenPath } from '../../guards/access-rules.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
 const optionsText = (all: ReturnType<typeof readOptions>): string | undefined =>
@@ -115,6 +115,12 @@ export function expose(
     return failure(
       'BAD_REQUEST',
       `${open} would be open, although other paths of that domain are private: add --access with a rule, or --access public`,
+    );
+  const openName = access === undefined && newOpenName(state, { held: service, spec });
+  if (openName)
+    return failure(
+      'BAD_REQUEST',
+      `${service.name} is private now, but ${openName} has no access rule: add --access with a rule, or --access public`,
     );
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
