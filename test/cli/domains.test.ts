@@ -72,7 +72,8 @@ describe('a certificate of your own', () => {
   });
 
   it('comes back from a backup with keys, together with names and settings', async () => {
-    await on(host, 'domains', 'cert', 'own.test', own.certFile, own.keyFile);
+    const stored = await on(host, 'domains', 'cert', 'own.test', own.certFile, own.keyFile);
+    expect(stored.err).toContain('self-signed');
     await on(host, 'expose', '-d', 'test_web', 'own.test', '--port', '81', '--path', 'api', '--www');
     const [plain, whole] = [join(host.dir, 'plain.json'), join(host.dir, 'whole.json')];
     expect((await on(host, 'backup', plain)).err).toContain('the certificate of own.test');

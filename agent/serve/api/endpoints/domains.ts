@@ -106,7 +106,10 @@ export const domains = {
     const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
     const certificate = checked(() => readCertificate(name, pair, null));
     const answer = await command(request, storing('certificate', name, certificate));
-    return { ...answer, data: certificateInfo(certificate) };
+    const [leaf] = certificatesIn(certificate.chain, 'the chain');
+    const warning = `browsers reject a self-signed certificate unless it is installed there: \`shoal domain cert --rm '${name}'\` removes it`;
+    const warnings = [...(answer.warnings ?? []), ...(leaf?.verify(leaf.publicKey) ? [warning] : [])];
+    return { ...answer, warnings, data: certificateInfo(certificate) };
   },
   'POST /domains/:name/retry': async (request) => {
     const name = nameIn(request);
