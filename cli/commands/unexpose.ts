@@ -11,7 +11,9 @@ export const define: CommandModule['define'] = (command, act) => {
   command.argument('<domains...>', 'NAME or NAME/PATH').action((names: string[]) =>
     act(async (context) => {
       const answer = await context.call('POST /unexpose', { body: { routes: names.join() } });
-      show(context, answer, ({ removed }) => `removed ${removed.join(', ')}`);
+      show(context, answer, ({ removed, notes = [] }) =>
+        [`removed ${removed.join(', ')}`, ...notes].join('\n'),
+      );
     }),
   );
 };

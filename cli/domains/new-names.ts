@@ -7,6 +7,9 @@ import { fewOf } from '../../protocol/base/text/few-of.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 
+/** How a deploy words a change of `shoal.host`, under `labels` and under `deploy.labels`. */
+const OF_DOMAINS = /^host$|shoal\.host/;
+
 export async function newNameNotes(
   context: Context,
   specs: readonly ServiceSpec[],
@@ -14,7 +17,7 @@ export async function newNameNotes(
 ): Promise<string[]> {
   const routed = specs.filter((spec) => writtenLabel(spec, DOMAINS_LABEL)).map(({ Name }) => Name);
   const changed = results
-    .filter(({ result, changes = [] }) => result === 'created' || changes.join().includes(DOMAINS_LABEL))
+    .filter(({ result, changes = [] }) => result === 'created' || changes.some((one) => OF_DOMAINS.test(one)))
     .flatMap(({ service }) => (routed.includes(service) ? service : []));
   if (changed.length === 0) return [];
   const { data } = await context
@@ -26,5 +29,5 @@ export async function newNameNotes(
     )
     .map(({ name }) => name);
   if (late.length === 0) return [];
-  return [`visitors cannot reach ${fewOf(late)} yet: \`shoal domain ls\` shows what is still missing`];
+  return [`visitors may not reach ${fewOf(late)} yet: \`shoal domain ls\` shows what is still missing`];
 }

@@ -57,6 +57,7 @@ function tellRest(context: Context, project: Project, request: DownRequest, plan
   if (domains.length > 0)
     note(`after the next \`up\`, run \`shoal domain add\` again for ${domains.join(', ')}`);
   if (unprotected.length > 0) note(`the next \`up\` serves ${unprotected.join(', ')} without an access rule`);
+  for (const text of plan.notes ?? []) note(text);
   for (const { name, services } of inUse) note(`kept ${name}, which is still used by ${services.join(', ')}`);
   if (project.isByName) return;
   const active = project.active();

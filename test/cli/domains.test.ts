@@ -165,7 +165,9 @@ it('a deploy says that its new domain does not answer yet', async () => {
     labels: { 'shoal.host': 'late.test' },
   };
   const file = saved(JSON.stringify({ services: { web } }), 'late.yml');
-  expect((await on(host, 'deploy', '-f', file, 'late')).err).toContain('visitors cannot reach late.test yet');
+  expect((await on(host, 'deploy', '-f', file, 'late')).err).toContain(
+    'visitors may not reach late.test yet',
+  );
   await on(host, 'stack', 'rm', 'late');
 });
 

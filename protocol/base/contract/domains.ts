@@ -10,7 +10,7 @@ export interface DomainRoutes {
     out: { service: string; routes: string[]; notes?: string[] };
   };
   /** Takes domains away. A name without a path stands for all its paths, and for the redirects to it. */
-  'POST /unexpose': { body: { routes: string }; out: { removed: string[] } };
+  'POST /unexpose': { body: { routes: string }; out: { removed: string[]; notes?: string[] } };
   /** Stores the operator's own certificate. Both texts are in PEM. */
   'POST /domains/:name/certificate': { body: { chain: string; key: string }; out: CertificateInfo };
   /** Orders or renews a certificate now, unless the CA has asked for a pause. `replaces` is the serial number of the present certificate. */

@@ -74,6 +74,8 @@ export interface DownPlan {
   inUse: { name: string; services: string[] }[];
   /** only after a removal: hosts that do not answer, so that tasks may run on there */
   mayRunOn?: string[];
+  /** only after a removal: what has become of private domains */
+  notes?: string[] | undefined;
 }
 
 export interface StackRoutes {

@@ -50,7 +50,7 @@ export function planDown(
     removed: namesOf(removed),
     left: namesOf(members.filter((one) => !removed.includes(one))),
     domains: removed.flatMap(exposedDomains),
-    unprotected: meant.flatMap((one) => unprotectedDomains(state, one)),
+    unprotected: meant.flatMap((one) => unprotectedDomains(state, one, removed)),
     deleted: volumes
       .filter((volume) => staysWith(volume).length === 0)
       .map((volume) => ({ name: volume.name, hosts: hostsOf(volume) })),
@@ -115,8 +115,8 @@ function exposedDomains({ spec }: Service): string[] {
     .filter((key) => !written.includes(key));
 }
 
-const unprotectedDomains = (state: State, service: Service): string[] =>
-  endingLocks(state, service).flatMap(({ route, canStay }) => (canStay ? [] : routeKey(route)));
+const unprotectedDomains = (state: State, service: Service, removed: Service[]): string[] =>
+  endingLocks(state, service, removed).flatMap(({ route, canStay }) => (canStay ? [] : routeKey(route)));
 
 /** A host that was removed from the mesh holds nothing that could be deleted. */
 function hostsOf({ copies, standby }: VolumeInfo): string[] {

@@ -34,12 +34,14 @@ import { openedPaths } from './opened-paths.ts';
 
 export const accessRules: Guard = (state, change) => [
   ...faultsOfServices(state, change),
-  ...openedPaths(state, change).map(({ path, heir }) =>
-    failure(
-      'BAD_SPEC',
-      `${path} is private, but ${heir} would now answer it for everybody: keep its service, or as an admin add it to the label ${DOMAINS_LABEL} of ${heir}, with \`${ACCESS_LABEL}: ${PUBLIC}\``,
+  ...openedPaths(state, change)
+    .filter(({ isSameStack }) => isSameStack)
+    .map(({ path, heir }) =>
+      failure(
+        'BAD_SPEC',
+        `${path} is private, but ${heir} would now answer it for everybody: deploy the service that protects it too; to open it, an admin adds it to the label ${DOMAINS_LABEL} of ${heir}, with \`${ACCESS_LABEL}: ${PUBLIC}\``,
+      ),
     ),
-  ),
 ];
 
 const faultsOfServices: Guard = (state, change) =>
@@ -106,7 +108,7 @@ export function newOpenName(state: State, { held, spec }: Step): string | undefi
 function openNameFault(state: State, step: Step): string | null {
   const name = newOpenName(state, step);
   if (name === undefined) return null;
-  return `it is private now, but ${name} has no access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+  return `it is private now, but ${name} has no access rule: an admin can run \`shoal access set RULE --domain '${name}'\`, or deploy it with \`${ACCESS_LABEL}: ${PUBLIC}\``;
 }
 
 function labelFault(state: State, spec: ServiceSpec): string | null {

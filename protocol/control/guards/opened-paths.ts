@@ -1,4 +1,4 @@
-/** Finds private paths that lose their route, so that an open service of the same stack would get their requests (rule E17). */
+/** Finds private paths that lose their route, so that an open service would get their requests (rule E17). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { lockText, unlessPublic } from '../../base/formats/access.ts';
@@ -11,18 +11,18 @@ import { routesOf } from '../../network/domains/routes.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
 import { type Change, untouchedBy } from './change.ts';
 
-/** `path` includes the domain. `heir` is the service that would get its requests. */
-type OpenedPath = { path: string; heir: string };
+/** `path` includes the domain. `heir` is the service that would get its requests; in the same stack, it may well have the same pages. */
+type OpenedPath = { path: string; heir: string; isSameStack: boolean };
 
 function privatePaths(state: State, { services, removed = [] }: Change) {
   const changed = [...removed, ...services.flatMap(({ held }) => held ?? [])];
   const served = changed
     .filter(({ spec }) => lockText(spec) !== undefined)
     .flatMap(({ spec, stack }) => servedRoutes(spec).map((route) => ({ stack, path: routeKey(route) })));
-  // After a deployer's `down`, only the grants remember which paths were private.
-  const created = services.flatMap(({ held, spec }) => (held ? [] : spec.Labels?.[STACK_LABEL]));
+  // Once a deployer has dropped a path, only its grant remembers that it was private.
+  const stacks = services.map(({ spec }) => spec.Labels?.[STACK_LABEL]);
   const granted = storedGrants(state)
-    .filter((grant) => created.includes(grant.stack) && unlessPublic(grant.access) !== undefined)
+    .filter((grant) => stacks.includes(grant.stack) && unlessPublic(grant.access) !== undefined)
     .map((grant) => ({ stack: grant.stack, path: baseName(grant) }));
   return [...served, ...granted];
 }
@@ -39,6 +39,11 @@ export function openedPaths(state: State, change: Change): OpenedPath[] {
     const route = routeFor(after, path);
     if (!route || routeKey(route) === path || route.redirect !== null) return [];
     const isOpen = lockText(route.spec) === undefined && !hasDomainRule(state, route.name);
-    return isOpen && route.spec.Labels?.[STACK_LABEL] === stack ? { path, heir: route.spec.Name } : [];
+    const isSameStack = route.spec.Labels?.[STACK_LABEL] === stack;
+    return isOpen ? { path, heir: route.spec.Name, isSameStack } : [];
   });
 }
+
+export const openedPathNotes = (opened: readonly OpenedPath[]): string[] => [
+  ...new Set(opened.map(({ path, heir }) => `${heir} now answers ${path} for everybody`)),
+];

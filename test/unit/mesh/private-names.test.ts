@@ -91,6 +91,7 @@ it('a private path does not fall to the open service above it', () => {
   expect(tell(removal, CI)).toContain('may not remove the private path a.test/admin');
   expect(answer(removal)).toContain('shop_web now answers a.test/admin for everybody');
   expect(tell({ command: 'removeStack', stack: 'shop' }, CI)).toBe('');
+  expect(tell(deploying('shop', [spec('shop_web')]), CI)).toBe('');
   expect(tell(deploying('shop', [web]), CI)).toContain('a.test/admin is private');
   expect(tell(deploying('shop', both), CI)).toBe('');
   const advised = deploying('shop', [site('shop_web', 'a.test, a.test/admin', 'public')], { prune: true });
@@ -99,9 +100,11 @@ it('a private path does not fall to the open service above it', () => {
 });
 
 it('a private service that gets another name must say if that is public', () => {
-  const { deploy, set, tell } = withRules();
+  const { deploy, set, tell, answer } = withRules();
   set('office', { domains: ['staging.test'] });
   deploy(site('shop_web', 'staging.test'));
+  const grants = [{ kind: 'domain', name: 'stage.test' } as const];
+  expect(answer({ command: 'grant', stack: 'shop', grants })).toContain('stage.test has no access rule');
   const routes = readRoutes('stage.test') as [];
   expect(tell({ command: 'expose', service: 'shop_web', routes })).toContain('stage.test has no access rule');
   expect(deploy(site('shop_web', 'stage.test'))).toContain('stage.test has no access rule');

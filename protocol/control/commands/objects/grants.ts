@@ -1,4 +1,5 @@
 /** Grants ports, domains, files, networks and volumes to a stack, and revokes them (rule A10). */
+
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Grant, GrantChange } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -23,6 +24,7 @@ import { put } from '../../../model/objects/store.ts';
 import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
+import { hasDomainRule } from '../../../network/domains/access/names.ts';
 import { consoleOf } from '../../../network/domains/routes.ts';
 import { servicesUsing, storedGrants } from '../../../views/queries/grants.ts';
 import {
@@ -84,6 +86,20 @@ function notesOn(state: State, stack: string, given: Grant): string[] {
     : [];
 }
 
+/** Warns of a new domain without an access rule, if all other domains of the stack have one. */
+function openNameNotes(state: State, held: readonly Grant[], added: readonly Grant[]): string[] {
+  const namesIn = (grants: readonly Grant[]): string[] =>
+    grants.flatMap((one) => (one.kind === 'domain' ? baseName(one).replace(/\/.*/, '') : []));
+  const isOpen = (name: string): boolean => !hasDomainRule(state, name);
+  if (namesIn(held).length === 0 || namesIn(held).some(isOpen)) return [];
+  return namesIn(added)
+    .filter(isOpen)
+    .map(
+      (name) =>
+        `unlike the stack's other domains, ${name} has no access rule: \`shoal access set RULE --domain '${name}'\` makes it private`,
+    );
+}
+
 function tell(state: State, kind: 'stack.granted' | 'stack.revoked', stack: string, grants: Grant[]): void {
   happened(state, { kind, detail: stack, cause: fewOf(grants.map(grantText)), host: null, by: state.self });
 }
@@ -107,6 +123,7 @@ export function grant(state: State, stack: string, typed: readonly Grant[]): Gra
   if (refusal) return refusal;
   tell(state, 'stack.granted', stack, grants);
   const notes = grants.flatMap((one) => notesOn(state, stack, one));
+  notes.push(...openNameNotes(state, held, grants));
   const hasDeployer = knownUsers(state).some((one) => one.role === 'deploy' && hasStack(one, stack));
   if (!hasDeployer) notes.push(`no deployer has the stack ${stack} yet: see \`shoal user ls\``);
   return { stack, grants, notes };

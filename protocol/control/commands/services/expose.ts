@@ -30,6 +30,8 @@ import {
 } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
 import { newOpenName, newOpenPath } from '../../guards/access-rules.ts';
+import type { Change } from '../../guards/change.ts';
+import { openedPathNotes, openedPaths } from '../../guards/opened-paths.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
 const optionsText = (all: ReturnType<typeof readOptions>): string | undefined =>
@@ -120,7 +122,7 @@ export function expose(
   if (openName)
     return failure(
       'BAD_REQUEST',
-      `${service.name} is private now, but ${openName} has no access rule: add --access with a rule, or --access public`,
+      `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${ACCESS_LABEL}: ${PUBLIC}\``,
     );
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
@@ -136,7 +138,7 @@ export function expose(
 const covers = (named: Route, route: Route): boolean =>
   named.path === '' ? [route.name, route.redirect].includes(named.name) : routeKey(named) === routeKey(route);
 
-export function unexpose(state: State, named: Route[]): { removed: string[] } | Failure {
+export function unexpose(state: State, named: Route[]): { removed: string[]; notes?: string[] } | Failure {
   const services = [...state.services.values()];
   for (const one of named) {
     const isCovered = (route: Route): boolean => covers(one, route);
@@ -148,10 +150,13 @@ export function unexpose(state: State, named: Route[]): { removed: string[] } | 
   }
   const isGone = (route: Route): boolean => named.some((one) => covers(one, route));
   const holders = services.filter(({ spec }) => exposedRoutes(spec).some(isGone));
-  const applied = applyChange(state, {
+  const change: Change = {
     origin: 'remove',
     services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
-  });
+  };
+  const notes = openedPathNotes(openedPaths(state, change));
+  const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  return { removed: holders.flatMap(({ spec }) => exposedRoutes(spec).filter(isGone).map(routeText)) };
+  const removed = holders.flatMap(({ spec }) => exposedRoutes(spec).filter(isGone).map(routeText));
+  return { removed, ...(notes.length > 0 && { notes }) };
 }

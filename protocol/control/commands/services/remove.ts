@@ -10,7 +10,7 @@ import type { Service } from '../../../model/services/read.ts';
 import { endingLocks, keepLocks } from '../../../network/domains/access/kept.ts';
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
-import { openedPaths } from '../../guards/opened-paths.ts';
+import { openedPathNotes, openedPaths } from '../../guards/opened-paths.ts';
 import { refusal } from '../../users/host-access.ts';
 import { forgetStacks } from './stack-records.ts';
 
@@ -43,21 +43,19 @@ function remove(
   const change = { origin: 'remove', services: [], removed: services } as const;
   const deployer = limited(user);
   const opened = openedPaths(state, change);
-  const [first] = opened;
+  const first = opened.find(({ isSameStack }) => isSameStack);
   if (deployer && first)
     return refusal(
       deployer,
       `remove the private path ${first.path}, since ${first.heir} would then answer it for everybody`,
+      `remove ${first.heir} first, or ask an admin`,
     );
   // After a deployer's removal, the stack's grants keep the rule.
-  const ending = deployer ? [] : services.flatMap((one) => endingLocks(state, one));
+  const ending = deployer ? [] : services.flatMap((one) => endingLocks(state, one, services));
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   forgetStacks(state, services);
-  const notes = [
-    ...keepLocks(state, ending),
-    ...opened.map(({ path, heir }) => `${heir} now answers ${path} for everybody`),
-  ];
+  const notes = [...keepLocks(state, ending), ...openedPathNotes(opened)];
   return {
     removed: services.map((service) => service.name),
     volumes,

@@ -38,11 +38,15 @@ interface Step {
   spec: ServiceSpec | null;
 }
 
+/** The same file makes these changes after `shoal scale` or `shoal stop`. */
+const BY_COMMANDS = /^(replicas |started$)/;
+
 /** A deploy that is repeated after a failure touches only the services that have failed, so all tries of one file count as one. */
 function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
   const last = deploys.at(-1)?.services ?? [];
   // A deploy that has changed only settings, such as a domain, is of another file although its containers are the same.
-  if (last.every(({ versions, rest }) => !versions && rest.length > 0)) return [...last];
+  const isEdited = last.some(({ rest }) => rest.some((change) => !BY_COMMANDS.test(change)));
+  if (isEdited && last.every(({ versions }) => !versions)) return [...last];
   const tries = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
   const touched = new Map<string, Touched>();
   for (const one of tries.flatMap(({ services }) => services)) {

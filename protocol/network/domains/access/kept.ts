@@ -1,6 +1,7 @@
 /** Keeps a domain private when its service is removed, if the compose file would bring it back without its rule (rule E22). */
 
-import { accessOf, type Lock, lockOf, lockText } from '../../../base/formats/access.ts';
+import { accessOf, type Lock, lockOf, lockText, textOfLock } from '../../../base/formats/access.ts';
+import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { LEVEL, meshLevel } from '../../../membership/verdict/level.ts';
@@ -17,10 +18,11 @@ export const lockedByHand = ({ spec }: Service): Route[] =>
 /** `canStay`: the rule can be attached to the name without locking anything else. */
 type EndingLock = { route: Route; lock: Lock; canStay: boolean };
 
-export function endingLocks(state: State, service: Service): EndingLock[] {
+export function endingLocks(state: State, service: Service, removed: readonly Service[]): EndingLock[] {
   const lock = lockOf(service.spec);
   if (!lock) return [];
-  const others = [...state.services.values()].filter(({ id }) => id !== service.id);
+  const alike = removed.filter(({ spec }) => lockText(spec) === lockText(service.spec)).map(({ id }) => id);
+  const others = [...state.services.values()].filter(({ id }) => !alike.includes(id));
   const isShared = (name: string): boolean =>
     covers(name, consoleOf(state)?.domain ?? '') ||
     others.some(({ spec }) => routesUnder(name, spec).length > 0);
@@ -35,7 +37,7 @@ export function keepLocks(state: State, ending: readonly EndingLock[]): string[]
     const isKept = canStay && !put(state, domainRule, name, { rule, except });
     return isKept
       ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
-      : `the next deploy serves ${name} to everybody, unless you add the label \`shoal.access: ${rule}\` to the compose file`;
+      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${textOfLock({ rule, except })}\` to the compose file`;
   });
   return [...new Set(notes)];
 }
