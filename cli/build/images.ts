@@ -175,7 +175,7 @@ const handOver = (context: Context, image: string, tag: string): Promise<unknown
   });
 
 /** Writes the exact image into all services that name it, also services without a `build` of their own. */
-const withImage = (
+export const withImage = (
   services: readonly ServiceSpec[],
   name: string,
   exact: string,

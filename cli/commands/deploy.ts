@@ -17,6 +17,7 @@ interface Options extends DeployOptions {
   envFile?: string[];
   profile?: string[];
   only?: string[];
+  check?: boolean;
 }
 
 /** A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time. */
@@ -43,11 +44,14 @@ async function deploy(context: Context, options: Options): Promise<number> {
       throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);
     const fault = stackFault(stack);
     if (fault !== undefined) throw new UsageError(fault);
-    await refuseServiceName(context, stack, options);
+    if (!options.check) await refuseServiceName(context, stack, options);
   }
   const { cwd, env } = context.io;
   const loaded = await loadFiles({ stack, only, files, envFiles, profiles, cwd, env });
-  return deployFiles(context, loaded, options);
+  if (!options.check) return deployFiles(context, loaded, options);
+  // The check loads the core, which would slow down every deploy.
+  const { checkFiles } = await import('../deploy/check.ts');
+  return checkFiles(context, loaded, options);
 }
 
 export const examples: CommandModule['examples'] = [
@@ -58,6 +62,7 @@ export const examples: CommandModule['examples'] = [
   ],
   ['shoal deploy --only web', 'deploy one service and its dependencies, and leave the others alone'],
   ['shoal deploy --prune -f shop.yml', 'also remove services that the file no longer has'],
+  ['shoal deploy --check', 'find mistakes in the file, without a server'],
   ['shoal deploy --dry-run -f shop.yml', 'show what would change and where it would run, and change nothing'],
   ['shoal deploy --replace-compose', "replace this folder's running Compose project, and keep its data"],
   ['shoal deploy -d -f shop.yml', 'do not wait until the tasks are running'],
@@ -108,6 +113,7 @@ export const define: CommandModule['define'] = (command, act) => {
         .argParser((text) => (text === 'never' ? text : parseExpiry(text)))
         .conflicts('replaceCompose'),
     )
+    .addOption(new Option('--check', 'only check the files, which needs no server').conflicts('dryRun'))
     .option('--dry-run', 'show what would happen, and change nothing')
     .option('--verbose', 'also print the notes that need no action, and every step of the progress')
     .action(

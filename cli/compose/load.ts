@@ -50,6 +50,8 @@ import { findWriters, followWriters, writersOf } from './resolve/writers.ts';
 
 export interface Loaded {
   stack: string;
+  /** the compose files, as messages name them */
+  composeFiles: string[];
   /** the chosen services, in the order of the files */
   services: ServiceSpec[];
   /** full names of the services that `only` names */
@@ -169,6 +171,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   if (report.problems.length > 0) throw new ComposeError(report);
   return {
     stack,
+    composeFiles: choice.files.map(({ name }) => name),
     services,
     named: (options.only ?? []).map((name) => `${stack}_${name}`),
     alsoInFile: otherNames(project, chosen).map((name) => `${stack}_${name}`),

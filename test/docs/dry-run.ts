@@ -57,7 +57,7 @@ function storeExternal(mesh: Mesh, project: Project): void {
     }
 }
 
-function planOn(mesh: Mesh, body: unknown): unknown {
+export function planOn(mesh: Mesh, body: unknown): unknown {
   const { stack = null, services, files = [] } = body as Routes['POST /deploy/plan']['body'];
   const wanted = { command: 'deploy' as const, stack, services, files: files.map(contentOf) };
   const state = stateOf(hostOf(mesh, 1));

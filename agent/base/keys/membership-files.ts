@@ -28,17 +28,19 @@ const DAY_MS = 86_400_000;
  */
 const HOST_LIFETIME_MS = 20 * 365 * DAY_MS;
 
-/**
- * Makes this host's keys and its operator certificate. The root key signs only that, and is never stored (rule T11). Throws one
- * line if the host is already a member.
- */
-export function initMesh(dataDir: string, wall: number): Identity {
-  refuseMember(dataDir);
+/** Makes the keys and the operator certificate of a mesh's first host. The root key signs only that, and is never stored (rule T11). */
+export function firstIdentity(wall: number): Identity {
   const root = generateKeys('ed25519');
   const mesh = keyId(root.publicKey, sha256);
   const keys = hostKeys();
   const certificate = hostCertificate({ mesh, keys, role: 'operator', issuer: root, notBefore: wall });
-  const identity = identityOf(mesh, keys, [certificate]);
+  return identityOf(mesh, keys, [certificate]);
+}
+
+/** Makes this host the first of a new mesh. Throws one line if it is already a member. */
+export function initMesh(dataDir: string, wall: number): Identity {
+  refuseMember(dataDir);
+  const identity = firstIdentity(wall);
   saveIdentity(dataDir, identity);
   return identity;
 }

@@ -35,8 +35,11 @@ const PAGE_BORDER: Border = {
 const BORDERS: Record<string, Border> = {
   // The command line imports few packages, since libp2p and others would slow down its start.
   cli: {
-    // The calendar loads its library only for a compose file that has a schedule.
-    files: (path) => within('cli')(path) || SHARED.test(path) || path === 'agent/base/system/calendar.ts',
+    // The calendar loads its library only for a compose file that has a schedule. Only `deploy --check` loads the offline check.
+    files: (path) =>
+      within('cli')(path) ||
+      SHARED.test(path) ||
+      ['agent/base/system/calendar.ts', 'agent/features/offline-check.ts'].includes(path),
     packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   // The agent starts the published console as a process of its own.

@@ -1,0 +1,117 @@
+/**
+ * Tries a deploy on a mesh of one host that exists only in memory, so that the core's own checks run without an agent. That mesh
+ * gets a stand-in for everything that the file expects of a real one. The command line runs this for `shoal deploy --check`.
+ */
+import { createAgent, step } from '../../protocol/agent.ts';
+import { freeRange } from '../../protocol/base/addresses/range.ts';
+import { defaultConfig } from '../../protocol/base/config.ts';
+import type { Failure } from '../../protocol/base/contract/errors.ts';
+import type { FileInput } from '../../protocol/base/contract/files.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { lockOf } from '../../protocol/base/formats/access.ts';
+import { ENCRYPTED_LABEL } from '../../protocol/base/formats/labels.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { copyOf } from '../../protocol/control/commands/copy-state.ts';
+import { defaultPortNotes, withDefaultPort } from '../../protocol/control/commands/deploy/default-port.ts';
+import { socketNotes } from '../../protocol/control/commands/deploy/socket-rights.ts';
+import { carryOut } from '../../protocol/control/commands/execute.ts';
+import { keyOf } from '../../protocol/control/commands/objects/new-files.ts';
+import { lockNotes } from '../../protocol/control/commands/services/locks.ts';
+import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
+import { usesOf } from '../../protocol/model/files/uses.ts';
+import { backupSecretsOf } from '../../protocol/model/services/backups.ts';
+import { replicaNotes } from '../../protocol/model/volumes/replicas.ts';
+import { externalToFind } from '../../protocol/model/volumes/search.ts';
+import { openPortNotes } from '../../protocol/network/domains/access/notes.ts';
+import { routesOf } from '../../protocol/network/domains/routes.ts';
+import { encryptedOf } from '../../protocol/network/overlay/needs-encryption.ts';
+import { encodeChain } from '../../protocol/rows/trust/certificate.ts';
+import { tagsToRead } from '../../protocol/views/queries/tags.ts';
+import { ApiError } from '../base/api-error.ts';
+import { firstIdentity } from '../base/keys/membership-files.ts';
+import { createNodeCrypto } from '../base/keys/node-crypto.ts';
+import { createSealing } from '../base/keys/sealing.ts';
+import { calendar } from '../base/system/calendar.ts';
+import { contentOf } from './inputs/file-input.ts';
+import { orFail } from './inputs/or-fail.ts';
+
+type Deploy = Extract<Command, { command: 'deploy' }>;
+
+interface Checked {
+  notes: string[];
+  /** what the file expects of a mesh, such as `external secret token` */
+  assumed: string[];
+}
+
+const IN_REGISTRY = { digest: `sha256:${'0'.repeat(64)}` };
+/** A rule with only addresses suits every service. */
+const ANY_RULE = { allow: ['192.0.2.1'], users: [], ask: null, headers: [] };
+
+function emptyMesh(): State {
+  const wall = Date.now();
+  const { host, mesh, chain, signing, sealing } = firstIdentity(wall);
+  const identity = { self: host, mesh, role: 'operator' as const, chain: encodeChain(chain) };
+  const nonce = nonceAt(wall, 1);
+  const facts = { name: 'host', address: '192.0.2.1', port: 1, labels: {}, boot: '1', version: '0', nonce };
+  const network = { path: 'vxlan' as const, range: freeRange([])!, taken: [], mtu: 1450 };
+  const restored = { identity, facts, rows: [], meta: { epoch: 1, seq: 0, hlc: 0 }, seed: 1 };
+  const crypto = { ...createNodeCrypto(signing.seed), ...createSealing(sealing.seed) };
+  const state = createAgent({ ...defaultConfig(), network }, restored, crypto, calendar);
+  step(state, { kind: 'start', now: 0, wall });
+  return state;
+}
+
+/** Stores the external secrets, configs and access rules of a deploy, and names them. */
+function storeStandIns(state: State, { services, files = [] }: Deploy): string[] {
+  const ofBackups = services.flatMap(backupSecretsOf).map((name) => ({ kind: 'secret' as const, name }));
+  const own = new Set(files.map(keyOf));
+  const external = [...services.flatMap(usesOf), ...ofBackups].filter((use) => !own.has(keyOf(use)));
+  for (const { kind, name } of external) {
+    const file = { kind, name, bytes: Uint8Array.of(1), isFolder: false };
+    orFail(carryOut(state, { command: 'setFile', file, stack: null }));
+  }
+  const rules = services.flatMap((spec) => lockOf(spec)?.rule ?? []);
+  for (const name of rules)
+    orFail(carryOut(state, { command: 'putObject', type: 'access-rule', name, value: ANY_RULE }));
+  return [...external.map((use) => `external ${keyOf(use)}`), ...rules.map((name) => `access rule ${name}`)];
+}
+
+function withoutEncryption(spec: ServiceSpec): ServiceSpec {
+  const { [ENCRYPTED_LABEL]: _, ...Labels } = spec.Labels ?? {};
+  return { ...spec, Labels };
+}
+
+/** Returns those notes of a deploy that hold on every mesh. The others would speak of the stand-ins. */
+function notesOf(state: State, services: ServiceSpec[]): string[] {
+  const ofEach = services.flatMap((spec) => [
+    ...socketNotes(undefined, spec),
+    ...defaultPortNotes(withDefaultPort(undefined, spec)),
+    ...lockNotes(spec),
+    ...replicaNotes(state, undefined, spec, services),
+  ]);
+  return [...ofEach, ...openPortNotes(state, services, [])];
+}
+
+function tryDeploy(state: State, deploy: Deploy): Checked {
+  const { services } = deploy;
+  const stored = storeStandIns(state, deploy);
+  const tags = Object.fromEntries(tagsToRead(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
+  orFail(carryOut(copyOf(state), { ...deploy, services: services.map(withoutEncryption), tags }));
+  const assumed = [
+    ...services.flatMap(routesOf).map(({ name }) => `domain ${name}`),
+    ...stored,
+    ...externalToFind(state, deploy).map((name) => `external volume ${name}`),
+    ...services.flatMap(encryptedOf).map((name) => `encryption of ${name}`),
+  ];
+  return { notes: notesOf(state, services), assumed: [...new Set(assumed)] };
+}
+
+export function checkOffline(stack: string, services: ServiceSpec[], files: FileInput[]): Checked | Failure {
+  try {
+    return tryDeploy(emptyMesh(), { command: 'deploy', stack, services, files: files.map(contentOf) });
+  } catch (error) {
+    if (error instanceof ApiError) return error.failure;
+    throw error;
+  }
+}

@@ -1,0 +1,67 @@
+/** `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not check. */
+import { checkOffline } from '../../agent/features/offline-check.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { withImage } from '../build/images.ts';
+import type { Loaded } from '../compose/load.ts';
+import { placeOf } from '../compose/read/position.ts';
+import { type Context, sayJson } from '../context.ts';
+import { CommandError, EXIT } from '../failure.ts';
+import { createDetails } from '../output/details.ts';
+import { oneLine } from '../output/output.ts';
+import { tellFileNotes } from './file-notes.ts';
+import { tellResults } from './results.ts';
+import type { DeployOptions } from './steps.ts';
+
+type Mount = { Type?: string; Source?: string };
+
+function sourcesOf(services: readonly ServiceSpec[], type: 'bind' | 'volume'): string[] {
+  const mounts = services.flatMap(
+    ({ TaskTemplate }) => (TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[],
+  );
+  return [...new Set(mounts.flatMap(({ Type, Source }) => (Type === type && Source ? Source : [])))];
+}
+
+/** Returns the services as an agent would get them: with their builds marked, and as JSON. */
+function asSent({ services, builds }: Loaded, { build }: DeployOptions): ServiceSpec[] {
+  const built = builds.filter(({ isNamed }) => !isNamed || build !== false);
+  const marked = built.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
+  return JSON.parse(JSON.stringify(marked));
+}
+
+function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
+  const unchecked = [
+    builds.length > 0 ? 'images and builds' : 'images',
+    'placement',
+    'conflicts with what is deployed',
+  ];
+  if (sourcesOf(services, 'bind').length > 0) unchecked.push('bind mounts');
+  return [...unchecked, ...externalNetworks.map((name) => `external network ${name}`)];
+}
+
+const counted = ({ length }: readonly unknown[], noun: string): string =>
+  `${length} ${noun}${length === 1 ? '' : 's'}`;
+
+export function checkFiles(context: Context, loaded: Loaded, options: DeployOptions): number {
+  const { stack, composeFiles: files } = loaded;
+  tellFileNotes(context, createDetails(context, options.verbose ?? false), loaded.notes);
+  const checked = checkOffline(stack, asSent(loaded, options), loaded.files);
+  if ('code' in checked) throw new CommandError(checked);
+  tellResults(context, [checked]);
+  const services = loaded.services.map(({ Name }) => Name);
+  const volumes = sourcesOf(loaded.services, 'volume');
+  const unchecked = [...uncheckedOf(loaded), ...checked.assumed];
+  const leftOut = loaded.alsoInFile;
+  if (context.json) {
+    const ofFiles = loaded.notes.map(({ at, key, message }) => `${placeOf(at)}: ${key}: ${message}`);
+    const notes = [...ofFiles, ...checked.notes];
+    sayJson(context, { data: { stack, files, services, volumes, notes, unchecked, leftOut } });
+    return EXIT.done;
+  }
+  const counts = [counted(services, 'service')];
+  if (volumes.length > 0) counts.push(counted(volumes, 'volume'));
+  context.say(`${files.join(' and ')} ${files.length === 1 ? 'is' : 'are'} fine: ${counts.join(', ')}`);
+  context.say(`not checked, since that needs a mesh: ${unchecked.map(oneLine).join(', ')}`);
+  if (leftOut.length > 0)
+    context.say(`not checked, since this deploy leaves them out: ${leftOut.join(', ')}`);
+  return EXIT.done;
+}
