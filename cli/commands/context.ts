@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { createClient } from '../client/client.ts';
+import type { Way } from '../client/way.ts';
 import { type Context, sayJson } from '../context.ts';
 import {
   type Contexts,
@@ -46,17 +47,36 @@ const named = ({ contexts }: Contexts, name: string): Remembered => {
   throw new CommandError({ code: 'NOT_FOUND', message: `no such context: ${name}; ${known}` });
 };
 
-/** Asks each host for its mesh, since a context must lead to one mesh only. */
+/** Returns the mesh of a host, or why the host cannot be asked. */
+async function meshAt(way: Way): Promise<string | null | CommandError> {
+  try {
+    return (await createClient(way).call('GET /ping', {})).data.mesh;
+  } catch (error) {
+    if (error instanceof CommandError) return error;
+    throw error;
+  } finally {
+    way.close();
+  }
+}
+
+/**
+ * Asks each host for its mesh, since a context must lead to one mesh only. One answer is enough, so that a dead host stops no
+ * CI job. Later commands check the mesh of each host that they use.
+ */
 async function add(context: Context, addresses: string[]): Promise<void> {
   const { env } = context.io;
   const ways = addresses.map((address) => bySsh(readSshAddress(address, 'the address'), env));
-  const pings = await Promise.all(ways.map((way) => createClient(way).call('GET /ping', {}))).finally(() => {
-    for (const way of ways) way.close();
-  });
-  const [mesh, ...others] = new Set(pings.map(({ data }) => data.mesh));
-  if (!mesh || others.length > 0)
+  const answers = await Promise.all(ways.map(meshAt));
+  const failures = answers.filter((answer) => answer instanceof CommandError);
+  if (failures.length === answers.length) throw failures[0];
+  const [mesh, ...others] = new Set(answers.filter((answer) => !(answer instanceof CommandError)));
+  if (typeof mesh !== 'string' || others.length > 0)
     throw badRequest('these hosts are not all members of one mesh: list only hosts of the same mesh');
-  use(context, addresses.map((address) => rememberHost(env, mesh, address))[0] ?? '');
+  for (const { message } of failures) context.tell(`warning: ${message}`);
+  const reached = addresses.filter((_, index) => answers[index] === mesh);
+  const silent = addresses.filter((address) => !reached.includes(address));
+  const [name = ''] = [...reached, ...silent].map((address) => rememberHost(env, mesh, address));
+  use(context, name);
 }
 
 const use = (context: Context, name: string): void => {

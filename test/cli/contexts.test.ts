@@ -39,6 +39,15 @@ describe.skipIf(withoutSshd)('a remembered mesh', () => {
     expect((await laptop('context', 'ls')).out).toMatch(new RegExp(`shop \\* .*${sshd.address}, ${dead}`));
   });
 
+  it('is added while one host is down, but not while all are', async () => {
+    const fresh = { ...env(), HOME: join(HOME, 'fresh') };
+    expect((await shoal(['context', 'add', dead], { env: fresh })).code).toBe(1);
+    expect(readContexts(fresh).contexts).toEqual([]);
+    const added = await shoal(['context', 'add', dead, sshd.address], { env: fresh });
+    expect(added).toMatchObject({ code: 0, err: expect.stringMatching(/^warning: ssh cannot connect/) });
+    expect(readContexts(fresh).contexts).toMatchObject([{ hosts: [sshd.address, dead] }]);
+  });
+
   it('is not used beside a socket or SHOAL_HOST, nor by commands about one host', async () => {
     const before = sshd.connections();
     expect((await laptop('hosts', '--socket', join(HOME, 'none'))).err).toContain('no agent answers at');
