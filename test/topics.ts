@@ -59,6 +59,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],
   upgrade: [
     'examples/',
+    'action.yml',
     'docs/install.md',
     'agent/serve/docker-api/',
     'cli/console/',

@@ -11,6 +11,15 @@ import type { Versioned } from '../process/own-version.ts';
 export const PROCESSORS = ['x64', 'arm64'] as const;
 export type Processor = (typeof PROCESSORS)[number];
 
+/** Only the packages for Linux can run an agent. `any` has no Node.js either. */
+export const TARGETS = ['linux-x64', 'linux-arm64', 'darwin-x64', 'darwin-arm64', 'any'] as const;
+export type Target = (typeof TARGETS)[number];
+
+export const packageName = (version: string, target: Target): string => `shoal-${version}-${target}.tgz`;
+
+export const checksumOf = (file: string): string =>
+  createHash('sha256').update(readFileSync(file)).digest('hex');
+
 export interface Package extends Versioned {
   file: string;
   processor: Processor;

@@ -33,7 +33,7 @@ const PACKED_NODE = `${NODE}.v24`;
 /** parts of the project whose manuals and other files a host gets; their code is in the bundle */
 const SHIPPED = ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'docs', 'agent', 'cli', 'protocol'];
 const NOT_SHIPPED =
-  /^cli\/(demo|bundle|console\/page|install\/(image\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
+  /^cli\/(demo|bundle|console\/page|install\/((action|get|image)\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
 
 /** files that are never loaded at run time, mostly headers, maps and code for other platforms */
 const NOT_LOADED = [
@@ -94,7 +94,7 @@ async function pack() {
 function pinsOfMachineCode() {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
   const pins = Object.entries(packages).flatMap(([path, { version, integrity }]) => {
-    const name = /^node_modules\/(classic-level|(?:node|@koromix\/koffi)-linux-\w+)$/.exec(path)?.[1];
+    const name = /^node_modules\/(classic-level|(?:node|@koromix\/koffi)-linux-\w+|node-(?:bin-)?darwin-\w+)$/.exec(path)?.[1];
     return name ? [[name, { version, integrity }]] : [];
   });
   return Object.fromEntries(pins);

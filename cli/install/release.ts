@@ -1,23 +1,35 @@
-/** `npm run release [-- FOLDER] [--only x64|arm64]`: makes the packages for Linux, each with a file for `sha256sum --check`. */
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+/** `npm run release`: makes the files of a release, which are `get.sh` and the packages, each with a file for `sha256sum --check`. */
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { PROCESSORS, type Processor, readPackage } from './archive.ts';
-import { makePackage, programOf } from './make.ts';
+import { type Versioned, versionText } from '../process/own-version.ts';
+import { checksumOf, packageName, TARGETS, type Target } from './archive.ts';
+import { getScript, readReleases } from './get-script.ts';
+import { makeTarget, programOf } from './make.ts';
 
-const USAGE = 'usage: npm run release -- [FOLDER] [--only x64|arm64]';
+const USAGE = `usage: npm run release -- [FOLDER] [--releases URL] [--only ${TARGETS.join('|')}]...`;
 const ROOT = join(import.meta.dirname, '../..');
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-function readArguments(): { folder: string; processors: Processor[] } {
-  const options = { only: { type: 'string' } } as const;
+/** A processor alone stands for its package for Linux. */
+function readTarget(name: string | boolean): Target {
+  const target = TARGETS.find((one) => one === name || one === `linux-${name}`);
+  if (!target) throw new Error(USAGE);
+  return target;
+}
+
+function readArguments(): { folder: string; targets: readonly Target[]; releases: string } {
+  const options = { only: { type: 'string', multiple: true }, releases: { type: 'string' } } as const;
   const { values, positionals } = parseArgs({ options, allowPositionals: true, strict: false });
-  const { only, ...unknown } = values;
-  const processors = PROCESSORS.filter((processor) => processor === (only ?? processor));
-  if (processors.length === 0 || positionals.length > 1 || Object.keys(unknown).length > 0)
+  const { only, releases, ...unknown } = values;
+  if (typeof releases === 'boolean' || positionals.length > 1 || Object.keys(unknown).length > 0)
     throw new Error(USAGE);
-  return { folder: resolve(process.env.INIT_CWD ?? '.', positionals[0] ?? '.'), processors };
+  return {
+    folder: resolve(process.env.INIT_CWD ?? '.', positionals[0] ?? '.'),
+    targets: only?.map(readTarget) ?? TARGETS,
+    releases: releases === undefined ? '' : readReleases(releases),
+  };
 }
 
 /** A package is made in a folder of its own first, so that a failure leaves no half file under its name. */
@@ -30,22 +42,33 @@ function makeWorkFolder(folder: string): string {
   }
 }
 
-async function release(processor: Processor, work: string, folder: string): Promise<void> {
-  const made = await makePackage(await programOf(ROOT, work), processor, work);
-  const { version, build, sha256 } = await readPackage(made);
-  const name = `shoal-${version}-linux-${processor}.tgz`;
-  renameSync(made, join(folder, name));
-  writeFileSync(join(folder, `${name}.sha256`), `${sha256}  ${name}\n`);
-  say(`shoal ${version} (${build}): ${join(folder, name)}, with its checksum in ${name}.sha256`);
-  if (build?.includes('+')) say('note: this build has uncommitted changes or no git history');
+/** Writes the address into the program's manifest, and returns its version. */
+function markAsRelease(program: string, releases: string): Versioned {
+  const file = join(program, 'package.json');
+  const manifest = JSON.parse(readFileSync(file, 'utf8'));
+  writeFileSync(file, `${JSON.stringify({ ...manifest, releases }, null, 2)}\n`);
+  return manifest;
 }
 
 try {
-  const { folder, processors } = readArguments();
+  const { folder, targets, releases } = readArguments();
   const work = makeWorkFolder(folder);
   process.once('exit', () => rmSync(work, { recursive: true, force: true }));
   process.on('SIGINT', () => process.exit(130));
-  for (const processor of processors) await release(processor, work, folder);
+  const program = await programOf(ROOT, work);
+  const made = markAsRelease(program, releases);
+  for (const target of targets) {
+    const name = packageName(made.version, target);
+    const file = join(folder, name);
+    renameSync(await makeTarget(program, target, work), file);
+    writeFileSync(`${file}.sha256`, `${checksumOf(file)}  ${name}\n`);
+    say(`shoal ${versionText(made)}: ${file}, with its checksum in ${name}.sha256`);
+  }
+  writeFileSync(join(folder, 'get.sh'), getScript(made.version, releases));
+  say(
+    `${join(folder, 'get.sh')} looks for them in ${releases || '$SHOAL_RELEASES'}/download/v${made.version}/`,
+  );
+  if (made.build?.includes('+')) say('note: this build has uncommitted changes or no git history');
 } catch (error) {
   process.stderr.write(`npm run release: ${Object(error).message}\n`);
   process.exitCode = 1;

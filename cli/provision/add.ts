@@ -362,6 +362,9 @@ export function addHost(
       throw badRequest('the first host of a mesh is an operator: omit --role');
     checkName(host, mesh);
     if (mesh && !host.facts.agent?.mesh) checkRelease(host, mesh, packages);
+    // These options change the host before shoal is installed, so a missing package must show first.
+    if (!host.facts.agent && (options.installPackages || room !== null))
+      await packages.get(checkMachine(address.name, host.facts), address.name);
     host.needsXfs = room !== null && (await planVolumes(host, room)) !== 'none';
     host.encrypts = await whyEncrypt(host, mesh);
     await supply(host);

@@ -1,4 +1,4 @@
-/** Finds the package for a processor: among those of `--package`, else from this installation, else from a member. */
+/** Finds the package for a processor: from `--package`, this installation, its release, npm or a member, in that order. */
 import { createWriteStream, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -8,6 +8,7 @@ import { type Package, type Processor, readPackage } from '../install/archive.ts
 import { hasMachineCode, makePackage, programOf, unpack } from '../install/make.ts';
 import { OWN, versionText } from '../process/own-version.ts';
 import type { Job } from './job.ts';
+import { downloadReleased } from './released.ts';
 import { reasonOf, type Shell } from './shell.ts';
 
 /** Yields shells on members whose program may be copied for this processor. */
@@ -98,7 +99,8 @@ export async function openPackages(
       if (found) return found;
       if (sources.length > 0)
         throw badRequest(`${name} needs the package for linux-${processor}: add it with another --package`);
-      const made = await make(job, processor, members);
+      const released = hasMachineCode(ROOT, processor) ? null : await downloadReleased(job, processor);
+      const made = released ?? (await make(job, processor, members));
       known.push(made);
       return made;
     },

@@ -19,7 +19,7 @@ const SCRIPT = join(import.meta.dirname, 'build.sh');
 const BUILD_MS = 1_800_000;
 
 /** Returns the folder with `kernel`, `initrd` and `disk`. A changed script or list gives another one, so they are made again. */
-function systemOf(packages: readonly string[]): string {
+export function systemOf(packages: readonly string[]): string {
   const recipe = createHash('sha256').update(readFileSync(SCRIPT)).update(packages.join()).digest('hex');
   return join(BEDS_DIR, '.vm', recipe.slice(0, 16));
 }

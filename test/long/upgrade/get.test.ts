@@ -1,0 +1,169 @@
+// A laptop whose package fits no host, as on a Mac, and the workflows of the guide on CI. Each test goes on where the last has ended.
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { type Bed, ok, prepareImages, type Result, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { createLaptop, type Laptop } from '../../hosts/laptop.ts';
+import { run } from '../../hosts/run.ts';
+import { REPOSITORY, type Releases } from '../../releases.ts';
+import { installLines, publish, VERSION, workflowNamed } from './published.ts';
+import { PACK_MS, packageOf, prepareRelease } from './released.ts';
+import { runJob } from './runner.ts';
+import { makeLaptop, makeServer, withoutSshd } from './ssh-hosts.ts';
+
+const ready = await prepareRelease();
+const PACKAGE = `shoal-${VERSION}-linux-${process.arch}.tgz`;
+const STACK = `services: {web: {image: "${WEB_IMAGE}", environment: [COMMIT]}}`;
+const failure = (words: RegExp) => ({ code: 1, stderr: expect.stringMatching(words) });
+
+const fake = ({ dir }: Laptop, tool: string, script: string): void =>
+  writeFileSync(join(dir, 'bin', tool), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+
+describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a CI job and two hosts', () => {
+  let bed: Bed;
+  let releases: Releases;
+  let laptop: Laptop;
+  let jobs = 0;
+
+  const add = (index: number) => `shoal host add ubuntu@${bed.host(index).address} --install-packages`;
+  const textOf = (file: string) => readFileSync(join(laptop.dir, file), 'utf8').trim();
+
+  async function typed(line: string): Promise<Result> {
+    const PATH = `${laptop.dir}/.local/bin:${laptop.env.PATH}`;
+    const env = { ...laptop.env, PATH, CURL_CA_BUNDLE: releases.caFile };
+    const result = await run(['env', '-C', laptop.dir, 'bash', '-ec', line], { env, timeoutMs: PACK_MS });
+    console.info(`$ ${line}\n${result.stderr}${result.stdout}`);
+    return result;
+  }
+
+  /** Runs a workflow on a new runner, whose ssh has no key and knows no host. The hosts have the image already. */
+  async function job(name: string, more: Record<string, string> = {}): Promise<Result> {
+    const runner = await createLaptop(join(laptop.dir, `../runner-${++jobs}`));
+    writeFileSync(
+      join(runner.dir, 'ssh_config'),
+      `IdentityFile none\nUserKnownHostsFile ${runner.dir}/.ssh/known_hosts\n`,
+    );
+    fake(runner, 'docker', '');
+    for (const file of ['compose.yaml', 'preview.yml']) writeFileSync(join(runner.dir, file), STACK);
+    const workflow = workflowNamed(name).replace(
+      /@h(\d)/g,
+      (_, index) => `@${bed.host(Number(index)).address}`,
+    );
+    const values = {
+      'github.server_url': new URL(releases.url).origin,
+      'github.action_repository || github.repository': REPOSITORY,
+      'github.sha': `commit-${jobs}`,
+      'github.event.number': '42',
+      'secrets.DEPLOY_KEY': textOf('ci'),
+      'secrets.PREVIEW_KEY': textOf('previews').replaceAll('\n', '\r\n'),
+      'secrets.HOST_KEY': textOf('scanned'),
+      'secrets.REGISTRY_TOKEN': 'unused',
+      ...more,
+    };
+    return runJob(workflow, values, runner.dir, { ...runner.env, CURL_CA_BUNDLE: releases.caFile });
+  }
+
+  beforeAll(async () => {
+    bed = await raiseBed({ name: `e2e-get-${process.pid}`, hosts: 2 });
+    await prepareImages(bed);
+    laptop = await makeLaptop(join(bed.host(1).dir, '../laptop'));
+    releases = await publish(join(laptop.dir, '..'), ['any', process.arch]);
+    await Promise.all(bed.hosts().map((host) => makeServer(bed, host, laptop)));
+    fake(laptop, 'ldd', 'echo musl');
+    fake(laptop, 'npm', 'echo offline >&2; exit 1');
+    symlinkSync(process.execPath, join(laptop.dir, 'bin/node'));
+  });
+
+  afterAll(async () => {
+    releases?.close();
+    await bed?.down();
+  });
+
+  it('the laptop gets the package without Node.js, which runs no agent', async () => {
+    ok(await typed(installLines(releases)));
+    expect(releases.sent.at(-1)).toBe(`shoal-${VERSION}-any.tgz`);
+    expect(await typed('shoal agent')).toMatchObject(failure(/^shoal: .*host add.*\n$/));
+  });
+
+  it.each(['4k', '200k', '5m'])('get.sh says one line on a disk of %s, and leaves no file', async (size) => {
+    mkdirSync(join(laptop.dir, size));
+    const script = `mount -t tmpfs -o size=${size} tmpfs ${size} && HOME=$PWD/${size} sh ${releases.folder}/get.sh; echo $?; find ${size} ! -type d`;
+    expect(await typed(`unshare --mount sh -c '${script}'`)).toMatchObject({
+      stdout: '1\n',
+      stderr: expect.stringMatching(/^shoal: .*nothing was changed\n$/),
+    });
+  });
+
+  it('`host add` changes no host without the release and npm, or after a wrong checksum', async () => {
+    // The host lacks a program, which `--install-packages` would install.
+    const apt =
+      "printf '#!/bin/sh\\ntouch /opt/apt-ran\\n' >/run/apt; chmod +x /run/apt; mount --bind /run/apt /usr/bin/apt-get";
+    ok(await bed.exec(1, ['sh', '-ec', `${apt}; mount --bind /dev/null /usr/sbin/nft`]));
+    const file = join(releases.folder, `${PACKAGE}.sha256`);
+    const checksum = readFileSync(file);
+    onTestFinished(async () => {
+      writeFileSync(file, checksum);
+      ok(await bed.exec(1, ['umount', '/usr/sbin/nft']));
+    });
+    expect(await typed(`SHOAL_RELEASES=${releases.url}/none ${add(1)}`)).toMatchObject(
+      failure(/404.*offline.*--package/s),
+    );
+    writeFileSync(file, '0'.repeat(64));
+    expect(await typed(add(1))).toMatchObject(failure(/does not match its checksum/));
+    expect(ok(await bed.exec(1, ['ls', '/opt']))).toBe('');
+  });
+
+  it("`host upgrade` and `host add` download the host's package", async () => {
+    ok(await typed(`${add(1)} --package ${packageOf()}`));
+    for (const line of ['shoal host upgrade --all', add(2)]) {
+      releases.sent.length = 0;
+      ok(await typed(line));
+      expect(releases.sent).toEqual([`${PACKAGE}.sha256`, PACKAGE]);
+    }
+    expect(JSON.parse(ok(await typed('shoal host ls --json'))).data).toMatchObject(
+      Array(2).fill({ version: VERSION }),
+    );
+  });
+
+  it('get.sh refuses on a host', async () => {
+    expect(await bed.exec(1, ['sh', join(releases.folder, 'get.sh')])).toMatchObject(failure(/host upgrade/));
+  });
+
+  it("the workflow for previews deploys and removes a stack with a deployer's key", async () => {
+    for (const [user, stack] of Object.entries({ ci: 'shop', previews: 'pr-*' }))
+      ok(
+        await typed(
+          `ssh-keygen -q -t ed25519 -N '' -f ${user}; shoal user add ${user} ${user}.pub --role deploy --stack '${stack}'`,
+        ),
+      );
+    ok(await typed(`ssh-keyscan -T 60 ${bed.host(1).address} ${bed.host(2).address} >scanned`));
+    const event = (isClosed: boolean) => ({
+      "github.event.action != 'closed'": String(!isClosed),
+      "github.event.action == 'closed'": String(isClosed),
+    });
+    ok(await job('preview', event(false)));
+    expect(await running(bed, 'pr-42_web')).toHaveLength(1);
+    ok(await job('preview', event(true)));
+    await expect.poll(() => running(bed, 'pr-42_web')).toEqual([]);
+  });
+
+  it.each([
+    ['no host keys', 'HOST_KEY', () => ' \n', 'known-hosts has no host key'],
+    ['the keys of other hosts', 'HOST_KEY', () => `* ${textOf('ci.pub')}`, 'does not know the key'],
+    ['no key', 'DEPLOY_KEY', () => '', 'the input key is empty'],
+    ['the public key', 'DEPLOY_KEY', () => textOf('ci.pub'), 'not a private SSH key'],
+  ])('the action fails with %s', async (_, secret, value, words) => {
+    const { code, stdout, stderr } = await job('deploy', { [`secrets.${secret}`]: value() });
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(words)]);
+  });
+
+  it('the workflow for each push deploys, although its first host is dead', async () => {
+    await bed.kill(1);
+    const result = await job('deploy');
+    expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('warning: ssh cannot connect') });
+    expect(result.stdout + result.stderr).not.toContain('PRIVATE KEY');
+    expect(ok(await typed('shoal inspect shop_web'))).toContain(`commit-${jobs}`);
+    expect(await running(bed, 'shop_web')).toMatchObject([{ host: 2 }]);
+  });
+});
