@@ -58,4 +58,5 @@ install_command
 load_key
 trust_hosts
 read -r -a hosts <<<"${INPUT_HOSTS//[$',\r\n']/ }"
-shoal context add -- "${hosts[@]}"
+shoal context add -- "${hosts[@]}" ||
+  fail 'cannot use the hosts: check the inputs, and that known-hosts names each host in the same way as hosts does'

@@ -9,12 +9,13 @@ import { SLOW_MS, USER } from './machines.ts';
 const OWNER = '1000:1000';
 const ENTER = `disk=$1 root=$2/root home=$2/home ca=$3 script=$4
 mount -o loop,ro "$disk" "$root"
-mount --bind "$home" "$root/home/${USER}"
+inside=$(grep ^${USER}: "$root/etc/passwd" | cut -d : -f 6)
+mount --bind "$home" "$root$inside"
 mount --bind "$ca" "$root/etc/ssl/certs/ca-certificates.crt"
 mount --rbind /dev "$root/dev"
 mount --rbind /proc "$root/proc"
 mount -t tmpfs tmpfs "$root/tmp"
-exec chroot --userspec=${OWNER} "$root" env -i -C /home/${USER} HOME=/home/${USER} PATH=/usr/local/bin:/usr/bin:/bin bash -ec "$script"`;
+exec chroot --userspec=${OWNER} "$root" env -i -C "$inside" HOME="$inside" PATH=/usr/local/bin:/usr/bin:/bin bash -ec "$script"`;
 
 export interface BareLaptop {
   home: string;
