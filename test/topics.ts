@@ -54,6 +54,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   hostile: ['agent/serve/docker-api/'],
   images: ['agent/between/bulk/', 'agent/serve/docker-api/', ...IMAGES],
   machines: [...VOLUMES, ...NETWORK],
+  manual: ['site/'],
   network: [...NETWORK, ...INSTALL, 'agent/drivers/dns/'],
   'test-hosts': [],
   trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],

@@ -2,7 +2,7 @@ import type { Rule } from '../rule.ts';
 import type { Tree } from '../tree.ts';
 
 const RUNTIME = 'cli/install/runtime/package.json';
-const MANIFESTS = ['package.json', RUNTIME];
+const MANIFESTS = ['package.json', RUNTIME, 'site/package.json'];
 const GROUPS = ['dependencies', 'devDependencies', 'optionalDependencies', 'peerDependencies'];
 const EXACT = /^(?:npm:(?:@[\w.-]+\/)?[\w.-]+@)?\d+\.\d+\.\d+(?:-[\w.]+)?$/;
 
@@ -22,7 +22,8 @@ export const packages: Rule = {
           ({ path, name, version }) => `${path}: ${name} is "${version}": pin one version exactly`,
         ),
         ...shipped.map((name) => `package.json: ${name} belongs to ${RUNTIME}: npm would install it twice`),
-        ...lockFaults(tree),
+        ...lockFaults(tree, 'package-lock.json'),
+        ...(tree.has('site/package.json') ? lockFaults(tree, 'site/package-lock.json') : []),
       ],
       seen: pins.length,
     };
@@ -56,17 +57,14 @@ export const packages: Rule = {
 /**
  * Finds sources of packages in the lock file. Each machine chooses its own (npm setting omit-lockfile-registry-resolved).
  */
-function lockFaults(tree: Tree): string[] {
-  if (!tree.get('package-lock.json')) return ['package-lock.json: is missing'];
-  const locked = objectAt(manifest(tree, 'package-lock.json'), 'packages');
+function lockFaults(tree: Tree, lock: string): string[] {
+  if (!tree.get(lock)) return [`${lock}: is missing`];
+  const locked = objectAt(manifest(tree, lock), 'packages');
   return (
     Object.entries(locked)
       // Links are folders of this project.
       .filter(([, entry]) => Object.hasOwn(Object(entry), 'resolved') && !Object.hasOwn(entry, 'link'))
-      .map(
-        ([name]) =>
-          `package-lock.json: ${name} names its source: install with omit-lockfile-registry-resolved`,
-      )
+      .map(([name]) => `${lock}: ${name} names its source: install with omit-lockfile-registry-resolved`)
   );
 }
 
