@@ -113,7 +113,12 @@ export const define: CommandModule['define'] = (command, act) => {
         .argParser((text) => (text === 'never' ? text : parseExpiry(text)))
         .conflicts('replaceCompose'),
     )
-    .addOption(new Option('--check', 'only check the files, which needs no server').conflicts('dryRun'))
+    .addOption(
+      new Option('--check', 'only check the files, which needs no server').conflicts([
+        'dryRun',
+        'replaceCompose',
+      ]),
+    )
     .option('--dry-run', 'show what would happen, and change nothing')
     .option('--verbose', 'also print the notes that need no action, and every step of the progress')
     .action(

@@ -1,4 +1,6 @@
 /** `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not check. */
+import { existsSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
 import { checkOffline } from '../../agent/features/offline-check.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { withImage } from '../build/images.ts';
@@ -9,6 +11,7 @@ import { CommandError, EXIT } from '../failure.ts';
 import { createDetails } from '../output/details.ts';
 import { oneLine } from '../output/output.ts';
 import { tellFileNotes } from './file-notes.ts';
+import { withContent } from './local-files.ts';
 import { tellResults } from './results.ts';
 import type { DeployOptions } from './steps.ts';
 
@@ -38,6 +41,24 @@ function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
   return [...unchecked, ...externalNetworks.map((name) => `external network ${name}`)];
 }
 
+/** These are no mistakes, since the image may exist already, and a host may have the files. */
+function localNotes({ services, builds, binds }: Loaded, { build }: DeployOptions): string[] {
+  const ofBuilds = builds.flatMap(({ image, context, dockerfile, inline }) => {
+    const needed = inline === undefined ? (dockerfile ?? join(context, 'Dockerfile')) : context;
+    const isMissing = build !== false && isAbsolute(context) && !existsSync(needed);
+    return isMissing ? `${image} cannot be built, since ${needed} does not exist` : [];
+  });
+  const mounted = sourcesOf(services, 'bind');
+  const local = binds.filter(({ path, isOfProject }) => isOfProject && mounted.includes(path));
+  const ofBinds = local
+    .flatMap(withContent)
+    .map(
+      ({ written, path }) =>
+        `${written} is not copied to the hosts, so the deploy needs a host that has ${path}`,
+    );
+  return [...ofBuilds, ...ofBinds];
+}
+
 const counted = ({ length }: readonly unknown[], noun: string): string =>
   `${length} ${noun}${length === 1 ? '' : 's'}`;
 
@@ -46,6 +67,7 @@ export function checkFiles(context: Context, loaded: Loaded, options: DeployOpti
   tellFileNotes(context, createDetails(context, options.verbose ?? false), loaded.notes);
   const checked = checkOffline(stack, asSent(loaded, options), loaded.files);
   if ('code' in checked) throw new CommandError(checked);
+  checked.notes.push(...localNotes(loaded, options));
   tellResults(context, [checked]);
   const services = loaded.services.map(({ Name }) => Name);
   const volumes = sourcesOf(loaded.services, 'volume');

@@ -19,7 +19,7 @@ type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
 /** An empty file counts too, since a host would create a folder in its place. */
-const withContent = (source: BindSource): LocalFile[] => {
+export const withContent = (source: BindSource): LocalFile[] => {
   const found = statOf(source.path);
   const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(source.path, opendirSync));
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];

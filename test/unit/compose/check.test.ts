@@ -58,6 +58,14 @@ it('gives the notes of the file and of the core', async () => {
     expect(text).toMatch(/NAME is not set.*each replica has a volume of its own/s);
 });
 
+it('notes a missing Dockerfile, and files that no host would get', async () => {
+  const text = web('build: ., volumes: ["./data:/data"]');
+  const { err } = await check(folderWith(text, { 'data/a': 'a' }));
+  expect(err).toMatch(/Dockerfile does not exist.*data is not copied to the hosts/s);
+  const complete = await check(folderWith(text, { Dockerfile: '' }));
+  expect(complete.err).not.toMatch(/Dockerfile|not copied/);
+});
+
 describe('agrees with --dry-run', () => {
   const domain = 'labels: {shoal.host: shop.test}';
   const standby = 'volumes: {data: {x-shoal: {copies: 1}}}';
