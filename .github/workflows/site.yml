@@ -1,9 +1,11 @@
-# A tag such as v1.2.3 publishes its manual on GitHub Pages. A tag such as v1.2.3-rc.1 does not.
+# Once a tag has been released, this publishes the manual of the latest release on GitHub Pages. Prereleases are left out.
 name: site
 
 on:
-  push:
-    tags: ['v*', '!v*-*']
+  workflow_run:
+    workflows: [release]
+    types: [completed]
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -13,19 +15,31 @@ concurrency: site
 
 jobs:
   build:
+    if: >-
+      github.event_name == 'workflow_dispatch' ||
+      (github.event.workflow_run.conclusion == 'success' && !contains(github.event.workflow_run.head_branch, '-'))
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
+      - name: Find the latest release
+        id: latest
+        run: |
+          tag=$(gh release view --repo "$GITHUB_REPOSITORY" --json tagName --jq .tagName)
+          echo "tag=$tag" >>"$GITHUB_OUTPUT"
+        env:
+          GH_TOKEN: ${{ github.token }}
       - uses: actions/checkout@v4
         with:
+          ref: refs/tags/${{ steps.latest.outputs.tag }}
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
           node-version: 24
       - uses: actions/configure-pages@v5
         id: pages
-      - run: npm run site -- --url "$SITE_URL" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --ref "$GITHUB_REF_NAME"
+      - run: npm run site -- --url "$SITE_URL" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --ref "$TAG"
         env:
+          TAG: ${{ steps.latest.outputs.tag }}
           SITE_URL: ${{ steps.pages.outputs.base_url }}
       - uses: actions/upload-pages-artifact@v3
         with:
