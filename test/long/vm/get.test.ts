@@ -7,12 +7,13 @@ import { type Authority, PUBLIC_TOOLS, startAuthority } from '../../hosts/public
 import { type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
-import { ok } from '../../hosts/run.ts';
+import { ok, type Result } from '../../hosts/run.ts';
 import { setUp } from '../../hosts/setup.ts';
 import { type BareLaptop, createBareLaptop } from '../../hosts/vm/bare-laptop.ts';
 import { type Machines, raiseMachines, SLOW_MS, setUpMachines, USER } from '../../hosts/vm/machines.ts';
 import type { Releases } from '../../releases.ts';
 import { blockWith, installLines, publish, VERSION } from '../upgrade/published.ts';
+import { typePatiently } from './patience.ts';
 
 let ready = await setUpMachines(console.warn);
 if (ready.ok) ready = await setUp(console.warn, PUBLIC_TOOLS);
@@ -31,16 +32,18 @@ describe.skipIf(!ready.ok)('a bare laptop and a bare server', () => {
   const needed: string[] = [];
 
   /** Types a line in the project's folder. Each line has a new shell, so earlier exports are repeated. */
-  async function typed(line: string): Promise<string> {
+  async function tried(line: string): Promise<Result> {
     const exports = needed.filter((one) => one.startsWith('export '));
     const result = await laptop.type(['cd shop', ...exports, line].join('\n'));
     console.info(`$ ${line}\n${result.stderr}${result.stdout}`);
-    return ok(result, line);
+    return result;
   }
+  const typed = async (line: string): Promise<string> => ok(await tried(line), line);
+  const patiently = (line: string): Promise<string> => typePatiently(tried, line);
 
-  async function counted(lines: string): Promise<void> {
+  async function counted(lines: string, type = typed): Promise<void> {
     for (const line of lines.split(/\n|&&|;/)) {
-      await typed(line);
+      await type(line);
       needed.push(line);
     }
   }
@@ -80,9 +83,11 @@ describe.skipIf(!ready.ok)('a bare laptop and a bare server', () => {
     await loadApps(['nginx'], [dockerSocket]);
     await prepareCaddyImage(bed);
     cpSync(authority.flags.at(-1) ?? '', join(laptop.home, 'ca.pem'));
-    await typed(`shoal domain set --image ${CADDY_IMAGE} ${authority.flags.with(-1, '~/ca.pem').join(' ')}`);
+    await patiently(
+      `shoal domain set --image ${CADDY_IMAGE} ${authority.flags.with(-1, '~/ca.pem').join(' ')}`,
+    );
 
-    await counted(blockWith(PAGE, 'shoal deploy\n'));
+    await counted(blockWith(PAGE, 'shoal deploy\n'), patiently);
     const page = async () => (await visit(address, `https://${DOMAIN}/`, { ca: authority.root })).text;
     await expect.poll(page, { timeout: SLOW_MS, interval: 5_000 }).toContain('Welcome to nginx');
     expect(needed).toHaveLength(4);
