@@ -63,6 +63,8 @@ jobs:
           # The command would fall back on the runner's Node.js, so its own is tried first.
           if [ "$TARGET" != any ]; then package/dist/node_modules/.bin/node.v24 --version; fi
           if [[ $TARGET = linux-* ]]; then package/cli/shoal agent --help >/dev/null; fi
+          echo 'services: {web: {image: nginx}}' >compose.yaml
+          package/cli/shoal deploy --check shop
           found=$(package/cli/shoal --version)
           wanted="shoal ${GITHUB_REF_NAME#v} (${GITHUB_SHA:0:8})"
           if [ "$found" != "$wanted" ]; then
@@ -81,7 +83,7 @@ jobs:
         with:
           name: release
       - run: sha256sum --check ./*.sha256
-      - name: Publish the release
+      - name: Publish a prerelease, which `latest` does not lead to
         run: |
           sources=$GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME
           cat >notes.md <<END
@@ -89,9 +91,7 @@ jobs:
 
               curl -fsSL $RELEASES/download/$GITHUB_REF_NAME/get.sh | sh
           END
-          # A version such as 1.2.3-rc.1 must not become the latest release.
-          if [[ $GITHUB_REF_NAME = *-* ]]; then prerelease=true; else prerelease=false; fi
-          gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" \
+          gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease \
             --title "shoal ${GITHUB_REF_NAME#v}" --notes-file notes.md get.sh ./shoal-*
         env:
           GH_TOKEN: ${{ github.token }}
@@ -99,8 +99,6 @@ jobs:
 
   get:
     needs: publish
-    # The releases of a private repository need a login.
-    if: ${{ !github.event.repository.private }}
     strategy:
       fail-fast: false
       matrix:
@@ -109,6 +107,22 @@ jobs:
     timeout-minutes: 10
     steps:
       - name: Install the published release as a user does
+        # The releases of a private repository need a login.
+        if: ${{ !github.event.repository.private }}
         run: |
           curl -fsSL "$RELEASES/download/$GITHUB_REF_NAME/get.sh" | sh
           ~/.local/bin/shoal --version
+
+  promote:
+    needs: get
+    # A version such as 1.2.3-rc.1 stays a prerelease.
+    if: ${{ !contains(github.ref_name, '-') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - run: gh release edit "$GITHUB_REF_NAME" --prerelease=false --latest
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

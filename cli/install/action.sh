@@ -26,8 +26,8 @@ install_command() {
   folder=$(mktemp -d "$RUNNER_TEMP/shoal.XXXXXX")
   export SHOAL_RELEASES=${SHOAL_RELEASES:-$ACTION_RELEASES}
   curl --fail --silent --show-error --location --globoff --proto '=https' --retry 2 --connect-timeout 15 --speed-time 30 \
-    --output "$folder/get.sh" "${SHOAL_RELEASES%/}/download/v$version/get.sh" ||
-    fail "cannot download the release $version: check that \`uses\` names the tag of a published release"
+    --netrc-optional --output "$folder/get.sh" "${SHOAL_RELEASES%/}/download/v$version/get.sh" ||
+    fail "cannot download the release $version: check that \`uses\` names the tag of a published release, or set SHOAL_RELEASES"
   PATH=$folder/.local/bin:$PATH
   HOME=$folder sh "$folder/get.sh" >/dev/null
   echo "$folder/.local/bin" >>"$GITHUB_PATH"

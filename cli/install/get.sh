@@ -30,7 +30,7 @@ main() {
       /*) ;;
       *) fail 'set HOME to the full path of your home folder' ;;
     esac
-    if [ -e /opt/shoal/current ] || [ -S /run/shoal/shoal.sock ]; then
+    if [ -e /opt/shoal/current ]; then
       fail "this machine is a shoal host: install the new version on your laptop, and run \`shoal host upgrade --all\` there"
     fi
     for tool in curl tar gzip; do
@@ -63,7 +63,7 @@ main() {
     url=${releases%/}/download/v$version/$1
     # A mirror's address may contain a login, which the message leaves out.
     { curl --fail --silent --show-error --location --globoff --proto '=https' --retry 2 --connect-timeout 15 \
-      --speed-time 30 --output "$work/$1" "$url" 2>"$work/errors"; } 2>/dev/null ||
+      --speed-time 30 --netrc-optional --output "$work/$1" "$url" 2>"$work/errors"; } 2>/dev/null ||
       fail_step "cannot download $(printf '%s\n' "$url" | sed 's|//[^/]*@|//|') to $programs"
   }
 
@@ -109,6 +109,10 @@ main() {
 
   report() {
     echo "shoal $version is in ~/.local/bin"
+    case $previous in
+      '' | "$programs"/*) ;;
+      *) echo "note: it replaces the link to $previous" ;;
+    esac
     advice="run \`export PATH=\"\$HOME/.local/bin:\$PATH\"\`, and add that line to your shell's profile"
     if ! has shoal; then
       echo "note: that folder is not in your PATH: $advice"

@@ -66,7 +66,7 @@ try {
   }
   writeFileSync(join(folder, 'get.sh'), getScript(made.version, releases));
   say(
-    `${join(folder, 'get.sh')} looks for them in ${releases || '$SHOAL_RELEASES'}/download/v${made.version}/`,
+    `${join(folder, 'get.sh')} downloads the packages from ${releases || '$SHOAL_RELEASES'}/download/v${made.version}/`,
   );
   if (made.build?.includes('+')) say('note: this build has uncommitted changes or no git history');
 } catch (error) {

@@ -9,7 +9,7 @@ import type { Job } from './job.ts';
 
 /** curl uses the machine's proxy and certificates, as it did for `get.sh`. Node's `fetch` would use neither. */
 const CURL_FLAGS =
-  '--fail --silent --show-error --location --globoff --proto =https --connect-timeout 15 --speed-time 30';
+  '--fail --silent --show-error --location --globoff --proto =https --retry 2 --connect-timeout 15 --speed-time 30 --netrc-optional';
 
 /** Returns null if this build is no release, or the release has no such package to give. Throws if the download is damaged. */
 export async function downloadReleased(job: Job, processor: Processor): Promise<Package | null> {

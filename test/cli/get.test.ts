@@ -7,6 +7,7 @@ import {
   readdirSync,
   readlinkSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,7 @@ import { must, ok, run } from '../hosts/run.ts';
 import { type Releases, serveReleases } from '../releases.ts';
 
 const VERSION = '1.2.3';
-const isHost = ['/opt/shoal/current', '/run/shoal/shoal.sock'].some((path) => existsSync(path));
+const isHost = existsSync('/opt/shoal/current');
 
 function writeProgram(file: string, script: string): void {
   mkdirSync(dirname(file), { recursive: true });
@@ -152,6 +153,12 @@ describe.skipIf(isHost)('get.sh', () => {
     expect(result.stderr).toContain(words);
     expect(await must([link()])).toContain('first');
     expect(folders()).toHaveLength(1);
+  });
+
+  it('names the link of another installation that it replaces', async () => {
+    mkdirSync(dirname(link()), { recursive: true });
+    symlinkSync('../checkout/cli/shoal', link());
+    expect(ok(await get())).toContain('replaces the link to ../checkout/cli/shoal');
   });
 
   it("leaves a user's own file named shoal alone", async () => {

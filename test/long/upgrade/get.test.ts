@@ -59,6 +59,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
       'secrets.PREVIEW_KEY': textOf('previews').replaceAll('\n', '\r\n'),
       'secrets.HOST_KEY': textOf('scanned'),
       'secrets.REGISTRY_TOKEN': 'unused',
+      'secrets.PREVIEW_TOKEN': 'unused',
       ...more,
     };
     return runJob(workflow, values, runner.dir, { ...runner.env, CURL_CA_BUNDLE: releases.caFile });
