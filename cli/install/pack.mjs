@@ -94,7 +94,10 @@ async function pack() {
 function pinsOfMachineCode() {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
   const pins = Object.entries(packages).flatMap(([path, { version, integrity }]) => {
-    const name = /^node_modules\/(classic-level|(?:node|@koromix\/koffi)-linux-\w+|node-(?:bin-)?darwin-\w+)$/.exec(path)?.[1];
+    const name =
+      /^node_modules\/(classic-level|(?:node|@koromix\/koffi)-linux-\w+|node-(?:bin-)?darwin-\w+)$/.exec(
+        path,
+      )?.[1];
     return name ? [[name, { version, integrity }]] : [];
   });
   return Object.fromEntries(pins);
