@@ -30,6 +30,8 @@ export const OPTIONS_LABEL = 'shoal.proxy-options';
 export const INGRESS_LABEL = 'shoal.ingress';
 /** the addresses that [public DNS](../guides/dns-and-cdns.md#let-shoal-manage-your-records) lists for this host: IPv4, IPv6, or both with a comma */
 export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
+/** the site of this host, such as `home`. Hosts of one site reach each other at their own addresses, and all hosts without the label form one site. */
+export const SITE_LABEL = 'shoal.site';
 
 // ## In `Labels` of a ServiceSpec
 

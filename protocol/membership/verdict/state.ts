@@ -99,6 +99,8 @@ export interface View {
   readonly rings: Rings;
   /** members whose agent is down or stalled, or whose store is read-only: they cannot accuse or object */
   readonly withoutVote: ReadonlySet<HostId>;
+  /** the sites of the hosts that have one and have not left; the same object until one changes */
+  readonly sites: ReadonlyMap<HostId, string>;
   /** by host, computed when first asked for */
   readonly observers: Map<HostId, readonly HostId[]>;
   /** the same with additional observers, where at most one of the usual ones has a vote */
@@ -128,6 +130,7 @@ const NO_VIEW: View = {
   notAlive: [],
   rings: createRings([]),
   withoutVote: new Set(),
+  sites: new Map(),
   observers: new Map(),
   extendedObservers: new Map(),
   labels: new Map(),

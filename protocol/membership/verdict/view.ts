@@ -1,14 +1,14 @@
 /** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
 
 import type { HostState } from '../../base/contract/api.ts';
-import { CONFIRMED_PREFIX } from '../../base/formats/labels.ts';
+import { CONFIRMED_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Load } from '../../base/load.ts';
 import { IDS, isListed, revised } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import type { HostBody } from '../../rows/records/host.ts';
-import { isLabelGroup, labelKey } from '../../rows/records/label.ts';
+import { isLabelGroup, labelGroup, labelKey } from '../../rows/records/label.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { Availability } from '../../rows/records/node.ts';
 import { entriesOf, latest } from '../../rows/records/table.ts';
@@ -114,6 +114,7 @@ export function viewOf(state: State): View {
     withoutVote: new Set(
       notAlive.filter((host) => ['stalled', 'agent-down'].includes(hostState(state, host))),
     ),
+    sites: revisedSites(state, before.sites, changed),
     observers: members === before.members ? before.observers : new Map(),
     extendedObservers: new Map(),
     labels: new Map(),
@@ -122,6 +123,21 @@ export function viewOf(state: State): View {
   membership.changed = new Set();
   membership.isViewOld = false;
   return membership.view;
+}
+
+function revisedSites(state: State, before: View['sites'], changed: readonly HostId[]): View['sites'] {
+  const moved = changed.filter((host) => readSite(state, host) !== (before.get(host) ?? ''));
+  if (moved.length === 0) return before;
+  const hosts = [...before.keys(), ...moved].sort();
+  const sites = hosts.map((host) => [host, readSite(state, host)] as const);
+  return new Map(sites.filter(([, site]) => site !== ''));
+}
+
+function readSite(state: State, host: HostId): string {
+  const body = hostBody(state, host);
+  if (!body || body.left || isRemovedHost(state.table, host)) return '';
+  const set = latest(state.table, 'node', host, labelGroup(SITE_LABEL));
+  return (set ? set.body.value : body.labels[SITE_LABEL]) ?? '';
 }
 
 /**
