@@ -11,6 +11,8 @@ import { imageArchive, loadImages } from './images.ts';
 import * as network from './network.ts';
 import { initPidOf, isOn, kill, powerOff, powerOn, runInside } from './power.ts';
 import { messageOf, PLAIN_ENV, type Result, type RunOptions, run } from './run.ts';
+import { checkLayout, type Layout, MAX_BEDS } from './sites/layout.ts';
+import { applyLineFaults, wireSites } from './sites/wiring.ts';
 import type { AgentLaunch, Host } from './state.ts';
 import * as states from './state.ts';
 import { checkNotInUse, startTicksOf, tearDown } from './teardown.ts';
@@ -36,6 +38,8 @@ export interface BedOptions {
   apps?: readonly App[];
   /** hosts whose volumes lie on xfs, in a loop file */
   xfs?: number[];
+  /** Puts some hosts behind a home router, and gives the others public addresses. `sitesOf` operates them. */
+  sites?: Layout | undefined;
 }
 
 /** The present state of a host. */
@@ -100,22 +104,28 @@ export interface Bed extends Hosts {
    * 2]] cuts 1 from 2 only. Replaces the last partition.
    */
   partition(groups: number[][]): Promise<void>;
-  /** Ends the partition, plugs in every cable and ends all losses. */
+  /** Ends the partition, plugs in every cable, heals the line between sites and ends all losses. */
   healAll(): Promise<void>;
   /** Sets the probability, 0 to 1, that a packet to this host is lost on arrival. */
   loss(index: number, probability: number): Promise<void>;
+}
+
+interface CreateOptions extends Pick<BedOptions, 'sites'> {
+  isVirtual?: boolean;
+  more?(index: number): Partial<states.HostState>;
 }
 
 /** Reserves a subnet and stores a bed whose hosts are off. Remains of a crashed run with the same name are removed first. */
 export async function createBed(
   name: string,
   hosts: number,
-  { isVirtual = false, more = (_index: number): Partial<states.HostState> => ({}) },
+  { isVirtual = false, sites, more = () => ({}) }: CreateOptions,
 ): Promise<states.BedState> {
   if (!Number.isInteger(hosts) || hosts < 1 || hosts > 99) throw new Error(`${hosts} hosts: ask for 1 to 99`);
+  if (sites) checkLayout(sites, hosts);
   checkNotInUse(name);
   await tearDown(name);
-  const subnet = states.takeSubnet(name);
+  const subnet = states.takeSubnet(name, sites && MAX_BEDS);
   mkdirSync(states.bedDir(name), { recursive: true });
   states.save({
     name,
@@ -125,9 +135,10 @@ export async function createBed(
     // No later run reuses a name with this process's id, so `npm test` must remove such a bed if it is left behind.
     isOfTest: process.env.VITEST !== undefined || name.endsWith(`-${process.pid}`),
     groups: [],
+    sites: sites && { ...sites, lease: 1, isCut: false, blocked: [] },
     hosts: upTo(hosts).map((index) => ({
       index,
-      address: network.firstAddress(subnet, index),
+      address: network.firstAddress(subnet, index, sites),
       cut: false,
       loss: 0,
       ...more(index),
@@ -149,6 +160,7 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
   const { name = 'shoal', hosts, agents = false, flags = [], apps = [], xfs = [] } = options;
   const indexes = upTo(hosts);
   const { subnet } = await createBed(name, hosts, {
+    sites: options.sites,
     more: (index) => ({
       docker: dockerOf(options, index),
       ...(agents && { agent: { extraFlags: flags, env: {} } }),
@@ -158,6 +170,7 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
   try {
     for (const index of xfs) await makeXfs(diskOf(bed.host(index)));
     await network.raiseBridge(subnet);
+    await wireSites(states.load(name));
     await allOf(indexes.map((index) => bed.raise(index)));
     const sockets = bed.hosts().map((host) => host.dockerSocket);
     if (apps.length > 0) await loadApps(apps, sockets);
@@ -224,7 +237,8 @@ function bedOf(name: string): Bed {
     healAll: async () => {
       const before = state();
       const hosts = before.hosts.map((it) => ({ ...it, cut: false, loss: 0 }));
-      states.save({ ...before, groups: [], hosts });
+      const sites = before.sites && { ...before.sites, isCut: false, blocked: [] };
+      states.save({ ...before, groups: [], sites, hosts });
       for (const it of before.hosts) if (it.cut) await setCable(name, it.index, false);
       await applyFaults(state());
     },
@@ -266,6 +280,7 @@ async function raiseHost(name: string, index: number, options: RaiseOptions): Pr
   await network.removeLink(before.subnet, index);
   const initPid = await powerOn(states.load(name), index);
   await network.joinNetwork(states.load(name), index, initPid);
+  if (address !== undefined) await applyLineFaults(states.load(name));
   await mountDisk(states.hostOf(before, index), initPid);
   await startEngine(states.load(name), index);
   const { agent } = states.hostStateOf(states.load(name), index);
@@ -285,6 +300,7 @@ async function applyFaults(state: states.BedState, only?: number): Promise<void>
   const indexes = state.hosts.map((it) => it.index).filter((index) => only === undefined || index === only);
   const on = indexes.filter((index) => isOn(state, index));
   await allOf(on.map((index) => network.applyFaults(state, index, initPidOf(state, index))));
+  await applyLineFaults(states.load(state.name));
 }
 
 export function statusOf(state: states.BedState): HostStatus[] {

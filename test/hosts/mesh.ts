@@ -1,16 +1,22 @@
 // Makes one mesh of the agents of a bed.
 import { shoal } from '../cli/run.ts';
 import { type Bed, type Host, ok } from './bed.ts';
+import { isAtHome } from './sites/layout.ts';
+import { load } from './state.ts';
+
+/** Returns the flags with which a host of this bed enters a mesh. */
+export const siteFlags = (bedName: string, { index }: Host): string[] =>
+  isAtHome(load(bedName), index) ? ['--site', 'home'] : [];
 
 /** Runs `shoal init` on the first host, then `shoal join` on all others at once, each with its own invite. */
 export async function formMesh(bed: Bed): Promise<void> {
   const [first, ...others] = bed.hosts();
   if (!first) return;
-  await tell(first, 'init');
+  await tell(first, 'init', ...siteFlags(bed.name, first));
   await Promise.all(
     others.map(async (host) => {
       const invite = await tell(first, 'invite');
-      await tell(host, 'join', invite);
+      await tell(host, 'join', invite, ...siteFlags(bed.name, host));
     }),
   );
 }

@@ -1,6 +1,7 @@
 // The cables between the hosts of a bed: one bridge, one link for each host, and their faults.
 import { existsSync, writeFileSync } from 'node:fs';
 import { must, run } from './run.ts';
+import { addressesFor, isRented, type Layout, nextHopOf } from './sites/layout.ts';
 import { type BedState, type HostState, hostStateOf } from './state.ts';
 
 /** Returns the machine's own address on the bridge, which is the hosts' gateway and leads nowhere. */
@@ -9,29 +10,33 @@ export function gatewayOf(subnet: number): string {
 }
 
 /** Returns the address that a host has unless it is moved. */
-export function firstAddress(subnet: number, index: number): string {
-  return `10.77.${subnet}.${index}`;
+export function firstAddress(subnet: number, index: number, sites?: Layout): string {
+  return addressesFor({ subnet, sites }, index)[index - 1]!;
 }
 
 /** Throws unless an address lies in the bed's subnet and is free. */
 export function checkAddress(state: BedState, index: number, address: string): void {
-  const last = Number(address.split('.')[3]);
-  const inside = address === `10.77.${state.subnet}.${last}` && last >= 1 && last <= 253;
-  if (!inside) throw new Error(`address ${address}: give h${index} one of 10.77.${state.subnet}.1 to .253`);
+  const allowed = addressesFor(state, index);
+  const last = allowed.at(-1)?.split('.')[3];
+  if (!allowed.includes(address))
+    throw new Error(`address ${address}: give h${index} one of ${allowed[0]} to .${last}`);
   const other = state.hosts.find((host) => host.address === address && host.index !== index);
   if (other) throw new Error(`address ${address} is h${other.index}'s: give h${index} another`);
 }
 
 export async function raiseBridge(subnet: number): Promise<void> {
+  await addBridge(bridgeOf(subnet), subnet);
+  await must(['ip', 'address', 'add', `${gatewayOf(subnet)}/24`, 'dev', bridgeOf(subnet)]);
+}
+
+export async function addBridge(bridge: string, subnet: number): Promise<void> {
   // Otherwise bridged frames pass the machine's own firewall, which may drop them.
   const filter = '/proc/sys/net/bridge/bridge-nf-call-iptables';
   if (existsSync(filter)) writeFileSync(filter, '0');
-  const bridge = bridgeOf(subnet);
   // A bridge without a fixed address takes one of its links, so it would change whenever a host is raised, and answers would get lost.
   const mac = macOf(subnet, 254);
   // Without a querier, snooping would stop multicast between the hosts after some time.
   await must(['ip', 'link', 'add', bridge, 'address', mac, 'type', 'bridge', 'mcast_snooping', '0']);
-  await must(['ip', 'address', 'add', `${gatewayOf(subnet)}/24`, 'dev', bridge]);
   // Otherwise a machine that routes would connect two beds.
   writeFileSync(`/proc/sys/net/ipv4/conf/${bridge}/forwarding`, '0');
   await must(['ip', 'link', 'set', bridge, 'up']);
@@ -43,9 +48,9 @@ export async function joinNetwork(state: BedState, index: number, initPid: numbe
   const link = linkOf(state.subnet, index);
   const mac = macOf(state.subnet, index);
   const pair = `link add ${link} type veth peer name eth0 address ${mac} netns ${initPid}`;
-  await ip([pair, `link set ${link} master ${bridgeOf(state.subnet)}`]);
+  await ip([pair, `link set ${link} master ${bridgeFor(state, index)}`]);
   const inside = [`address add ${host.address}/24 dev eth0`, 'link set eth0 up'];
-  await ip([...inside, `route add default via ${gatewayOf(state.subnet)}`], initPid);
+  await ip([...inside, `route add default via ${nextHopOf(state, index)}`], initPid);
   await restoreRules(initPid, [':SHOAL-BED -', '-A PREROUTING -i eth0 -j SHOAL-BED']);
   await applyFaults(state, index, initPid);
   if (!host.cut) await ip([`link set ${link} up`]);
@@ -55,7 +60,7 @@ export async function joinNetwork(state: BedState, index: number, initPid: numbe
 export async function addTap(state: BedState, index: number): Promise<void> {
   const link = linkOf(state.subnet, index);
   await removeLink(state.subnet, index);
-  await ip([`tuntap add ${link} mode tap`, `link set ${link} master ${bridgeOf(state.subnet)}`]);
+  await ip([`tuntap add ${link} mode tap`, `link set ${link} master ${bridgeFor(state, index)}`]);
   if (!hostStateOf(state, index).cut) await setCable(state.subnet, index, 'up');
 }
 
@@ -102,7 +107,7 @@ function faultRules(state: BedState, host: HostState): string[] {
   return rules.map((rule) => `-A SHOAL-BED ${rule}`);
 }
 
-function hears(groups: number[][], one: number, other: number): boolean {
+export function hears(groups: number[][], one: number, other: number): boolean {
   const grouped = (index: number) => groups.some((group) => group.includes(index));
   const together = groups.some((group) => group.includes(one) && group.includes(other));
   return together || !grouped(one) || !grouped(other);
@@ -115,6 +120,15 @@ async function ip(lines: string[], initPid?: number): Promise<void> {
 
 export function bridgeOf(subnet: number): string {
   return `shoal${subnet}`;
+}
+
+/** Its name begins like those of the links, so it is removed with them. */
+export function rentedBridgeOf(subnet: number): string {
+  return `${bridgeOf(subnet)}hub`;
+}
+
+function bridgeFor(state: BedState, index: number): string {
+  return isRented(state, index) ? rentedBridgeOf(state.subnet) : bridgeOf(state.subnet);
 }
 
 export function linkOf(subnet: number, index: number): string {

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { SITES_STATE } from './sites/layout.ts';
 
 /** The folder of all beds, with the cache of images and the subnets in use. */
 export const BEDS_DIR = '/var/lib/shoal-beds';
@@ -57,6 +58,8 @@ const bedState = z.object({
   isOfTest: z.boolean().optional(),
   /** Two hosts hear each other if they share a group; hosts in no group hear all. Empty: no partition. */
   groups: z.array(z.array(z.number())),
+  /** Absent: all hosts are in one network. */
+  sites: SITES_STATE.optional(),
   hosts: z.array(hostState),
 });
 
@@ -138,15 +141,15 @@ export function update(name: string, index: number, change: (host: HostState) =>
 }
 
 /**
- * Takes a subnet number (0 to 250) for a bed: one derived from its name, or the next free one, so that any two beds
+ * Takes a subnet number below `count` for a bed: one derived from its name, or the next free one, so that any two beds
  * can run side by side. A symbolic link reserves it, since making one is atomic between processes.
  */
-export function takeSubnet(name: string): number {
+export function takeSubnet(name: string, count = 251): number {
   mkdirSync(BEDS_DIR, { recursive: true });
   const wanted = [...name].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 251, 0);
   const first = name === 'shoal' ? 0 : wanted;
-  for (let step = 0; step < 251; step++) {
-    const subnet = (first + step) % 251;
+  for (let step = 0; step < count; step++) {
+    const subnet = (first + step) % count;
     try {
       symlinkSync(name, subnetLink(subnet));
       return subnet;

@@ -8,6 +8,8 @@ import * as network from '../network.ts';
 import { findInits, initPidOf, isOn, powerOff } from '../power.ts';
 import { messageOf, type Result, run, until } from '../run.ts';
 import { type Availability, setUp } from '../setup.ts';
+import { type Layout, nextHopOf } from '../sites/layout.ts';
+import { wireSites } from '../sites/wiring.ts';
 import * as states from '../state.ts';
 import { tearDown } from '../teardown.ts';
 import { buildSystem, makeDisk } from './disk.ts';
@@ -51,13 +53,15 @@ export async function raiseMachines(
   name: string,
   hosts: number,
   packages: readonly string[] = [],
+  sites?: Layout,
 ): Promise<Machines> {
-  const { subnet } = await createBed(name, hosts, { isVirtual: true });
+  const state = await createBed(name, hosts, { isVirtual: true, sites });
   const machines = attachMachines(name);
   try {
-    await network.raiseBridge(subnet);
+    await network.raiseBridge(state.subnet);
+    await wireSites(state);
     const laptop = await createLaptop(machines.laptop.dir);
-    for (const host of machines.hosts()) await makeDisk(host, network.gatewayOf(subnet), laptop, packages);
+    for (const host of machines.hosts()) await makeDisk(host, nextHopOf(state, host.index), laptop, packages);
     for (const { index } of machines.hosts()) await powerOn(name, index);
     for (const { index } of machines.hosts()) await untilUp(name, index);
   } catch (error) {
